@@ -12,6 +12,7 @@ use super::counts::{Counts, Summary, HOUR_S};
 use super::impact::{impacts, Impact};
 use super::producers::Producer;
 use super::recommend::{is_wasteful, Evidence, Recommendation};
+use super::restart::Restart;
 use super::scan::{Batches, Scan};
 use super::Arguments;
 use crate::chart::Chart;
@@ -50,6 +51,7 @@ pub struct Answer {
     candidates: Vec<Impact>,
     /// `None` if there was no producer ID.
     pub recommendation: Option<Recommendation>,
+    restart: Restart,
     #[serde(skip)]
     charts: Vec<Chart>,
 }
@@ -209,6 +211,7 @@ impl Answer {
             partitions,
             candidates,
             recommendation,
+            restart: Restart::new(scan.on_disk, arguments.heap),
             charts,
         })
     }
@@ -274,6 +277,7 @@ impl Answer {
             Some(recommended) => self.recommended(&mut report, recommended),
             None => report.heading("No recommendation: the log has no producer IDs."),
         }
+        self.restart.report(&mut report);
         self.found(&mut report);
         report
     }

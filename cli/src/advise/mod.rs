@@ -2,15 +2,18 @@
 //!
 //! [`scan`] reads the files into [`producers`], which [`counts`] sums up. [`recommend`] chooses the
 //! quota, and [`impact`] runs the engine over the same producers to show whom it would have
-//! throttled. The result is an [`answer`], in JSON or as a report.
+//! throttled. [`restart`] says what the broker would load. The result is an [`answer`], in JSON or
+//! as a report.
 
 mod answer;
 mod charts;
 mod counts;
+mod entry;
 mod impact;
 mod principals;
 mod producers;
 mod recommend;
+mod restart;
 mod scan;
 
 use std::fs;
@@ -34,6 +37,7 @@ use crate::{options, output, Success};
 #[derive(Args)]
 #[command(after_help = "Examples:
   tollgate advise /var/lib/kafka/data
+  tollgate advise /var/lib/kafka/data --heap 6G
   tollgate advise /var/lib/kafka/data --html report.html --trace trace.csv
 
 The broker can keep running: its log directories are only read.")]
@@ -54,6 +58,9 @@ pub struct Arguments {
     /// How long the broker keeps an idle producer ID (producer.id.expiration.ms)
     #[arg(long, default_value = "24h", value_parser = options::milliseconds)]
     expiration: u64,
+    /// The broker's heap as in -Xmx, such as 6G, to get the setting with which a restart fits into it
+    #[arg(long, value_name = "SIZE", allow_hyphen_values = true, value_parser = options::heap)]
+    heap: Option<u64>,
     /// Count the IDs that the broker still keeps at this time, such as 2026-11-30T18:00:00Z, instead
     /// of at the time of the newest batch
     #[arg(long, hide = true, value_parser = humantime::parse_rfc3339_weak)]
@@ -94,6 +101,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
         output::check_writable(output)?;
     }
 
+    let at = arguments.at.map(Timestamp::try_from).transpose().map_err(|e| format!("--at: {e}"))?;
     let partitions = directories.iter().flat_map(|directory| &directory.partitions);
     let bytes = partitions.flat_map(|partition| &partition.segments).map(|segment| segment.bytes).sum();
     let bar = output::progress(Some(bytes), "");
@@ -104,6 +112,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
             threads: arguments.threads.map_or_else(processors, |threads| threads as usize),
             check_crc: arguments.check_crc,
             now_ms: Timestamp::now().as_millisecond(),
+            start_ms: at.unwrap_or_else(Timestamp::now).as_millisecond(),
             memory_bytes: (arguments.memory as usize) << 20,
             expiration_ms: arguments.expiration,
             progress: &bar,

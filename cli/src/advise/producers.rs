@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use hashbrown::HashMap;
 
+use super::entry::Entry;
 use crate::kafka_log::BatchHeader;
 use crate::trace::Event;
 
@@ -34,6 +35,8 @@ pub struct Producer {
     topic_since_s: u32,
     /// The last use according to the newest snapshot.
     snapshot_s: u32,
+    /// Of several partitions, the entry that stays longest. `None` if the broker has dropped all.
+    pub entry: Option<Entry>,
 }
 
 impl Producer {
@@ -88,6 +91,7 @@ impl Producer {
         self.batches = self.batches.saturating_add(other.batches);
         self.is_transactional |= other.is_transactional;
         self.snapshot_s = self.snapshot_s.max(other.snapshot_s);
+        self.entry = self.entry.max(other.entry);
         other.periods.iter().for_each(|&(from_s, to_s)| self.used(from_s, to_s));
     }
 

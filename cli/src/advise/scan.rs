@@ -6,10 +6,13 @@ use std::sync::Mutex;
 use std::thread;
 
 use indicatif::ProgressBar;
+use jiff::Timestamp;
 use serde::Serialize;
 
 use super::counts::{Counts, LastUses, Summary};
+use super::entry::Entry;
 use super::producers::{Memory, Producers};
+use super::restart::EntryCounts;
 use crate::kafka_log::{
     snapshot, BatchHeader, Finding, FindingKind, Item, LogDirectory, PartitionFiles, Segment,
 };
@@ -29,6 +32,8 @@ pub struct Options<'a> {
     pub threads: usize,
     pub check_crc: bool,
     pub now_ms: i64,
+    /// When the broker would start again.
+    pub start_ms: i64,
     /// Memory for the producers.
     pub memory_bytes: usize,
     pub expiration_ms: u64,
@@ -107,6 +112,7 @@ pub struct Scan {
     pub topics: Vec<String>,
     pub partitions: Vec<Partition>,
     pub producers: Producers,
+    pub on_disk: EntryCounts,
     pub batches: Batches,
     pub findings: Vec<Finding>,
     pub findings_by_kind: BTreeMap<FindingKind, u64>,
@@ -126,6 +132,7 @@ impl Scan {
             topics,
             partitions: Vec::new(),
             producers: Producers::new(Memory::new(options.memory_bytes / 2, 1)),
+            on_disk: EntryCounts::new(options.start_ms, options.expiration_ms),
             batches: Batches::default(),
             findings: Vec::new(),
             findings_by_kind: BTreeMap::new(),
@@ -167,6 +174,8 @@ impl Scan {
     fn add(&mut self, reading: Reading) {
         self.batches.merge(&reading.partition.batches);
         self.partitions.push(reading.partition);
+        let entries = reading.producers.iter().filter_map(|producer| producer.entry);
+        self.on_disk.add_partition(entries, reading.producers.one_in(), Timestamp::now().as_millisecond());
         self.producers.merge(reading.producers);
         reading.findings.into_iter().for_each(|finding| self.report(finding));
         self.segments += reading.segments;
@@ -196,6 +205,26 @@ impl Reading {
         let mut batches = Batches::default();
         let (mut findings, mut segments, mut snapshots, mut bytes) = (Vec::new(), 0, 0, 0);
         let has_data = files.topic != OFFSETS;
+        // The newest snapshot knows IDs whose batches are gone.
+        let mut snapshot_offset = 0;
+        for file in files.snapshots.iter().rev() {
+            match snapshot::read(&file.path) {
+                Ok(None) => {}
+                Ok(Some(entries)) => {
+                    for entry in &entries {
+                        producers.update(entry.producer_id, topic, |producer| {
+                            producer.entry = Some(Entry::of_snapshot(entry));
+                            if is_credible(entry.timestamp_ms, options.now_ms) {
+                                producer.in_snapshot(seconds(entry.timestamp_ms));
+                            }
+                        });
+                    }
+                    (snapshots, snapshot_offset) = (1, file.offset.cast_signed());
+                    break;
+                }
+                Err(finding) => findings.push(finding),
+            }
+        }
         for file in &files.segments {
             let mut segment = match Segment::open(&file.path, options.check_crc) {
                 Ok(Some(segment)) => segment,
@@ -211,9 +240,14 @@ impl Reading {
                     Item::Finding(finding) => findings.push(finding),
                     Item::Batch { header, .. } => {
                         time_ms = batches.add(&header, time_ms, options.now_ms);
-                        if let (0.., Some(ms)) = (header.producer_id, time_ms) {
+                        if header.producer_id >= 0 {
                             producers.update(header.producer_id, topic, |producer| {
-                                producer.batch(&header, seconds(ms), has_data);
+                                if let Some(ms) = time_ms {
+                                    producer.batch(&header, seconds(ms), has_data);
+                                }
+                                if header.base_offset >= snapshot_offset {
+                                    producer.entry = Some(Entry::of_batch(&header));
+                                }
                             });
                         }
                     }
@@ -226,22 +260,6 @@ impl Reading {
             }
             options.progress.inc(segment.end().saturating_sub(shown));
             (segments, bytes) = (segments + 1, bytes + segment.end());
-        }
-        // The newest snapshot knows IDs whose batches are gone.
-        for file in files.snapshots.iter().rev() {
-            match snapshot::read(&file.path) {
-                Ok(entries) => {
-                    for entry in
-                        entries.iter().filter(|entry| is_credible(entry.timestamp_ms, options.now_ms))
-                    {
-                        let at_s = seconds(entry.timestamp_ms);
-                        producers.update(entry.producer_id, topic, |producer| producer.in_snapshot(at_s));
-                    }
-                    snapshots += 1;
-                    break;
-                }
-                Err(finding) => findings.push(finding),
-            }
         }
         let one_in = producers.one_in();
         let partition = Partition {

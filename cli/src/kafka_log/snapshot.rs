@@ -18,6 +18,7 @@ pub struct ProducerEntry {
     pub producer_id: i64,
     /// Time of its last batch, milliseconds since 1970.
     pub timestamp_ms: i64,
+    pub is_in_transaction: bool,
 }
 
 /// The entries of a snapshot, or what is wrong with it and where.
@@ -43,12 +44,13 @@ pub fn parse(bytes: &[u8]) -> Result<Vec<ProducerEntry>, (FindingKind, u64, Stri
     let entry = |entry: &[u8]| ProducerEntry {
         producer_id: i64::from_be_bytes(field(entry, 0)),
         timestamp_ms: i64::from_be_bytes(field(entry, 26)),
+        is_in_transaction: i64::from_be_bytes(field(entry, 38)) >= 0,
     };
     Ok(entries.chunks_exact(ENTRY_BYTES).map(entry).collect())
 }
 
-/// Reads a snapshot. It is empty if the broker has deleted it meanwhile.
-pub fn read(path: &Path) -> Result<Vec<ProducerEntry>, Finding> {
+/// Reads a snapshot; `None` if the broker has deleted it meanwhile.
+pub fn read(path: &Path) -> Result<Option<Vec<ProducerEntry>>, Finding> {
     let finding = |kind, offset, skipped_bytes, text| Finding {
         path: path.to_owned(),
         offset,
@@ -58,7 +60,7 @@ pub fn read(path: &Path) -> Result<Vec<ProducerEntry>, Finding> {
     };
     let bytes = match fs::read(path) {
         Ok(bytes) => bytes,
-        Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(e) => {
             return Err(finding(
                 FindingKind::Unreadable,
@@ -68,7 +70,7 @@ pub fn read(path: &Path) -> Result<Vec<ProducerEntry>, Finding> {
             ))
         }
     };
-    parse(&bytes).map_err(|(kind, at, text)| finding(kind, Some(at), bytes.len() as u64, text))
+    parse(&bytes).map(Some).map_err(|(kind, at, text)| finding(kind, Some(at), bytes.len() as u64, text))
 }
 
 #[cfg(test)]
@@ -81,7 +83,11 @@ mod tests {
     #[test]
     fn every_entry_is_what_kafkas_own_tool_says() {
         let entries = [(0, 1_796_054_400_001), (1, 1_796_063_920_498), (2, 1_796_051_040_000)];
-        let entries = entries.map(|(producer_id, timestamp_ms)| ProducerEntry { producer_id, timestamp_ms });
+        let entries = entries.map(|(producer_id, timestamp_ms)| ProducerEntry {
+            producer_id,
+            timestamp_ms,
+            is_in_transaction: false,
+        });
         assert_eq!(parse(REAL).unwrap(), entries);
     }
 

@@ -1,0 +1,85 @@
+//! What `tollgate advise` says about a restart. java/it compares it with real brokers.
+
+mod common;
+
+use common::batch::Batch;
+use common::broker::{batch, snapshot, LogDir, CONTROL, TRANSACTIONAL};
+use common::{directory, tollgate};
+use serde_json::{json, Value};
+
+const AT: &str = "2023-11-14T22:13:20Z";
+const AT_MS: i64 = 1_700_000_000_000;
+
+/// The JSON and the text.
+fn restart(log: &LogDir, arguments: &[&str]) -> (Value, String) {
+    let run = |more: &[&str]| {
+        let output =
+            tollgate("advise").arg(&log.0).args(["--at", AT]).args(arguments).args(more).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8(output.stdout).unwrap()
+    };
+    (serde_json::from_str::<Value>(&run(&["--json"])).unwrap()["restart"].take(), run(&[]).replace('\n', " "))
+}
+
+/// 10,000 entries, which take 2.76 MB.
+fn flood(test: &str, partitions: i64, time_ms: fn(i64) -> i64) -> LogDir {
+    let log = LogDir::new(directory(test), 1);
+    let batches: Vec<Batch> = (0..10_000 / partitions).map(|id| batch(id, 0, time_ms(id))).collect();
+    for partition in 0..partitions {
+        log.segment(&format!("flood-{partition}"), 0, &batches);
+    }
+    log
+}
+
+fn verdict(restart: &Value) -> Value {
+    json!([restart["fits"], restart["producer_id_expiration_ms"], restart["wait_ms"]])
+}
+
+#[test]
+fn the_longest_expiration_that_fits_is_recommended() {
+    let log = flood("restart_fits", 10, |id| AT_MS - (999 - id) * 1_000);
+    let (unknown, text) = restart(&log, &[]);
+    let entries: Vec<_> = unknown["choices"].as_array().unwrap().iter().map(|it| &it["entries"]).collect();
+    assert_eq!(entries, [10_000, 10_000, 10_000, 6_000, 1_200, 300]);
+    assert_eq!((&unknown["heap_bytes"], verdict(&unknown)), (&json!(2.76e6), json!([null, null, 0])));
+    assert!(text.contains("keeps 10,000 of 10,000 entries on disk: 2.76 MB of heap"), "{text}");
+    assert_eq!(verdict(&restart(&log, &["--heap", "6m"]).0), json!([true, 86_400_000, 0]));
+    let (small, text) = restart(&log, &["--heap", "-Xmx4M"]);
+    assert_eq!(verdict(&small), json!([false, 600_000, 0]));
+    assert!(text.contains(" producer.id.expiration.ms=600000 "), "{text}");
+}
+
+#[test]
+fn right_after_a_flood_the_broker_must_wait() {
+    let (answer, text) = restart(&flood("restart_wait", 10, |_| AT_MS), &["--heap", "2m"]);
+    assert_eq!(verdict(&answer), json!([false, 30_000, 30_000]));
+    assert!(text.contains("stopped for 30s"), "{text}");
+}
+
+#[test]
+fn only_more_heap_helps_with_future_times_or_one_large_partition() {
+    for (log, why) in [
+        (flood("restart_future", 10, |_| AT_MS * 1_000), "10,000 entries have a time in the future"),
+        (flood("restart_large", 1, |_| AT_MS - 3_600_000), "all 10,000 entries of its largest partition"),
+    ] {
+        let (answer, text) = restart(&log, &["--heap", "2m"]);
+        assert_eq!(verdict(&answer), json!([false, null, 0]));
+        assert!(text.contains(why) && text.contains("-Xmx6m"), "{text}");
+    }
+}
+
+#[test]
+fn the_entries_are_those_of_the_snapshot_and_of_the_batches_after_it() {
+    let log = LogDir::new(directory("restart_snapshot"), 1);
+    let old = |id, attributes| Batch { attributes, ..batch(id, 0, AT_MS - 100_000_000) };
+    // The broker has dropped 1. The last batch of 2 is old, and the transaction of 4 is open.
+    log.segment("orders-0", 5, &[batch(1, 0, AT_MS), batch(2, 0, AT_MS)]);
+    log.write("orders-0", "00000000000000000007.snapshot", &snapshot(1, &[(2, AT_MS), (3, AT_MS)]));
+    log.segment(
+        "orders-0",
+        7,
+        &[old(2, 0), old(4, TRANSACTIONAL), old(5, TRANSACTIONAL), old(5, TRANSACTIONAL | CONTROL)],
+    );
+    let (answer, _) = restart(&log, &[]);
+    assert_eq!(["entries_on_disk", "entries", "entries_not_expiring"].map(|field| &answer[field]), [4, 2, 1]);
+}
