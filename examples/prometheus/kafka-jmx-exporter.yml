@@ -183,6 +183,10 @@ rules:
     name: tollgate_refused_delays_total
     type: COUNTER
     help: Requests refused because too many were waiting.
+  - pattern: '^kafka.server<type=ProducerIds><>UnchargedTransactionalIds:'
+    name: tollgate_uncharged_transactional_ids_total
+    type: COUNTER
+    help: New transactional IDs that passed over the quota, because their clients cannot wait.
   - pattern: '^kafka.server<type=ProducerIds><>Faults:'
     name: tollgate_faults_total
     type: COUNTER

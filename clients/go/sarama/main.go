@@ -50,6 +50,8 @@ func main() {
 // Default: three tries, a tenth of a second apart. Partitions take memory in proportion to Max.
 func advise(config *sarama.Config) {
 	config.Producer.Retry.Max = 1000
+	// For a new transactional ID. Default: 50.
+	config.Producer.Transaction.Retry.Max = 1000
 }
 
 func send(run *contract.Run, async sarama.AsyncProducer, values []string, counts bool) error {

@@ -44,6 +44,22 @@ final class Advices {
         }
     }
 
+    /** handleInitProducerIdRequest: the same. At its end, a new transactional ID has a producer ID. */
+    static final class Init {
+        private Init() {
+        }
+
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class, suppress = Throwable.class)
+        static boolean enter(@Advice.This Object apis, @Advice.Argument(0) Object request) {
+            return BrokerHook.interceptInit(apis, request);
+        }
+
+        @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
+        static void exit(@Advice.This Object apis) {
+            BrokerHook.initHandled(apis);
+        }
+    }
+
     /** The end of the constructor of KafkaApis. */
     static final class Created {
         private Created() {

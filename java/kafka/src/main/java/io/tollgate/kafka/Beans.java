@@ -98,7 +98,8 @@ final class Beans implements AutoCloseable {
         unregister(nameOf(user));
     }
 
-    void addTotals(CurrentMode mode, Supplier<TollgateTotals> totals, LiveQuotas quotas, DelayedRequests delayed) {
+    void addTotals(CurrentMode mode, Supplier<TollgateTotals> totals, LiveQuotas quotas, DelayedRequests delayed,
+            NewTransactionalIds transactionalIds) {
         List<Metric<TollgateTotals>> metrics = with(STATS, TollgateTotals::stats, List.of(
                 new Metric<>("Principals", "Users that are remembered now", TollgateTotals::principals),
                 new Metric<>("OverflowPrincipals", "Times that a user found no room, and so had no quota",
@@ -115,6 +116,8 @@ final class Beans implements AutoCloseable {
                 new Metric<>("DelayedNow", "Requests that wait for a token now", all -> delayed.requests()),
                 new Metric<>("DelayedBytesNow", "Heap memory of the requests that wait for a token now", all -> delayed.bytes()),
                 new Metric<>("RefusedDelays", "Requests refused because too many were waiting already", all -> delayed.rejected()),
+                new Metric<>("UnchargedTransactionalIds", "New transactional IDs that passed over the quota, because"
+                        + " their clients cannot wait", all -> transactionalIds.uncharged()),
                 new Metric<>("Faults", "Internal errors of the agent. A request that has one passes unchecked", all -> faults.count()),
                 new Metric<>("Mode", "enforce, observe or off", all -> mode.get().word())));
         AttributeBean<?> bean = new AttributeBean<>(new AttributeBean.Kind<>(metrics, totals.get()), totals);

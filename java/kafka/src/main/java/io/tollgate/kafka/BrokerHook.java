@@ -128,6 +128,20 @@ public final class BrokerHook {
         return guard != null && guard.interceptEndTransaction(request);
     }
 
+    /** The same for a request for a producer ID. */
+    public static boolean interceptInit(Object apis, Object request) {
+        Guard guard = guardOf(apis);
+        return guard != null && guard.interceptInit(request);
+    }
+
+    /** This thread is done with its request for a producer ID, whatever became of it. */
+    public static void initHandled(Object apis) {
+        Guard guard = guardOf(apis);
+        if (guard != null) {
+            guard.initHandled();
+        }
+    }
+
     /**
      * Some forks of Kafka handle produce requests in a subclass of KafkaApis, which may never call
      * the hooked method.

@@ -38,6 +38,7 @@ final class CompatibilityCheck {
     static final List<String> HANDLE_ADD_TO_TRANSACTION =
             List.of("handleAddPartitionsToTxnRequest", "handleAddOffsetsToTxnRequest");
     static final String HANDLE_END_TRANSACTION = "handleEndTxnRequest";
+    static final String HANDLE_INIT = "handleInitProducerIdRequest";
 
     /** The package of the calls that differ between Kafka versions. */
     private static final String COMPAT = NeedsPrivateField.class.getPackageName() + ".";
@@ -80,6 +81,14 @@ final class CompatibilityCheck {
                 Stream.concat(HANDLE_ADD_TO_TRANSACTION.stream(), Stream.of(HANDLE_END_TRANSACTION))
                         .map(name -> handler(generation, name)).toList()));
         missing.addAll(missing(generation.transactionCode(), broker));
+        return missing;
+    }
+
+    /** The same for new transactional IDs, on a broker that lacks nothing for transactions. */
+    static List<String> missingForTransactionalIds(Generation generation, TypePool broker) {
+        List<String> missing = new ArrayList<>(notDeclared(broker.describe(KAFKA_APIS).resolve(),
+                List.of(handler(generation, HANDLE_INIT))));
+        missing.addAll(missing(List.of(generation.acls()), broker));
         return missing;
     }
 

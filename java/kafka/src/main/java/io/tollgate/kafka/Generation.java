@@ -1,5 +1,7 @@
 package io.tollgate.kafka;
 
+import io.tollgate.kafka.compat.Acls;
+import io.tollgate.kafka.compat.Kafka35Acls;
 import io.tollgate.kafka.compat.Kafka35Logs;
 import io.tollgate.kafka.compat.Kafka35Quotas;
 import io.tollgate.kafka.compat.Kafka35Records;
@@ -11,6 +13,7 @@ import io.tollgate.kafka.compat.Kafka41Logs;
 import io.tollgate.kafka.compat.Kafka41TopicIds;
 import io.tollgate.kafka.compat.Kafka42Quotas;
 import io.tollgate.kafka.compat.Kafka43Records;
+import io.tollgate.kafka.compat.Kafka44Acls;
 import io.tollgate.kafka.compat.Kafka44Quotas;
 import io.tollgate.kafka.compat.Kafka44Requests;
 import io.tollgate.kafka.compat.Logs;
@@ -34,9 +37,9 @@ import kafka.server.KafkaApis;
  * @param request the first parameter's type of {@code KafkaApis.handleProduceRequest}
  * @param requestLocal the second's
  */
-record Generation(String name, String request, String requestLocal, Class<? extends Requests> requests,
-        Class<? extends Records> records, Class<? extends TopicIds> topicIds, Class<? extends Logs> logs,
-        Class<? extends Quotas> quotas) {
+record Generation(String name, String request, String requestLocal, Class<? extends Acls> acls,
+        Class<? extends Requests> requests, Class<? extends Records> records, Class<? extends TopicIds> topicIds,
+        Class<? extends Logs> logs, Class<? extends Quotas> quotas) {
     private static final String CHANNEL_REQUEST = "kafka.network.RequestChannel$Request";
     private static final String REQUEST = "org.apache.kafka.network.Request";
     private static final String SCALA_LOCAL = "kafka.server.RequestLocal";
@@ -44,19 +47,19 @@ record Generation(String name, String request, String requestLocal, Class<? exte
 
     /** Newest first. */
     static final List<Generation> ALL = List.of(
-            new Generation("Kafka 4.4", REQUEST, LOCAL,
+            new Generation("Kafka 4.4", REQUEST, LOCAL, Kafka44Acls.class,
                     Kafka44Requests.class, Kafka43Records.class, Kafka41TopicIds.class, Kafka41Logs.class, Kafka44Quotas.class),
-            new Generation("Kafka 4.3", CHANNEL_REQUEST, LOCAL,
+            new Generation("Kafka 4.3", CHANNEL_REQUEST, LOCAL, Kafka35Acls.class,
                     Kafka35Requests.class, Kafka43Records.class, Kafka41TopicIds.class, Kafka41Logs.class, Kafka42Quotas.class),
-            new Generation("Kafka 4.2", CHANNEL_REQUEST, LOCAL,
+            new Generation("Kafka 4.2", CHANNEL_REQUEST, LOCAL, Kafka35Acls.class,
                     Kafka35Requests.class, Kafka35Records.class, Kafka41TopicIds.class, Kafka41Logs.class, Kafka42Quotas.class),
-            new Generation("Kafka 4.1", CHANNEL_REQUEST, LOCAL,
+            new Generation("Kafka 4.1", CHANNEL_REQUEST, LOCAL, Kafka35Acls.class,
                     Kafka35Requests.class, Kafka35Records.class, Kafka41TopicIds.class, Kafka41Logs.class, Kafka40Quotas.class),
-            new Generation("Kafka 4.0", CHANNEL_REQUEST, LOCAL,
+            new Generation("Kafka 4.0", CHANNEL_REQUEST, LOCAL, Kafka35Acls.class,
                     Kafka35Requests.class, Kafka35Records.class, Kafka35TopicIds.class, Kafka35Logs.class, Kafka40Quotas.class),
-            new Generation("Kafka 3.8", CHANNEL_REQUEST, SCALA_LOCAL,
+            new Generation("Kafka 3.8", CHANNEL_REQUEST, SCALA_LOCAL, Kafka35Acls.class,
                     Kafka35Requests.class, Kafka35Records.class, Kafka35TopicIds.class, Kafka35Logs.class, Kafka38Quotas.class),
-            new Generation("Kafka 3.5", CHANNEL_REQUEST, SCALA_LOCAL,
+            new Generation("Kafka 3.5", CHANNEL_REQUEST, SCALA_LOCAL, Kafka35Acls.class,
                     Kafka35Requests.class, Kafka35Records.class, Kafka35TopicIds.class, Kafka35Logs.class, Kafka35Quotas.class));
 
     /** The classes of the agent that use Kafka's. */
@@ -71,7 +74,8 @@ record Generation(String name, String request, String requestLocal, Class<? exte
 
     /** @param apis the broker's KafkaApis; null is enough to read requests */
     BrokerAdapter adapter(Object apis) throws ReflectiveOperationException {
-        return new KafkaAdapter((KafkaApis) apis, make(requests), make(records), make(topicIds), make(logs), make(quotas));
+        return new KafkaAdapter((KafkaApis) apis, make(requests), make(records), make(topicIds), make(logs),
+                make(quotas), make(acls));
     }
 
     private static <T> T make(Class<T> type) throws ReflectiveOperationException {

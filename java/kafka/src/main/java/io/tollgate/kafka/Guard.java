@@ -50,6 +50,7 @@ final class Guard implements AutoCloseable {
     private final ProducerIdQuota quota;
     private final RefusedBatches refused;
     private final DelayedRequests delayed;
+    private final NewTransactionalIds newTransactionalIds;
     private final TransactionGuard transactions;
     private final Scheduler scheduler;
     private volatile boolean closed;
@@ -64,8 +65,9 @@ final class Guard implements AutoCloseable {
         this.quota = new ProducerIdQuota(engine, settings, mode, users, clients, throttles, faults);
         this.refused = new RefusedBatches(settings.maxThrottleMs() + RETURN_MS);
         this.delayed = new DelayedRequests(broker, quota, users, this::refuse, settings, mode, faults);
-        this.transactions = new TransactionGuard(broker, quota, throttles);
-        beans.addTotals(mode, () -> engine.totals(Clock.nowMs()), liveQuotas, delayed);
+        this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota);
+        this.transactions = new TransactionGuard(broker, quota, throttles, newTransactionalIds);
+        beans.addTotals(mode, () -> engine.totals(Clock.nowMs()), liveQuotas, delayed, newTransactionalIds);
         this.scheduler = new Scheduler(this::addFault);
         scheduler.every(settings.sweepMs(), this::sweep);
         scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(Clock.nowMs()));
@@ -108,6 +110,19 @@ final class Guard implements AutoCloseable {
     /** The same for a request that commits or aborts a transaction. */
     boolean interceptEndTransaction(Object request) {
         return mode.hasEnforced() && intercept(nowMs -> transactions.interceptEnd(request, nowMs));
+    }
+
+    /** The same for a request for a producer ID. The same thread calls {@link #initHandled} after it. */
+    boolean interceptInit(Object request) {
+        return mode.get() != Mode.OFF && intercept(nowMs -> transactions.interceptInit(request, nowMs));
+    }
+
+    void initHandled() {
+        try {
+            newTransactionalIds.handled(Clock.nowMs());
+        } catch (Throwable e) {
+            addFault(e);
+        }
     }
 
     private boolean intercept(LongPredicate decision) {
@@ -153,6 +168,7 @@ final class Guard implements AutoCloseable {
 
     /** Charges the user for each producer ID that is new to the engine and to the partitions. */
     private Verdict charge(Object request, String user, Client client, List<Batch> batches, long nowMs) {
+        newTransactionalIds.rememberPaid(user, nowMs);
         List<Long> chargeable = new ArrayList<>();
         Map<Long, List<Batch>> byProducerId = batches.stream()
                 .collect(Collectors.groupingBy(Batch::producerId, LinkedHashMap::new, Collectors.toList()));

@@ -1,5 +1,6 @@
 package io.tollgate.kafka;
 
+import io.tollgate.kafka.compat.Acls;
 import io.tollgate.kafka.compat.Logs;
 import io.tollgate.kafka.compat.Quotas;
 import io.tollgate.kafka.compat.Records;
@@ -28,7 +29,7 @@ import scala.Option;
 
 /**
  * A Kafka broker of any supported version. The calls in this class are the same in all of them. The
- * calls that differ are behind the five interfaces that a {@link Generation} puts together.
+ * calls that differ are behind the interfaces that a {@link Generation} puts together.
  */
 final class KafkaAdapter implements BrokerAdapter {
     // The header of a record batch in message format v2, the only one with a producer ID.
@@ -48,14 +49,17 @@ final class KafkaAdapter implements BrokerAdapter {
     private final TopicIds topicIds;
     private final Logs logs;
     private final Quotas quotas;
+    private final Acls acls;
 
-    KafkaAdapter(KafkaApis apis, Requests requests, Records records, TopicIds topicIds, Logs logs, Quotas quotas) {
+    KafkaAdapter(KafkaApis apis, Requests requests, Records records, TopicIds topicIds, Logs logs, Quotas quotas,
+            Acls acls) {
         this.apis = apis;
         this.requests = requests;
         this.records = records;
         this.topicIds = topicIds;
         this.logs = logs;
         this.quotas = quotas;
+        this.acls = acls;
     }
 
     @Override
@@ -239,6 +243,6 @@ final class KafkaAdapter implements BrokerAdapter {
 
     @Override
     public TransactionAdapter transactions() {
-        return new KafkaTransactions(apis, requests, quotas, this);
+        return new KafkaTransactions(apis, requests, quotas, acls, this);
     }
 }

@@ -80,6 +80,9 @@ final class KafkaApisTransformer implements ClassFileTransformer {
                     .visit(advice(Advices.AddToTransaction.class, handler(generation,
                             CompatibilityCheck.HANDLE_ADD_TO_TRANSACTION.toArray(String[]::new))))
                     .visit(advice(Advices.EndTransaction.class, handler(generation, CompatibilityCheck.HANDLE_END_TRANSACTION)));
+            if (supportsTransactionalIds(generation, apis.types())) {
+                hooked = hooked.visit(advice(Advices.Init.class, handler(generation, CompatibilityCheck.HANDLE_INIT)));
+            }
         }
         return hooked.make().getBytes();
     }
@@ -90,6 +93,16 @@ final class KafkaApisTransformer implements ClassFileTransformer {
         if (!missing.isEmpty()) {
             AgentLog.error("Tollgate does not check transactions: unsupported Kafka version (" + missing.get(0)
                     + " is missing). Produce requests are checked, but users can exceed their quota by aborting transactions", null);
+        }
+        return missing.isEmpty();
+    }
+
+    /** Logs one line if not. */
+    private static boolean supportsTransactionalIds(Generation generation, TypePool broker) {
+        List<String> missing = CompatibilityCheck.missingForTransactionalIds(generation, broker);
+        if (!missing.isEmpty()) {
+            AgentLog.error("Tollgate does not check new transactional IDs: unsupported Kafka version (" + missing.get(0)
+                    + " is missing). They are charged only when their producers write", null);
         }
         return missing.isEmpty();
     }

@@ -1,6 +1,7 @@
 package io.tollgate.kafka;
 
 import io.tollgate.kafka.BrokerAdapter.Presence;
+import io.tollgate.kafka.compat.Acls;
 import io.tollgate.kafka.compat.Quotas;
 import io.tollgate.kafka.compat.Requests;
 import java.util.function.IntFunction;
@@ -19,6 +20,7 @@ import org.apache.kafka.common.requests.AddOffsetsToTxnRequest;
 import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
 import org.apache.kafka.common.requests.EndTxnRequest;
 import org.apache.kafka.common.requests.EndTxnResponse;
+import org.apache.kafka.common.requests.InitProducerIdRequest;
 
 /**
  * The transaction coordinator of a Kafka broker of any supported version. It is a class of its own
@@ -40,13 +42,32 @@ final class KafkaTransactions implements TransactionAdapter {
     private final KafkaApis apis;
     private final Requests requests;
     private final Quotas quotas;
+    private final Acls acls;
     private final BrokerAdapter broker;
 
-    KafkaTransactions(KafkaApis apis, Requests requests, Quotas quotas, BrokerAdapter broker) {
+    KafkaTransactions(KafkaApis apis, Requests requests, Quotas quotas, Acls acls, BrokerAdapter broker) {
         this.apis = apis;
         this.requests = requests;
         this.quotas = quotas;
+        this.acls = acls;
         this.broker = broker;
+    }
+
+    @Override
+    public String newTransactionalId(Object request) {
+        String id = ((InitProducerIdRequest) requests.body(request)).data().transactionalId();
+        if (id == null) {
+            return null;
+        }
+        short error = apis.txnCoordinator().handleDescribeTransactions(id).errorCode();
+        boolean isNew = error == Errors.TRANSACTIONAL_ID_NOT_FOUND.code();
+        return isNew && acls.mayWrite(apis, requests.context(request), id) ? id : null;
+    }
+
+    @Override
+    public long producerIdOf(String transactionalId) {
+        TransactionState known = apis.txnCoordinator().handleDescribeTransactions(transactionalId);
+        return known.errorCode() == Errors.NONE.code() ? known.producerId() : BrokerAdapter.NONE;
     }
 
     @Override
@@ -92,7 +113,12 @@ final class KafkaTransactions implements TransactionAdapter {
     public void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient) {
         ApiException error = Errors.forCode(errorCode).exception(message);
         AbstractRequest body = requests.body(request);
-        respond(request, throttleMs, tellClient, toldMs -> body.getErrorResponse(toldMs, error));
+        respond(request, throttleMs, tellClient, toldMs -> {
+            AbstractResponse answer = body.getErrorResponse(toldMs, error);
+            // Older versions leave it out of the answer to InitProducerId.
+            answer.maybeSetThrottleTimeMs(toldMs);
+            return answer;
+        });
         if (body instanceof AddPartitionsToTxnRequest add) {
             // Kafka keeps the request while the connection is throttled. It does not need the
             // partitions, of which there may be a million.

@@ -14,12 +14,23 @@ final class RefusalCode {
      * For what is added to a transaction. Every client library that was tested retries after it.
      */
     static final short CONCURRENT_TRANSACTIONS = 51;
+    /** For a new transactional ID. Kafka answers this after each restart, so a library has to retry it. */
+    static final short COORDINATOR_LOAD_IN_PROGRESS = 14;
 
     private static final String KAFKA_CLIENTS = "apache-kafka-java";
     /** kafka-clients knows code 89 since 2.7. Before that, it gives up. */
     private static final int PRODUCE_SINCE_2_8 = 9;
+    private static final int INIT_OF_KAFKAJS = 1;
 
     private RefusalCode() {
+    }
+
+    /**
+     * Whether a client can wait for a new transactional ID. kafkajs gives up after five tries with
+     * any code, and has no setting for more. It sends no name, so the format of its request tells.
+     */
+    static boolean retriesInit(String software, int initVersion) {
+        return !(software.equals(Client.UNKNOWN) && initVersion == INIT_OF_KAFKAJS);
     }
 
     /** Whether it is Kafka's own Java library, by the name that it sends since 2.4. */

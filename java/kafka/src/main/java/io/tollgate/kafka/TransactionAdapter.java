@@ -4,11 +4,27 @@ import io.tollgate.kafka.BrokerAdapter.Presence;
 
 /**
  * Everything that the agent needs from a broker's transaction coordinator, without a Kafka type.
- * Two kinds of requests come here. Some add partitions or offsets to a client's transaction
- * (AddPartitionsToTxn, AddOffsetsToTxn); others end it (EndTxn). Every method may throw anything,
- * as in {@link BrokerAdapter}.
+ * Three kinds of requests come here. They ask for a producer ID (InitProducerId), add partitions or
+ * offsets to a client's transaction (AddPartitionsToTxn, AddOffsetsToTxn), or end it (EndTxn). Every
+ * method may throw anything, as in {@link BrokerAdapter}.
  */
 interface TransactionAdapter {
+    /**
+     * The transactional ID that a request for a producer ID would create here. Null if it names
+     * none, the coordinator has it already, the coordinator is loading or on another broker, or the
+     * user may not use it.
+     *
+     * <p>Takes locks, so the caller must hold none.
+     */
+    String newTransactionalId(Object request);
+
+    /**
+     * The producer ID that the coordinator has for it, or {@link BrokerAdapter#NONE}.
+     *
+     * <p>Takes locks, so the caller must hold none.
+     */
+    long producerIdOf(String transactionalId);
+
     /**
      * The producer ID of a request that adds; {@link BrokerAdapter#NONE} if only brokers send such.
      */
@@ -24,7 +40,7 @@ interface TransactionAdapter {
     Presence presence(Object request);
 
     /**
-     * Answers a request that adds with one error for each partition, and throttles its connection.
+     * Answers a request that adds or asks for a producer ID with an error, and throttles its connection.
      * If this throws, the request has not been answered.
      *
      * @param tellClient whether the answer contains the throttle time

@@ -1,7 +1,10 @@
 package io.tollgate.kafka;
 
 /**
- * Applies the quota at a transaction coordinator. When a transaction ends, Kafka writes a marker to
+ * Applies the quota at a transaction coordinator. It keeps each transactional ID for days, so a new
+ * one is charged when its client asks for a producer ID ({@link NewTransactionalIds}).
+ *
+ * <p>That producer ID may be forgotten since. When a transaction ends, Kafka writes a marker to
  * each partition that was added to it. The marker leaves the producer ID in the partition without
  * any produce request. So a new producer ID is charged when a client adds something to its
  * transaction, to the quota on the coordinator's broker.
@@ -35,12 +38,33 @@ final class TransactionGuard {
     private final TransactionAdapter transactions;
     private final ProducerIdQuota quota;
     private final ThrottleLog throttles;
+    private final NewTransactionalIds newIds;
 
-    TransactionGuard(BrokerAdapter broker, ProducerIdQuota quota, ThrottleLog throttles) {
+    TransactionGuard(BrokerAdapter broker, ProducerIdQuota quota, ThrottleLog throttles, NewTransactionalIds newIds) {
         this.broker = broker;
         this.transactions = broker.transactions();
         this.quota = quota;
         this.throttles = throttles;
+        this.newIds = newIds;
+    }
+
+    /** @return true if the request for a producer ID was refused */
+    boolean interceptInit(Object request, long nowMs) {
+        String transactionalId = transactions.newTransactionalId(request);
+        if (transactionalId == null) {
+            return false;
+        }
+        Client client = broker.client(request);
+        if (!RefusalCode.retriesInit(client.software(), broker.version(request))) {
+            newIds.chargeOrCount(broker.user(request), client, transactionalId, nowMs);
+            return false;
+        }
+        int throttleMs = newIds.charge(broker.user(request), client, transactionalId, nowMs);
+        if (throttleMs == 0) {
+            return false;
+        }
+        refuse(request, client, RefusalCode.COORDINATOR_LOAD_IN_PROGRESS, throttleMs, nowMs);
+        return true;
     }
 
     /** @return true if the request was refused */
@@ -62,16 +86,22 @@ final class TransactionGuard {
                 return false;
             default:
         }
+        newIds.rememberPaid(user, nowMs);
         Client client = broker.client(request);
         int throttleMs = quota.charge(user, client, producerId, nowMs);
         if (throttleMs == 0) {
             return false;
         }
+        refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, throttleMs, nowMs);
+        return true;
+    }
+
+    private void refuse(Object request, Client client, short errorCode, int throttleMs, long nowMs) {
+        String user = broker.user(request);
         boolean tellClient = !RefusalCode.isKafkaClients(client.software());
-        transactions.refuse(request, RefusalCode.CONCURRENT_TRANSACTIONS, Guard.overQuota(user, throttleMs),
+        transactions.refuse(request, errorCode, Guard.overQuota(user, throttleMs),
                 tellClient ? throttleMs : Math.min(throttleMs, MAX_UNTOLD_MS), tellClient);
         throttles.add(user, nowMs);
-        return true;
     }
 
     /**

@@ -82,7 +82,7 @@ class KafkaApisTransformerTest {
         assertTrue(hooked.getDeclaredMethods().length > 100);
         String text = new String(outcome.code, StandardCharsets.ISO_8859_1);
         for (String call : List.of("io/tollgate/kafka/BrokerHook", "created", "closed", "interceptProduce", "interceptAddToTransaction",
-                "interceptEndTransaction")) {
+                "interceptEndTransaction", "interceptInit", "initHandled")) {
             assertTrue(text.contains(call), call);
         }
     }
@@ -101,6 +101,19 @@ class KafkaApisTransformerTest {
         assertTrue(text.contains("interceptProduce"));
         assertFalse(text.contains("interceptAddToTransaction"));
         assertFalse(text.contains("interceptEndTransaction"));
+    }
+
+    @Test
+    void without_the_method_that_gives_producer_ids_the_rest_is_hooked_with_one_line() throws Exception {
+        ClassFileLocator real = ClassFileLocator.ForClassLoader.of(KAFKA);
+        byte[] without = new ByteBuddy()
+                .redefine(TypePool.Default.of(real).describe(CompatibilityCheck.KAFKA_APIS).resolve(), real)
+                .visit(new MemberRemoval().stripMethods(ElementMatchers.named(CompatibilityCheck.HANDLE_INIT)))
+                .make().getBytes();
+        Outcome outcome = transform("kafka/server/KafkaApis", without);
+        assertEquals(List.of("Tollgate does not check new transactional IDs"),
+                outcome.log.stream().map(line -> line.split(":")[0]).toList());
+        assertTrue(new String(outcome.code, StandardCharsets.ISO_8859_1).contains("interceptAddToTransaction"));
     }
 
     @Test

@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -15,13 +17,27 @@ class TransactionGuardTest extends GuardRig<TransactionGuardTest.FakeCoordinator
     private record Refusal(short code, int throttleMs, boolean tellClient) {
     }
 
-    /** A request is its producer ID. The broker's partitions have no producer state. */
+    /** A request is its producer ID or its transactional ID. The partitions have no producer state. */
     static final class FakeCoordinator extends FakeBroker implements TransactionAdapter {
         /** Producer IDs with something in their transactions. */
         private final Set<Long> begun = new HashSet<>();
         private final List<Refusal> refusals = new ArrayList<>();
         private final List<Long> aborted = new ArrayList<>();
         private boolean coordinates = true;
+        final Map<String, Long> producerIds = new HashMap<>();
+
+        @Override
+        public String newTransactionalId(Object request) {
+            return producerIds.containsKey(request) ? null : (String) request;
+        }
+
+        @Override
+        public long producerIdOf(String transactionalId) {
+            if (failure != null) {
+                throw failure;
+            }
+            return producerIds.getOrDefault(transactionalId, BrokerAdapter.NONE);
+        }
 
         /** Used for produce requests and for those to the coordinator. */
         @Override

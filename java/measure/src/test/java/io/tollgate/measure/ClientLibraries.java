@@ -9,6 +9,7 @@ import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.ClientProgram;
 import io.tollgate.it.client.ClientRun;
+import io.tollgate.it.client.TransactionalIds;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.TestFactory;
 /**
  * Runs every client library over the quota, one after the other. {@code make test-clients} runs
  * this, and writes the results into docs/clients.md if all tests passed. {@code make test} does not
- * run it, because it takes a quarter of an hour.
+ * run it, because it takes twenty minutes.
  */
 class ClientLibraries {
     private static final Quota QUOTA = new Quota(10, 2);
@@ -84,9 +85,23 @@ class ClientLibraries {
     @TestFactory
     Stream<DynamicTest> transactions_commit_and_abort_over_the_quota() {
         return each(PROGRAMS, program -> {
+            TransactionalIds.createUnseen(broker, program + "-transactions", TRANSACTIONS.producers());
             ClientRun run = run(program, "transactions", TRANSACTIONS);
             run.assertDelivered();
             assertTrue(run.overQuotaS() >= 15, "over the quota for only " + run.overQuotaS() + " s");
+        });
+    }
+
+    @TestFactory
+    Stream<DynamicTest> new_transactional_ids_over_the_quota_wait_and_are_charged_once() {
+        return each(PROGRAMS, program -> {
+            long uncharged = Guarded.total(broker, "UnchargedTransactionalIds");
+            ClientRun run = ClientRun.of(broker, program, "transactions", program + "-new-ids", TRANSACTIONS);
+            ClientRun.tell("%s (new transactional IDs)", run.line());
+            run.assertDelivered();
+            assertEquals(program.equals("kafkajs"), Guarded.total(broker, "UnchargedTransactionalIds") > uncharged);
+            assertTrue(run.overQuotaS() >= 15, "over the quota for only " + run.overQuotaS() + " s");
+            assertEquals(0, Guarded.total(broker, "Faults"));
         });
     }
 

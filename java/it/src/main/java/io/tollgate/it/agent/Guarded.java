@@ -8,8 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import javax.management.JMException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
 
 /** Builds brokers with the agent, and reads its log lines and JMX attributes. */
 public final class Guarded {
@@ -56,6 +61,15 @@ public final class Guarded {
 
     public static long of(BrokerProcess broker, String user, String attribute) throws IOException, JMException {
         return ((Number) broker.attribute(TOTALS + ",user=" + user, attribute)).longValue();
+    }
+
+    /** Changes the mode of the running cluster, and waits until this broker has it. */
+    public static void setMode(BrokerProcess broker, String mode) throws Exception {
+        try (Admin admin = broker.admin()) {
+            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""),
+                    List.of(new AlterConfigOp(new ConfigEntry(MODE, mode), AlterConfigOp.OpType.SET)))).all().get();
+        }
+        Eventually.assertEquals(mode, () -> broker.attribute(TOTALS, "Mode"));
     }
 
     /** Adds a setting for the broker's next run. It overrides an earlier one. */

@@ -43,7 +43,12 @@ public record ClientRun(String program, String mode, ClientProgram.Load load, Cl
             Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, Errors.UNKNOWN_PRODUCER_ID, Errors.INVALID_PRODUCER_EPOCH);
 
     public static ClientRun of(BrokerProcess broker, String program, String mode, ClientProgram.Load load) throws Exception {
-        String topic = program + "-" + mode;
+        return of(broker, program, mode, program + "-" + mode, load);
+    }
+
+    /** @param topic a new one; the program's transactional IDs are TOPIC-0, TOPIC-1 and so on */
+    public static ClientRun of(BrokerProcess broker, String program, String mode, String topic, ClientProgram.Load load)
+            throws Exception {
         broker.createTopic(topic, 1);
         try (Jmx jmx = broker.openJmx()) {
             long admitted = count(jmx, "Admitted");

@@ -10,6 +10,7 @@ import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.ClientProgram;
 import io.tollgate.it.client.ClientRun;
 import io.tollgate.it.client.Log;
+import io.tollgate.it.client.TransactionalIds;
 import java.util.Map;
 import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
@@ -61,6 +62,7 @@ class LibrdkafkaIT {
 
     @Test
     void transactions_over_the_quota_commit_and_abort() throws Exception {
+        TransactionalIds.createUnseen(broker, PROGRAM + "-transactions", 20);
         awaitFullQuota();
         ClientRun run = ClientRun.of(broker, PROGRAM, "transactions", new ClientProgram.Load(20, 4, 20));
         run.assertDelivered();
@@ -71,7 +73,16 @@ class LibrdkafkaIT {
     }
 
     @Test
+    void new_transactional_ids_over_the_quota_wait_and_are_charged_once() throws Exception {
+        ClientRun run = ClientRun.of(broker, PROGRAM, "transactions", "new-ids", new ClientProgram.Load(20, 4, 20));
+        run.assertDelivered();
+        assertTrue(run.overQuotaS() > 0);
+        assertEquals(0, Guarded.total(broker, "Faults"));
+    }
+
+    @Test
     void transactions_refused_over_the_quota_can_be_aborted_and_leave_nothing() throws Exception {
+        TransactionalIds.createUnseen(broker, PROGRAM + "-abandoned", 40);
         awaitFullQuota();
         long producerIds = broker.producerIdCount();
         ClientRun run = ClientRun.of(broker, PROGRAM, "abandoned", new ClientProgram.Load(40, 1, 40));

@@ -18,6 +18,7 @@ import io.tollgate.it.broker.Topics;
 import io.tollgate.it.client.Log;
 import io.tollgate.it.client.Producers;
 import io.tollgate.it.client.RawProducer;
+import io.tollgate.it.client.TransactionalIds;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
@@ -254,6 +255,7 @@ class EachVersionIT {
     @Test
     void an_old_transaction_that_was_refused_and_aborts_leaves_no_producer_id() throws Exception {
         broker.createTopic("aborted", 1);
+        TransactionalIds.createUnseen(broker, "aborted", 200);
         long before = Guarded.total(broker, "Admitted");
         int admitted = 0;
         int refused = 0;
@@ -270,7 +272,7 @@ class EachVersionIT {
                     assertTrue(answer.throttleMs() > 0 && answer.throttleMs() <= MAX_THROTTLE_MS, answer.toString());
                 }
                 assertEquals(Errors.NONE, transaction.abort());
-                assertTrue(i < 1_000, "no request is refused");
+                assertTrue(i < 200, "no request is refused");
             }
         }
         assertTrue(admitted > 0 && admitted <= Guarded.total(broker, "Admitted") - before);
@@ -285,6 +287,7 @@ class EachVersionIT {
     void kafkas_client_can_abort_over_the_quota_and_then_commit() throws Exception {
         broker.createTopic("spent", 1);
         broker.createTopic("transactions", 1);
+        TransactionalIds.createUnseen(broker, "transactions", 100);
         long admitted = Guarded.total(broker, "Admitted");
         long throttled = Guarded.total(broker, "Throttled");
         int made = 0;
@@ -318,6 +321,8 @@ class EachVersionIT {
         int messages = 8;
         broker.createTopic("side-spent", 1);
         broker.createTopic("side", 1);
+        // These wait when they write, and the others when they start.
+        TransactionalIds.createUnseen(broker, "side", producers / 2);
         try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
             spend(raw, "side-spent", 9_000_000);
         }

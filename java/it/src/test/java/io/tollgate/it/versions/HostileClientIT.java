@@ -7,6 +7,7 @@ import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.RawProducer;
+import io.tollgate.it.client.TransactionalIds;
 import java.io.EOFException;
 import java.io.IOException;
 import java.util.Arrays;
@@ -72,8 +73,9 @@ class HostileClientIT {
 
     @Test
     void committing_offsets_gets_no_producer_id_past_the_quota() throws Exception {
+        TransactionalIds.createUnseen(broker, "offsets", 1);
         try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
-            OldTransaction transaction = OldTransaction.of(raw, "offsets");
+            OldTransaction transaction = OldTransaction.of(raw, "offsets-0");
             // With the newer protocol this leaves the producer ID in a partition without a charge.
             Eventually.assertEquals(Errors.NONE, () -> commitOffset(raw, transaction));
             long before = broker.producerIdCount();

@@ -1,52 +1,34 @@
 package io.tollgate.it.versions;
 
 import io.tollgate.it.client.RawProducer;
+import io.tollgate.it.client.TransactionalIds;
 import java.io.IOException;
 import java.util.List;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopicCollection;
-import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
-import org.apache.kafka.common.message.FindCoordinatorRequestData;
-import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 
 /**
  * A transaction in the older protocol, in which the client itself tells the coordinator what it
  * will write to.
  */
 record OldTransaction(RawProducer connection, String id, long producerId, short epoch) {
-    private static final short FIND_COORDINATOR_VERSION = 2;
-    private static final short INIT_VERSION = 4;
     private static final short ADD_VERSION = 3;
     private static final short END_VERSION = 3;
-    private static final int TRIES = 200;
 
     /** Gets a producer ID for a transactional ID. Waits until the coordinator is ready. */
     static OldTransaction of(RawProducer connection, String id) throws IOException, InterruptedException {
-        InitProducerIdRequestData request = new InitProducerIdRequestData().setTransactionalId(id).setTransactionTimeoutMs(60_000);
-        Errors error = Errors.NONE;
-        for (int i = 0; i < TRIES; i++) {
-            InitProducerIdResponseData answer = new InitProducerIdResponseData(
-                    new ByteBufferAccessor(connection.call(ApiKeys.INIT_PRODUCER_ID, INIT_VERSION, request)), INIT_VERSION);
-            error = Errors.forCode(answer.errorCode());
-            if (error == Errors.NONE) {
-                return new OldTransaction(connection, id, answer.producerId(), answer.producerEpoch());
-            }
-            // Asking for the coordinator creates the topic that it needs.
-            connection.call(ApiKeys.FIND_COORDINATOR, FIND_COORDINATOR_VERSION,
-                    new FindCoordinatorRequestData().setKey(id).setKeyType(CoordinatorType.TRANSACTION.id()));
-            Thread.sleep(100);
-        }
-        throw new AssertionError("no producer ID for " + id + ": " + error);
+        InitProducerIdResponseData answer = TransactionalIds.await(connection, id);
+        return new OldTransaction(connection, id, answer.producerId(), answer.producerEpoch());
     }
 
     /** The same transaction over another connection. */

@@ -1,0 +1,15 @@
+package io.tollgate.kafka.compat;
+
+import kafka.server.KafkaApis;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.requests.RequestContext;
+import org.apache.kafka.common.resource.ResourceType;
+
+/** Since 4.4: AuthHelper is a Java class in another package. */
+public final class Kafka44Acls implements Acls {
+    @Override
+    public boolean mayWrite(KafkaApis apis, RequestContext client, String transactionalId) {
+        return apis.authHelper().authorize(client, AclOperation.WRITE, ResourceType.TRANSACTIONAL_ID, transactionalId,
+                false, false, 1);
+    }
+}
