@@ -71,6 +71,7 @@ final class Guard implements AutoCloseable {
         this.scheduler = new Scheduler(this::addFault);
         scheduler.every(settings.sweepMs(), this::sweep);
         scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(Clock.nowMs()));
+        liveQuotas.onRaise(new RaiseLog(quota, throttles, faults)::raised);
         liveQuotas.attach(engine, settings);
         delayed.start();
     }

@@ -7,6 +7,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.ObjDoubleConsumer;
+import java.util.function.Predicate;
 
 /**
  * The quotas under {@value #KEY} in the cluster's metadata. This broker gets each change, and hands
@@ -63,6 +65,12 @@ final class LiveQuotas {
     private Tollgate engine;
     private Settings settings;
     private volatile boolean isAvailable = true;
+    private ObjDoubleConsumer<Predicate<String>> raised = (users, perHour) -> { };
+
+    /** @param raised is told whose quota has risen, and the new quota, once the engine has it */
+    synchronized void onRaise(ObjDoubleConsumer<Predicate<String>> raised) {
+        this.raised = raised;
+    }
 
     /** This broker does not hear of changes: the agent lacks a hook. */
     void setUnavailable() {
@@ -91,9 +99,11 @@ final class LiveQuotas {
     synchronized void change(Settings settings) {
         boolean isChanged = this.settings != null && !Objects.equals(settings.defaultRate(), this.settings.defaultRate());
         if (isChanged) {
+            double before = defaultPerHour();
             this.settings = settings;
             if (defaultQuota == null) {
                 applyDefault();
+                tellIfRaised(user -> !quotas.containsKey(user), before, defaultPerHour());
             }
         }
     }
@@ -130,20 +140,24 @@ final class LiveQuotas {
         if (state == State.DISABLED) {
             return;
         }
+        double before = of(user).perHour();
         if (valid == null) {
             remove(user);
         } else if (!valid.equals(quotas.get(user))) {
             put(user, valid);
         }
+        tellIfRaised(user::equals, before, of(user).perHour());
     }
 
     /** @param perHour null if the default user's quota was removed */
     synchronized void setDefault(Double perHour) {
         Double valid = valid(perHour, "the default user");
         if (state != State.DISABLED && (valid == null ? defaultQuota != null : !valid.equals(defaultQuota))) {
+            double before = defaultPerHour();
             defaultQuota = valid;
             if (engine != null) {
                 applyDefault();
+                tellIfRaised(user -> !quotas.containsKey(user), before, defaultPerHour());
             }
         }
     }
@@ -193,6 +207,12 @@ final class LiveQuotas {
     synchronized double defaultPerHour() {
         Double perHour = resolveDefault();
         return perHour == null ? Double.NaN : perHour;
+    }
+
+    private void tellIfRaised(Predicate<String> users, double before, double now) {
+        if (engine != null && now > before) {
+            raised.accept(users, now);
+        }
     }
 
     private void put(String user, double perHour) {

@@ -1,7 +1,9 @@
 package io.tollgate.kafka;
 
 import io.tollgate.Decision;
+import io.tollgate.SourceCount;
 import io.tollgate.Tollgate;
+import java.util.List;
 import java.util.function.IntToLongFunction;
 
 /**
@@ -91,6 +93,19 @@ final class ProducerIdQuota {
             }
             return sharedBySource ? engine.awaitFrom(handle, source(client), ahead, nowMs) : engine.await(handle, ahead, nowMs);
         }));
+    }
+
+    /** How many new producer IDs the user's busiest source could bring now, up to {@code most}. Charges nothing. */
+    int atOnce(String user, int most, long nowMs) {
+        int handle = users.intern(user, nowMs);
+        List<SourceCount> sources = engine.sources(handle, nowMs);
+        long busiest = sources == null || sources.isEmpty() ? 0 : sources.get(0).source();
+        int ahead = 0;
+        while (ahead < most && Decision.isNew(sharedBySource
+                ? engine.awaitFrom(handle, busiest, ahead, nowMs) : engine.await(handle, ahead, nowMs))) {
+            ahead++;
+        }
+        return ahead;
     }
 
     Sender sender(String user, Client client) {

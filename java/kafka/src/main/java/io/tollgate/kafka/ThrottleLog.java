@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 
 /**
  * Writes who is throttled into the broker's log. A user's first throttled request is logged at
@@ -171,6 +172,11 @@ final class ThrottleLog {
         } catch (Throwable e) {
             faults.add(e);
         }
+    }
+
+    /** The users that were throttled within the last minute or two. */
+    Stream<String> recentUsers() {
+        return users.keySet().stream();
     }
 
     /** Users in the map. */
