@@ -300,6 +300,10 @@ public final class BrokerProcess implements AutoCloseable {
         return port;
     }
 
+    public int jmxPort() {
+        return jmxPort;
+    }
+
     public int controllerPort() {
         return controllerPort;
     }

@@ -1,0 +1,78 @@
+package io.tollgate.it.memory;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.fail;
+
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.BuildTree;
+import io.tollgate.it.broker.ChildProcess;
+import io.tollgate.it.broker.KafkaTool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Runs the commands of docs/out-of-memory.md, in a directory that looks like Kafka's. */
+final class IncidentPage {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+
+    private final BrokerProcess broker;
+    private final Path home;
+    private final int heapMb;
+    private final List<String> blocks;
+    private final Set<String> notRun;
+
+    IncidentPage(BrokerProcess broker, int heapMb, Path home) throws Exception {
+        this.broker = broker;
+        this.home = home;
+        this.heapMb = heapMb;
+        String page = Files.readString(BuildTree.repository().resolve("docs/out-of-memory.md"));
+        blocks = Stream.of(page.split("```sh\n")).skip(1).map(rest -> rest.split("\n```")[0]).toList();
+        notRun = new HashSet<>(blocks);
+        Files.createSymbolicLink(home.resolve("config"), broker.logFile().getParent());
+        Files.createSymbolicLink(home.resolve("logs"), broker.logFile().getParent());
+        script("kafka-configs.sh", KafkaTool.command(broker.kafkaVersion(), "kafka.admin.ConfigCommand"));
+        script("kafka-jmx.sh", KafkaTool.command(broker.kafkaVersion(), "kafka.tools.JmxTool"));
+        script("tollgate", List.of(BuildTree.repository().resolve("target/release/tollgate").toString()));
+    }
+
+    private void script(String name, List<String> command) throws IOException {
+        Path script = Files.createDirectories(home.resolve("bin")).resolve(name);
+        Files.writeString(script, "#!/bin/sh\nexec '" + String.join("' '", command) + "' \"$@\"\n");
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
+    }
+
+    /** Runs the one block that contains {@code words}, and returns what it printed. */
+    String run(String words) throws Exception {
+        return run(words, "");
+    }
+
+    /** @param more is appended to the command */
+    String run(String words, String more) throws Exception {
+        List<String> found = blocks.stream().filter(block -> block.contains(words)).toList();
+        assertEquals(1, found.size(), "blocks with " + words);
+        notRun.remove(found.get(0));
+        String command = found.get(0).replace("localhost:9092", broker.bootstrap())
+                .replace("localhost:9999", "127.0.0.1:" + broker.jmxPort())
+                .replace("/var/lib/kafka/data", "'" + broker.data() + "'")
+                .replace("--heap 6G", "--heap " + heapMb + "M") + more;
+        Path output = Files.createTempFile(home, "output", ".txt");
+        ChildProcess shell = ChildProcess.start(
+                List.of("bash", "-euo", "pipefail", "-c", "PATH=$PWD/bin:$PATH; " + command), home, output);
+        if (!shell.waitFor(PATIENCE)) {
+            shell.signal("KILL");
+            fail(command + " has not ended: " + Files.readString(output));
+        }
+        assertEquals(0, shell.exitCode(), command + ": " + Files.readString(output));
+        return Files.readString(output).strip();
+    }
+
+    Set<String> notRun() {
+        return notRun;
+    }
+}
