@@ -84,3 +84,35 @@ tests:
             exp_annotations:
               summary: "Tollgate lets 2% of one user's new producer IDs pass uncharged on b"
               description: "This is more than ten times the default limit of 0.1 %, because a filter found no memory to grow. Raise producer.id.quota.max.memory.bytes."
+
+  - name: producer IDs in a heap of 1 GB
+    interval: 1m
+    input_series:
+      # 100 new producers a minute, each in 100 partitions.
+      - series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="flood"}'
+        values: '0+10000x180'
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="flood", area="heap"}', values: '1000000000x180' }
+      # It loads its entries at once.
+      - series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="restarted"}'
+        values: '0x30 600000x150'
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="restarted", area="heap"}', values: '1000000000x180' }
+      # 1,000 clients restart within 20 minutes, each in 20 partitions.
+      - series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="deployed"}'
+        values: '20000x20 20000+1000x20 40000x140'
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="deployed", area="heap"}', values: '1000000000x180' }
+      # It is too full, but does not grow.
+      - series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="full"}'
+        values: '1500000x180'
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="full", area="heap"}', values: '1000000000x180' }
+    promql_expr_test:
+      - expr: 'max by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[3h]))'
+        eval_time: 15m
+        exp_samples:
+          - { labels: '{alertname="TollgateProducerIdsGrowing", instance="flood"}', value: 1 }
+          - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="full"}', value: 1 }
+      - expr: 'max by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[3h]))'
+        eval_time: 3h
+        exp_samples:
+          - { labels: '{alertname="TollgateProducerIdsGrowing", instance="flood"}', value: 1 }
+          - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="full"}', value: 1 }
+          - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="flood"}', value: 1 }

@@ -4,6 +4,29 @@
 groups:
   - name: tollgate
     rules:
+      # The first two alerts need only the exporter, and no agent. An entry takes up to 440 bytes.
+      - alert: TollgateProducerIdsFillHeap
+        expr: >-
+          440 * kafka_server_replicamanager_produceridcount
+          / on (job, instance) jvm_memory_max_bytes{area="heap"} > 0.5
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Producer IDs take up to {{ $value | humanizePercentage }} of the heap of {{ $labels.instance }}"
+          description: "A restart alone does not help: the broker loads them again. Follow docs/out-of-memory.md."
+
+      - alert: TollgateProducerIdsGrowing
+        expr: >-
+          440 * predict_linear(kafka_server_replicamanager_produceridcount[5m], 4 * 3600)
+          / on (job, instance) jvm_memory_max_bytes{area="heap"} > 0.5
+          and on (job, instance) delta(kafka_server_replicamanager_produceridcount[5m]) > 0
+        # Twice the range, so that one step is no alert: a broker starts, or gets more partitions.
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "At this rate, producer IDs take half of the heap of {{ $labels.instance }} within four hours"
+          description: "Most likely a client creates producers in a loop. Follow docs/out-of-memory.md."
+
       - alert: TollgateNotRunning
         # Only brokers have the second metric. The agent does nothing on a controller.
         expr: up{job="kafka"} == 1 and on (job, instance) kafka_server_replicamanager_produceridcount unless on (job, instance) tollgate_mode

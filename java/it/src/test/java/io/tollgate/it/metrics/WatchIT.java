@@ -227,7 +227,7 @@ class WatchIT {
             assertEquals("alice", fullest.get("metric").get("user").asText());
             assertEquals(label(EVE), prometheus.query("tollgate_user_tokens{user=~\"CN=eve.*\"}").get(0).get("metric").get("user").asText());
             Map<String, String> states = states(prometheus);
-            assertEquals(9, states.size(), states.toString());
+            assertEquals(11, states.size(), states.toString());
             // alice and eve have used up their quotas, and alice is throttled. Nothing else is
             // wrong.
             assertEquals("pending", states.remove("TollgateUserThrottled"));
