@@ -220,25 +220,28 @@ fn a_quota_cleared_while_its_name_is_interned_is_gone() {
     });
 }
 
-/// The quota that was stored last must be in force.
+/// The quota that was stored last must be in force, also if the principal had it before.
 #[test]
 fn of_two_quotas_set_at_once_the_stored_one_holds() {
-    explore(3, || {
-        let engine = engine(config(2).default_quota(quota(4)));
-        let alice = engine.intern("alice", 0);
-        race(
-            &engine,
-            [
-                Box::new(|engine| engine.set_quota("alice", quota(2), 0).unwrap()),
-                Box::new(|engine| engine.set_quota("alice", quota(3), 0).unwrap()),
-            ],
-        );
-        let in_force = engine.stats(alice, 0).unwrap().quota_per_hour;
-        // A new principal gets the quota that is stored.
-        assert_eq!(engine.sweep(3 * WINDOW).principals, 1);
-        let anew = engine.intern("alice", 3 * WINDOW);
-        assert_eq!(engine.stats(anew, 3 * WINDOW).unwrap().quota_per_hour, in_force);
-    });
+    for before in [3, 4] {
+        explore(3, move || {
+            let engine = engine(config(2));
+            engine.set_quota("alice", quota(before), 0).unwrap();
+            let alice = engine.intern("alice", 0);
+            race(
+                &engine,
+                [
+                    Box::new(|engine| engine.set_quota("alice", quota(2), 0).unwrap()),
+                    Box::new(|engine| engine.set_quota("alice", quota(3), 0).unwrap()),
+                ],
+            );
+            let in_force = engine.stats(alice, 0).unwrap().quota_per_hour;
+            // A new principal gets the quota that is stored.
+            assert_eq!(engine.sweep(3 * WINDOW).principals, 1);
+            let anew = engine.intern("alice", 3 * WINDOW);
+            assert_eq!(engine.stats(anew, 3 * WINDOW).unwrap().quota_per_hour, in_force);
+        });
+    }
 }
 
 /// A principal gets its own quota while another thread brings it a new default.

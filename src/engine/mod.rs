@@ -344,7 +344,7 @@ impl Engine {
         let next = |principal: &Principal| {
             // Read after the principal: if another thread has applied a newer one, the swap fails.
             let own = self.registry.own_quota(name);
-            principal.with_quota(own, now_ms, &self.shared).filter(|_| principal.id == id)
+            (principal.id == id).then(|| principal.with_quota(own, now_ms, &self.shared))
         };
         slot.change(next);
     }

@@ -46,7 +46,7 @@ impl Model {
         let held = budget.reserve_for_principal(Principal::bytes_for("p", limiter)).unwrap();
         let principal = Principal::new((ID, "p".into()), held, 0, None, 0, &shared, &budget).0;
         let slot = Slot::vacant();
-        slot.move_in(principal.with_quota(Some(quota(tokens)), 0, &shared).unwrap(), 0);
+        slot.move_in(principal.with_quota(Some(quota(tokens)), 0, &shared), 0);
         Self { slot, shared, budget }
     }
 
@@ -73,7 +73,7 @@ impl Model {
 
     /// Like `Engine::set_quota`, with `tokens` in a window.
     pub fn set_quota(&self, tokens: Option<u32>, now_ms: u64) {
-        self.slot.change(|principal| principal.with_quota(Some(quota(tokens)), now_ms, &self.shared));
+        self.slot.change(|principal| Some(principal.with_quota(Some(quota(tokens)), now_ms, &self.shared)));
     }
 
     /// Tokens left.

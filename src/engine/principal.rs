@@ -170,21 +170,16 @@ impl Principal {
         }
     }
 
-    /// The principal with the quota that is set for its name. `None` if it has that already.
-    pub(crate) fn with_quota(
-        &self,
-        own: Option<Option<Quota>>,
-        now_ms: u64,
-        shared: &Shared,
-    ) -> Option<Self> {
+    /// The principal with the quota that is set for its name.
+    pub(crate) fn with_quota(&self, own: Option<Option<Quota>>, now_ms: u64, shared: &Shared) -> Self {
         let (quota, origin) = shared.default_quota.load().unless(own);
         let gate = if self.is_new {
             // Nobody has called it yet.
             Gate::new(quota, origin, shared.terms(), now_ms, None)
         } else {
-            self.gate.changed(quota, origin, shared.terms(), now_ms)?
+            self.gate.changed(quota, origin, shared.terms(), now_ms).unwrap_or_else(|| self.gate.clone())
         };
-        Some(Self { gate, is_new: false, ..self.clone() })
+        Self { gate, is_new: false, ..self.clone() }
     }
 
     pub(crate) fn has_source_counts(&self) -> bool {
