@@ -81,10 +81,6 @@ pub mod ffi;
 #[cfg(all(feature = "jni", not(tollgate_loom)))]
 mod jni;
 
-#[cfg(tollgate_loom)]
-#[doc(hidden)]
-pub use engine::model;
-
 pub use config::{Config, ConfigBuilder};
 pub use decision::{
     Decision, Touch, KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STALE, KIND_THROTTLED,

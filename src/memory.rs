@@ -3,7 +3,7 @@
 //! Bytes are reserved before they are allocated, and given back when the allocation is dropped. So
 //! `used` is never below what is held, and never above the limit.
 
-use crate::sync::{step, Arc, AtomicU64, Ordering::Relaxed, Tracked};
+use crate::sync::{step, Arc, AtomicU64, Ordering::Relaxed};
 
 /// A limit and what is used of it.
 pub(crate) struct Budget {
@@ -47,11 +47,7 @@ impl Budget {
                 used.checked_add(bytes).filter(|&used| used <= budget.limit)
             })
             .ok()
-            .map(|_| Reservation {
-                budget: Arc::clone(budget),
-                bytes: AtomicU64::new(bytes),
-                _tracked: Tracked::new(),
-            })
+            .map(|_| Reservation { budget: Arc::clone(budget), bytes: AtomicU64::new(bytes) })
     }
 }
 
@@ -62,7 +58,6 @@ pub(crate) struct Reservation {
     budget: Arc<Budget>,
     /// With the bit `LEAVING` once only readers hold them.
     bytes: AtomicU64,
-    _tracked: Tracked,
 }
 
 impl Reservation {

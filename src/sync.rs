@@ -48,15 +48,6 @@ mod real {
         }
     }
 
-    /// Lets a model checker find memory that is never dropped.
-    pub(crate) struct Tracked;
-
-    impl Tracked {
-        pub(crate) fn new() -> Self {
-            Self
-        }
-    }
-
     /// Waits for a few instructions of another thread: spins and yields for some microseconds, then
     /// sleeps. A thread of real-time priority that only yielded would keep the other one off the
     /// processor.

@@ -1,8 +1,28 @@
 //! Runs the models; see README.md. Empty unless built with `--cfg tollgate_loom`.
+#![cfg(tollgate_loom)]
+
+use tollgate::{Config, ConfigBuilder, Quota};
+
+/// The window of the models, in their own milliseconds.
+pub const WINDOW: u64 = 1000;
+/// The layer period of the models.
+pub const PERIOD: u64 = 250;
+
+/// The quota under which `tokens` come in a window.
+#[must_use]
+pub fn quota(tokens: u32) -> Option<Quota> {
+    Quota::per_hour(f64::from(tokens) * 3_600_000.0 / WINDOW as f64, 1.0).ok()
+}
+
+/// The settings of a small engine.
+#[must_use]
+pub fn config(max_principals: u32) -> ConfigBuilder {
+    Config::builder().seed(1).window_ms(WINDOW).max_principals(max_principals).max_memory_bytes(1 << 16)
+}
 
 /// Runs `model` in every interleaving with at most `preemptions` forced switches, and prints the
 /// number of interleavings. `LOOM_MAX_PREEMPTIONS` overrides `preemptions`.
-#[cfg(all(tollgate_loom, not(tollgate_shuttle)))]
+#[cfg(not(tollgate_shuttle))]
 pub fn explore(preemptions: usize, model: impl Fn() + Sync + Send + 'static) {
     use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
     use std::sync::Arc;
@@ -22,7 +42,7 @@ pub fn explore(preemptions: usize, model: impl Fn() + Sync + Send + 'static) {
 
 /// Runs the racers at once. Each has a thread of its own, because loom does not look for races with
 /// the thread that runs the model's body.
-#[cfg(all(tollgate_loom, not(tollgate_shuttle)))]
+#[cfg(not(tollgate_shuttle))]
 pub fn race<S: Send + Sync + 'static, T: 'static, const N: usize>(
     shared: &loom::sync::Arc<S>,
     racers: [fn(&S) -> T; N],
@@ -35,7 +55,6 @@ pub fn race<S: Send + Sync + 'static, T: 'static, const N: usize>(
         .map(|thread| thread.join().unwrap())
 }
 
-#[cfg(tollgate_loom)]
 fn name() -> String {
     std::thread::current().name().unwrap_or("a model").to_owned()
 }

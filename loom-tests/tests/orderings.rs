@@ -1,18 +1,43 @@
-//! One principal: calls, a sweep and an eviction that replace its value. Each test is named after a
+//! One principal: calls and sweeps that replace its value. Each test is named after a
 //! race, and checks what it must not lose.
 #![cfg(all(tollgate_loom, not(tollgate_shuttle)))]
 
 use loom::sync::Arc;
-use tollgate::model::{Model, PERIOD, WINDOW};
 use tollgate::Decision::{self, Admitted, Known, Stale};
-use tollgate::{Limiter, Touch};
-use tollgate_loom_tests::{explore, race};
+use tollgate::{Engine, PrincipalId, Stats, Touch};
+use tollgate_loom_tests::{config, explore, quota, race, PERIOD, WINDOW};
+
+/// An engine and its only principal.
+struct Model(Engine, PrincipalId);
+
+impl Model {
+    fn track(&self, pid: u64, now_ms: u64) -> Decision {
+        self.0.track(self.1, pid, now_ms)
+    }
+
+    fn touch(&self, pid: u64, now_ms: u64) -> Touch {
+        self.0.touch(self.1, pid, now_ms)
+    }
+
+    fn contains(&self, pid: u64, now_ms: u64) -> bool {
+        self.0.contains(self.1, pid, now_ms)
+    }
+
+    fn stats(&self, now_ms: u64) -> Stats {
+        self.0.stats(self.1, now_ms).unwrap()
+    }
+
+    fn retire(&self, now_ms: u64) -> bool {
+        self.0.sweep(now_ms).principals == 1
+    }
+}
 
 /// The exact set holds two IDs. So with three, new ones go to a layer.
 fn model(tokens: u32, pids: std::ops::Range<u64>) -> Arc<Model> {
-    let model = Arc::new(Model::new(Some(tokens), Limiter::TokenBucket));
-    pids.for_each(|pid| assert_eq!(model.track(pid, 0), Admitted));
-    model
+    let engine = Engine::new(config(1).default_quota(quota(tokens)).build().unwrap());
+    let id = engine.intern("alice", 0);
+    pids.for_each(|pid| assert_eq!(engine.track(id, pid, 0), Admitted));
+    Arc::new(Model(engine, id))
 }
 
 fn admitted(decisions: &[Decision]) -> usize {
@@ -30,7 +55,7 @@ fn racers_on_one_new_id() {
             [|model| [Known, model.track(7, 0)], |model| [model.track(8, 0), model.track(7, 0)]],
         );
         assert_eq!(admitted(decisions.as_flattened()), 2, "{decisions:?}");
-        assert_eq!(model.tokens(0), 3.0);
+        assert_eq!(model.stats(0).tokens, 3.0);
         assert!(model.contains(7, 0) && model.contains(8, 0));
     });
 }
@@ -40,10 +65,10 @@ fn racers_on_one_new_id() {
 fn racers_on_one_new_id_across_a_rotation() {
     explore(2, || {
         let model = model(8, 1..4);
-        let before = model.tokens(PERIOD);
+        let before = model.stats(PERIOD).tokens;
         let decisions = race(&model, [|model| model.track(7, PERIOD - 1), |model| model.track(7, PERIOD)]);
         assert_eq!(admitted(&decisions), 1, "{decisions:?}");
-        assert!((before - model.tokens(PERIOD) - 1.0).abs() < 1e-6);
+        assert!((before - model.stats(PERIOD).tokens - 1.0).abs() < 1e-6);
         assert!(model.contains(7, PERIOD));
     });
 }
@@ -57,7 +82,7 @@ fn re_record_against_rotation() {
         assert_eq!(decisions, [Known, Admitted]);
         // Known at PERIOD, so it must be known until three periods later.
         assert!(model.contains(1, 4 * PERIOD));
-        assert_eq!(model.admitted(PERIOD), 4);
+        assert_eq!(model.stats(PERIOD).admitted, 4);
     });
 }
 
@@ -77,7 +102,7 @@ fn an_admission_against_a_sweep() {
         ) {
             // The ID must not be admitted into a principal that is gone, and no call may be refused
             // without need.
-            [Idle::Called(Admitted), Idle::Retired(false)] => assert_eq!(model.admitted(WINDOW), 1),
+            [Idle::Called(Admitted), Idle::Retired(false)] => assert_eq!(model.stats(WINDOW).admitted, 1),
             [Idle::Called(Stale), Idle::Retired(true)] => {}
             [Idle::Called(decision), Idle::Retired(retired)] => panic!("{decision:?}, retired {retired}"),
             _ => unreachable!(),
@@ -123,6 +148,8 @@ fn a_re_record_against_a_sweep() {
         ) {
             [Idle::Touched(Touch::Known), Idle::Retired(false)]
             | [Idle::Touched(Touch::Stale), Idle::Retired(true)] => {}
+            // The sweep's time came first, and by that time the ID has expired.
+            [Idle::Touched(Touch::New), Idle::Retired(_)] => assert!(!model.contains(7, WINDOW)),
             [Idle::Touched(touch), Idle::Retired(retired)] => panic!("{touch:?}, retired {retired}"),
             _ => unreachable!(),
         }

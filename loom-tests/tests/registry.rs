@@ -1,25 +1,13 @@
-//! A whole engine: names, slots and handles, quotas by name, and memory for all. Each test is named
-//! after what must hold.
+//! Names, slots and handles, and quotas by name. Each test is named after what must hold.
 #![cfg(all(tollgate_loom, not(tollgate_shuttle)))]
 
 use loom::sync::Arc;
 use loom::thread;
-use tollgate::model::{free_replaced, PERIOD, WINDOW};
 use tollgate::Decision::{self, Admitted, Known, Stale};
-use tollgate::{Config, ConfigBuilder, Engine, PrincipalId, Quota};
-use tollgate_loom_tests::explore;
-
-fn quota(tokens: u32) -> Option<Quota> {
-    // The rate at which that many tokens come in a window.
-    Some(Quota::per_hour(f64::from(tokens) * 3_600_000.0 / WINDOW as f64, 1.0).unwrap())
-}
-
-fn config(max_principals: u32) -> ConfigBuilder {
-    Config::builder().seed(1).window_ms(WINDOW).max_principals(max_principals).max_memory_bytes(1 << 16)
-}
+use tollgate::{ConfigBuilder, Engine, PrincipalId};
+use tollgate_loom_tests::{config, explore, quota, WINDOW};
 
 fn engine(builder: ConfigBuilder) -> Arc<Engine> {
-    free_replaced(false);
     Arc::new(Engine::new(builder.build().unwrap()))
 }
 
@@ -261,65 +249,6 @@ fn a_quota_set_while_the_default_is_followed_holds() {
         let stats = engine.stats(alice, 0).unwrap();
         assert_eq!(stats.quota_per_hour, quota(6).unwrap().rate_per_hour());
         assert!((stats.tokens - 3.0).abs() < 1e-6, "{} tokens", stats.tokens);
-    });
-}
-
-/// Two principals that have outgrown their small sets, within `max_memory_bytes`.
-fn two_grown(max_memory_bytes: u64) -> (Arc<Engine>, [PrincipalId; 2]) {
-    free_replaced(true);
-    let config = config(2).max_memory_bytes(max_memory_bytes).default_quota(quota(8));
-    let engine = Engine::new(config.build().unwrap());
-    let ids = ["alice", "bob"].map(|name| {
-        let id = engine.intern(name, 0);
-        (0..3).for_each(|pid| assert_eq!(engine.track(id, pid, 0), Admitted));
-        id
-    });
-    (Arc::new(engine), ids)
-}
-
-/// Two callers each need a layer for their own principal, and there is room for one.
-#[test]
-fn two_calls_evict_for_their_layers() {
-    let sizes = std::sync::Arc::new(std::sync::Mutex::new((0, 0, 1 << 16)));
-    let found = std::sync::Arc::clone(&sizes);
-    // The size of a layer depends on the limit. A few steps find the right limit, once for all
-    // interleavings.
-    explore(0, move || {
-        for _ in 0..4 {
-            let limit = found.lock().unwrap().2;
-            let (alone, [alice, _]) = two_grown(limit);
-            let used = alone.totals(0).memory_bytes;
-            assert_eq!(alone.track(alice, 9, PERIOD), Admitted);
-            let layer = alone.totals(PERIOD).memory_bytes - used;
-            *found.lock().unwrap() = (used, layer, used + layer + layer / 4);
-        }
-    });
-    let (used, layer, limit) = *sizes.lock().unwrap();
-    explore(1, move || {
-        let (engine, [alice, bob]) = two_grown(limit);
-        let decisions = race(
-            &engine,
-            [alice, bob].map(|id| -> Racer<Decision> {
-                Box::new(move |engine| {
-                    let decision = engine.track(id, 9, PERIOD);
-                    assert!(engine.totals(PERIOD).memory_bytes <= limit);
-                    decision
-                })
-            }),
-        );
-        assert_eq!(decisions, [Admitted, Admitted]);
-        let totals = engine.totals(PERIOD);
-        assert!(totals.evicted_layers > 0);
-        // Every byte that is held belongs to a layer. Layers that lost a race are free again.
-        assert_eq!(totals.memory_bytes, used + (totals.stats.layers - 2) * layer);
-        for id in [alice, bob] {
-            // Eight tokens, less three, plus two that come in a quarter of the window, less one.
-            assert!((tokens(&engine, id, PERIOD) - 6.0).abs() < 1e-6);
-            let stats = engine.stats(id, PERIOD).unwrap();
-            assert_eq!(stats.admitted, 4);
-            // The ID is in the newest layer, full or not, unless that was evicted too.
-            assert!(engine.contains(id, 9, PERIOD) || stats.layers == 0);
-        }
     });
 }
 

@@ -32,8 +32,6 @@ use crate::sync::{
 
 mod free;
 mod known;
-#[cfg(tollgate_loom)]
-pub mod model;
 mod names;
 mod principal;
 mod registry;

@@ -14,58 +14,15 @@
     reason = "the methods are called like those that they stand in for"
 )]
 
-use std::cell::Cell;
 use std::ops::Deref;
 use std::sync::Mutex;
 use Ordering::{AcqRel, Acquire};
 
+pub(crate) use checker::sync::atomic::{fence, AtomicU32, AtomicU64, Ordering};
 #[cfg(not(tollgate_shuttle))]
-mod checker {
-    use loom::alloc::Track;
-    pub(crate) use loom::sync::atomic::{fence, AtomicU32, AtomicU64, Ordering};
-    pub(super) use loom::thread::yield_now;
-
-    /// loom fails a model if one of these is not dropped at its end.
-    pub(crate) struct Tracked(#[allow(dead_code, reason = "held to be dropped")] Track<()>);
-
-    impl Tracked {
-        pub(crate) fn new() -> Self {
-            Self(Track::new(()))
-        }
-    }
-}
-
+use loom as checker;
 #[cfg(tollgate_shuttle)]
-mod checker {
-    pub(crate) use shuttle::sync::atomic::{fence, AtomicU32, AtomicU64, Ordering};
-    pub(super) use shuttle::thread::yield_now;
-
-    pub(crate) struct Tracked;
-
-    impl Tracked {
-        pub(crate) fn new() -> Self {
-            Self
-        }
-    }
-}
-
-use checker::yield_now;
-pub(crate) use checker::{fence, AtomicU32, AtomicU64, Ordering, Tracked};
-
-thread_local! {
-    /// Set for all threads of a model: one real thread runs them.
-    static FREES: Cell<bool> = const { Cell::new(cfg!(tollgate_shuttle)) };
-}
-
-/// Whether a replaced value is dropped with its last reader, as in the libraries, or kept with its
-/// cell.
-///
-/// Models of orderings keep it: a load may then return any value that its ordering allows. Models
-/// of memory drop it, to get the memory back. A load that finds its value gone then takes the
-/// newest one. shuttle's loads are never old, so it always drops.
-pub(crate) fn free_replaced(frees: bool) {
-    FREES.set(frees);
-}
+use shuttle as checker;
 
 /// A loaded value, and its number in the cell.
 pub(crate) struct Guard<T>(u64, T);
@@ -90,15 +47,9 @@ impl<T: Clone> Swap<T> {
     }
 
     pub(crate) fn load(&self) -> Guard<T> {
-        let mut number = self.current.load(Acquire);
-        loop {
-            let value = self.values.lock().unwrap()[number as usize].clone();
-            if let Some(value) = value {
-                return Guard(number, value);
-            }
-            // It is gone, so this finds the newest one.
-            number = self.current.compare_exchange(NOWHERE, NOWHERE, Acquire, Acquire).unwrap_err();
-        }
+        let number = self.current.load(Acquire);
+        let value = self.values.lock().unwrap()[number as usize].clone();
+        value.map_or_else(|| self.load(), |value| Guard(number, value))
     }
 
     fn add(&self, value: T) -> u64 {
@@ -107,38 +58,26 @@ impl<T: Clone> Swap<T> {
         values.len() as u64 - 1
     }
 
-    fn take(&self, number: u64) {
-        let taken = self.values.lock().unwrap()[number as usize].take();
-        drop(taken);
-    }
-
+    /// loom keeps each value, because a late load may still return it. shuttle's loads are never
+    /// late, so there a value goes with its last reader, as in arc-swap.
     fn retire(&self, number: u64) {
-        if FREES.get() {
-            self.take(number);
+        if cfg!(tollgate_shuttle) {
+            let _dropped_without_the_mutex = self.values.lock().unwrap()[number as usize].take();
         }
     }
 
     pub(crate) fn store(&self, value: T) {
-        let to = self.add(value);
         // arc-swap stores by an exchange too.
-        let from = self.current.swap(to, AcqRel);
-        self.retire(from);
+        self.retire(self.current.swap(self.add(value), AcqRel));
     }
 
     pub(crate) fn replace(&self, current: &Guard<T>, next: T) -> Result<(), Guard<T>> {
-        let to = self.add(next);
-        if self.current.compare_exchange(current.0, to, AcqRel, Acquire).is_ok() {
-            self.retire(current.0);
-            return Ok(());
-        }
-        // No other thread has seen it.
-        self.take(to);
-        Err(self.load())
+        let next = self.add(next);
+        let replaced = self.current.compare_exchange(current.0, next, AcqRel, Acquire);
+        self.retire(replaced.unwrap_or(next));
+        replaced.map(drop).map_err(|_| self.load())
     }
 }
-
-/// Stands for no value.
-const NOWHERE: u64 = u64::MAX;
 
 pub(crate) struct Wait;
 
@@ -148,11 +87,10 @@ impl Wait {
     }
 
     pub(crate) fn pause(&self) {
-        yield_now();
+        checker::thread::yield_now();
     }
 
     /// In a model no thread is ever gone.
-    #[allow(clippy::unused_self, reason = "called like the real one")]
     pub(crate) fn has_slept(&self, _times: u32) -> bool {
         false
     }

@@ -9,25 +9,14 @@ use shuttle::rand::{thread_rng, Rng};
 use shuttle::thread;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
-use tollgate::model::{PERIOD, WINDOW};
 use tollgate::Decision::{self, Admitted, Known, Stale};
-use tollgate::{Config, ConfigBuilder, Engine, PrincipalId, Quota};
-use tollgate_loom_tests::shuffle;
+use tollgate::{ConfigBuilder, Engine, PrincipalId};
+use tollgate_loom_tests::{quota, shuffle, PERIOD, WINDOW};
 
 const NAMES: [&str; 3] = ["alice", "bob", "carol"];
 
-fn quota(tokens: u32) -> Option<Quota> {
-    // The rate at which that many tokens come in a window.
-    Some(Quota::per_hour(f64::from(tokens) * 3_600_000.0 / WINDOW as f64, 1.0).unwrap())
-}
-
 fn config(max_principals: u32) -> ConfigBuilder {
-    Config::builder()
-        .seed(7)
-        .window_ms(WINDOW)
-        .false_positive_rate(1e-6)
-        .max_principals(max_principals)
-        .max_memory_bytes(1 << 16)
+    tollgate_loom_tests::config(max_principals).seed(7).false_positive_rate(1e-6)
 }
 
 fn record(builder: ConfigBuilder) -> Arc<Record> {
@@ -278,6 +267,56 @@ fn memory_stays_within_its_limit() {
     let evicted = EVICTED.load(Relaxed);
     assert!(evicted > 0);
     println!("{evicted} layers evicted");
+}
+
+/// Two principals that have outgrown their small sets, within `max_memory_bytes`.
+fn two_grown(max_memory_bytes: u64) -> (Arc<Engine>, [PrincipalId; 2]) {
+    let config = tollgate_loom_tests::config(2).max_memory_bytes(max_memory_bytes).default_quota(quota(8));
+    let engine = Engine::new(config.build().unwrap());
+    let ids = ["alice", "bob"].map(|name| {
+        let id = engine.intern(name, 0);
+        (0..3).for_each(|pid| assert_eq!(engine.track(id, pid, 0), Admitted));
+        id
+    });
+    (Arc::new(engine), ids)
+}
+
+/// Two callers each need a layer for their own principal, and there is room for one.
+#[test]
+fn two_calls_evict_for_their_layers() {
+    shuffle(4_000, || {
+        // The size of a layer depends on the limit. A few steps find the right limit.
+        let (used, layer, limit) = (0..4).fold((0, 0, 1 << 16), |(_, _, limit), _| {
+            let (alone, [alice, _]) = two_grown(limit);
+            let used = alone.totals(0).memory_bytes;
+            assert_eq!(alone.track(alice, 9, PERIOD), Admitted);
+            let layer = alone.totals(PERIOD).memory_bytes - used;
+            (used, layer, used + layer + layer / 4)
+        });
+        let (engine, [alice, bob]) = two_grown(limit);
+        let racers = [alice, bob].map(|id| {
+            let engine = Arc::clone(&engine);
+            thread::spawn(move || {
+                let decision = engine.track(id, 9, PERIOD);
+                assert!(engine.totals(PERIOD).memory_bytes <= limit);
+                decision
+            })
+        });
+        let decisions = racers.map(|racer| racer.join().unwrap());
+        assert_eq!(decisions, [Admitted, Admitted]);
+        let totals = engine.totals(PERIOD);
+        assert!(totals.evicted_layers > 0);
+        // Every byte that is held belongs to a layer. Layers that lost a race are free again.
+        assert_eq!(totals.memory_bytes, used + (totals.stats.layers - 2) * layer);
+        for id in [alice, bob] {
+            // Eight tokens, less three, plus two that come in a quarter of the window, less one.
+            assert!((engine.stats(id, PERIOD).unwrap().tokens - 6.0).abs() < 1e-6);
+            let stats = engine.stats(id, PERIOD).unwrap();
+            assert_eq!(stats.admitted, 4);
+            // The ID is in the newest layer, full or not, unless that was evicted too.
+            assert!(engine.contains(id, 9, PERIOD) || stats.layers == 0);
+        }
+    });
 }
 
 /// A snapshot is taken while calls go on. It must hold everything that was admitted before, and
