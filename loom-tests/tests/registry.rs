@@ -253,39 +253,16 @@ fn a_quota_set_while_the_default_is_followed_holds() {
 }
 
 #[test]
-fn a_charge_that_sees_a_new_default_finds_it() {
-    explore(2, || {
+fn a_default_set_while_a_name_is_interned_holds() {
+    explore(3, || {
         let engine = engine(config(1).default_quota(quota(4)));
-        let alice = engine.intern("alice", 0);
         race(
             &engine,
             [
-                Box::new(move |engine| assert_eq!(engine.track(alice, 7, 0), Admitted)),
+                Box::new(|engine| _ = engine.intern("alice", 0)),
                 Box::new(|engine| engine.set_default_quota(quota(2), 0)),
             ],
         );
-        // One of four tokens is gone, and two are left at most. Or one of two is gone.
-        let left = tokens(&engine, alice, 0);
-        assert!((1.0 - 1e-6..=2.0 + 1e-6).contains(&left), "{left}");
-    });
-}
-
-#[test]
-fn a_default_quota_once_seen_holds_for_all_principals() {
-    explore(2, || {
-        let engine = engine(config(2).default_quota(quota(4)));
-        let (alice, bob) = (engine.intern("alice", 0), engine.intern("bob", 0));
-        race(
-            &engine,
-            [
-                Box::new(move |engine| {
-                    let is_seen =
-                        engine.stats(alice, 0).unwrap().quota_per_hour == quota(1).unwrap().rate_per_hour();
-                    let admitted = [7, 8].map(|pid| engine.track(bob, pid, 0) == Admitted);
-                    assert!(!is_seen || admitted != [true, true], "bob was charged under the old quota");
-                }),
-                Box::new(|engine| engine.set_default_quota(quota(1), 0)),
-            ],
-        );
+        assert_eq!(tokens(&engine, engine.intern("alice", 0), 0), 2.0);
     });
 }

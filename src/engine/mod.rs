@@ -16,12 +16,12 @@
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
 use crate::decision::{Decision, Touch};
 use crate::engine::principal::Principal;
+use crate::engine::quotas::Quotas;
 use crate::engine::registry::Registry;
 use crate::engine::shared::Shared;
 use crate::engine::time::EngineTime;
-use crate::error::ConfigError;
 use crate::memory::{Budget, Held, Reservation, Room};
-use crate::quota::{DefaultQuota, Quota, SourceCount};
+use crate::quota::SourceCount;
 use crate::snapshot::{PrincipalSnapshot, Restored};
 use crate::stats::{Stats, Swept, Totals};
 use crate::sync::{
@@ -34,6 +34,7 @@ mod free;
 mod known;
 mod names;
 mod principal;
+mod quotas;
 mod registry;
 mod restore;
 mod retry;
@@ -56,6 +57,7 @@ pub use principal::PrincipalId;
 pub struct Engine {
     shared: Shared,
     registry: Registry,
+    quotas: Quotas,
     budget: Arc<Budget>,
     time: EngineTime,
     overflow_interns: AtomicU64,
@@ -108,10 +110,11 @@ impl Engine {
         let overflow = (PrincipalId::OVERFLOW, Arc::from(""));
         let (overflow, layers) = Principal::new(overflow, held, 0, saved, time.latest_ms(), &shared, &budget);
         let slot = registry.slot(PrincipalId::OVERFLOW).expect("it has the last slot");
-        slot.move_in(overflow.interned(), saved.map_or(0, |saved| saved.last_call));
+        slot.move_in(overflow, saved.map_or(0, |saved| saved.last_call));
         let layers_left_out = saved.map_or(0, |saved| saved.filter.layers.len() as u64) - layers;
         let engine = Self {
             registry,
+            quotas: Quotas::new(&shared.config),
             shared,
             _fixed: fixed,
             budget,
@@ -122,6 +125,7 @@ impl Engine {
             dropped: LastingCounts::default(),
             returned: LastingCounts::default(),
         };
+        engine.apply_quota(PrincipalId::OVERFLOW);
         (engine, Restored { layers, layers_left_out, ..Restored::default() })
     }
 
@@ -157,7 +161,7 @@ impl Engine {
         };
         // The quota must hold before anyone gets the handle, even if another thread made the
         // principal.
-        self.apply_quota(id, name, now_ms);
+        self.apply_quota_of(name);
         id
     }
 
@@ -191,9 +195,9 @@ impl Engine {
     /// leave for the others. A source that brought none is refused only when all tokens are gone.
     ///
     /// To make that possible, the bucket holds up to twice as much. One source alone can have what
-    /// [`Quota::capacity`] allows at once, and all sources together twice that. The rate is the
-    /// same. With [`Limiter::Windowed`](crate::Limiter::Windowed) sources are counted, but not held
-    /// back.
+    /// [`Quota::capacity`](crate::Quota::capacity) allows at once, and all sources together twice
+    /// that. The rate is the same. With [`Limiter::Windowed`](crate::Limiter::Windowed) sources are
+    /// counted, but not held back.
     ///
     /// A call of [`track`](Self::track) gets the answer that it would get if no call named a
     /// source.
@@ -296,78 +300,6 @@ impl Engine {
     pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
         let now_ms = self.time.at(now_ms);
         self.registry.with(id, |principal| principal.heaviest_sources(now_ms, &self.shared))
-    }
-
-    /// Sets the quota of a name, whether it is interned or not. `None` means no limit.
-    ///
-    /// The quota holds from the next call. It starts with the tokens that the last quota left, even
-    /// if the name had no limit in between.
-    ///
-    /// # Errors
-    /// Returns an error if `max_principals` names have a quota already, or if there is no memory
-    /// for one more.
-    pub fn set_quota(&self, name: &str, quota: Option<Quota>, now_ms: u64) -> Result<(), ConfigError> {
-        self.time.advance(now_ms);
-        if !self.registry.set_own_quota(name, quota, self) {
-            return Err(ConfigError {
-                field: "names with a quota",
-                value: "too many".to_owned(),
-                range: format!(
-                    "at most max_principals = {}, and fit into half of max_memory_bytes = {}",
-                    self.config().max_principals(),
-                    self.config().max_memory_bytes()
-                ),
-            });
-        }
-        if let Some(id) = self.registry.find(name) {
-            // Time may have passed while memory came free.
-            self.apply_quota(id, name, self.time.latest_ms());
-        }
-        Ok(())
-    }
-
-    /// Removes the quota of a name, which puts it back under the default quota.
-    pub fn clear_quota(&self, name: &str, now_ms: u64) {
-        let now_ms = self.time.advance(now_ms);
-        self.registry.clear_own_quota(name);
-        if let Some(id) = self.registry.find(name) {
-            self.apply_quota(id, name, now_ms);
-        }
-    }
-
-    /// Gives a principal the quota that is set for its name. The quota that was set last holds,
-    /// whichever caller applies it last.
-    fn apply_quota(&self, id: PrincipalId, name: &str, now_ms: u64) {
-        let Some(slot) = self.registry.slot(id) else { return };
-        let next = |principal: &Principal| {
-            // Read after the principal: if another thread has applied a newer one, the swap fails.
-            let own = self.registry.own_quota(name);
-            (principal.id == id).then(|| principal.with_quota(own, now_ms, &self.shared))
-        };
-        slot.change(next);
-    }
-
-    /// Sets the quota of the overflow gate, and of all names that have none of their own. `None`
-    /// means no limit.
-    ///
-    /// This visits every principal.
-    pub fn set_default_quota(&self, quota: Option<Quota>, now_ms: u64) {
-        let since_ms = self.time.advance(now_ms);
-        loop {
-            let default = self.shared.default_quota.load();
-            let next = DefaultQuota {
-                quota,
-                version: default.version + 1,
-                since_ms: since_ms.max(default.since_ms),
-            };
-            if self.shared.default_quota.replace(&default, next) {
-                // Not only at each principal's next call: the default may have changed again by
-                // then.
-                let follow = |principal: &Principal| principal.following(&self.shared);
-                self.registry.slots().iter().for_each(|slot| _ = slot.change(follow));
-                return;
-            }
-        }
     }
 
     /// Drops expired layers and idle principals. Call it once per layer period.

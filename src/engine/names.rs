@@ -39,19 +39,18 @@ impl<V: Clone> Names<V> {
         Some(read(value))
     }
 
-    /// Replaces a name's value by what `next` makes of it; `None` removes it. Returns the previous
+    /// Replaces a name's value by what `next` makes of it; `None` removes it. Returns the new
     /// value. Lock-free: `next` runs again if another thread was faster.
     pub(crate) fn update(&self, name: &Arc<str>, mut next: impl FnMut(Option<&V>) -> Option<V>) -> Option<V> {
         let bucket = self.bucket(name);
         loop {
             let held = bucket.load();
             let entries = held.as_deref().map_or(&[][..], |entries| &entries[..]);
-            let before = entries.iter().find(|(held, _)| held == name).map(|(_, value)| value.clone());
-            let after = next(before.as_ref()).map(|value| (Arc::clone(name), value));
+            let after = next(entries.iter().find(|(held, _)| held == name).map(|(_, value)| value));
             let others = entries.iter().filter(|(held, _)| held != name).cloned();
-            let changed: Box<[_]> = others.chain(after).collect();
+            let changed: Box<[_]> = others.chain(after.clone().map(|value| (name.clone(), value))).collect();
             if bucket.replace(&held, (!changed.is_empty()).then(|| Arc::new(changed))).is_ok() {
-                return before;
+                return after;
             }
         }
     }
@@ -66,10 +65,10 @@ mod tests {
         let names = Names::new(1, 7);
         let keys: Vec<Arc<str>> = (0..50).map(|n| format!("name-{n}").into()).collect();
         for (n, key) in keys.iter().enumerate() {
-            assert_eq!(names.update(key, |_| Some(n)), None);
+            assert_eq!(names.update(key, |_| Some(n)), Some(n));
         }
-        for (n, key) in keys.iter().enumerate().step_by(2) {
-            assert_eq!(names.update(key, |_| None), Some(n));
+        for key in keys.iter().step_by(2) {
+            assert_eq!(names.update(key, |_| None), None);
         }
         for (n, key) in keys.iter().enumerate() {
             assert_eq!(names.get(key, |&value| value), (n % 2 == 1).then_some(n));

@@ -10,7 +10,7 @@ use crate::memory::{Budget, Held};
 use crate::quota::gate::{Gate, Refused};
 use crate::quota::sources::{SourceCount, Sources};
 use crate::quota::window::SAMPLES_BYTES;
-use crate::quota::{Limiter, Origin, Quota};
+use crate::quota::Limiter;
 use crate::rate::Sliding;
 use crate::snapshot::PrincipalSnapshot;
 use crate::stats::Stats;
@@ -90,11 +90,11 @@ pub(crate) struct Principal {
     /// finds it applies the quota first.
     pub(crate) is_new: bool,
     pub(crate) ids: Ids,
-    gate: Gate,
+    pub(crate) gate: Gate,
     /// Made for the first new ID whose call names a source.
-    sources: Option<Arc<HeldSources>>,
-    admitted: u64,
-    ghost_hits: u64,
+    pub(crate) sources: Option<Arc<HeldSources>>,
+    pub(crate) admitted: u64,
+    pub(crate) ghost_hits: u64,
     pub(crate) life: Arc<Life>,
 }
 
@@ -135,9 +135,8 @@ impl Principal {
             re_recorded: AtomicU64::new(re_recorded),
             rate: Sliding::new(),
         };
-        let (quota, origin) = shared.default_quota.load().unless(None);
         let left = saved.and_then(|saved| saved.left.clone());
-        let gate = Gate::new(quota, origin, shared.terms(), now_ms, left);
+        let gate = Gate::restored(left, shared.terms(), now_ms);
         let (ids, layers) = saved.map_or_else(
             || (Ids::new(), 0),
             |saved| {
@@ -146,40 +145,6 @@ impl Principal {
         );
         let life = Arc::new(life);
         (Self { id, is_new: true, ids, gate, sources: None, admitted, ghost_hits, life }, layers)
-    }
-
-    /// For a principal that nobody can find before it is complete.
-    pub(crate) fn interned(self) -> Self {
-        Self { is_new: false, ..self }
-    }
-
-    /// The quota in force: with the newest default, unless the principal has its own.
-    fn gate(&self, shared: &Shared) -> Cow<'_, Gate> {
-        if self.gate.origin().is_older_than(Origin::Default { version: shared.default_quota.version() }) {
-            let next = self.gate.following(&shared.default_quota.load(), shared.terms());
-            return next.map_or(Cow::Borrowed(&self.gate), Cow::Owned);
-        }
-        Cow::Borrowed(&self.gate)
-    }
-
-    /// The principal with the newest default quota. `None` if it has that, or one of its own.
-    pub(crate) fn following(&self, shared: &Shared) -> Option<Self> {
-        match self.gate(shared) {
-            Cow::Owned(gate) => Some(Self { gate, ..self.clone() }),
-            Cow::Borrowed(_) => None,
-        }
-    }
-
-    /// The principal with the quota that is set for its name.
-    pub(crate) fn with_quota(&self, own: Option<Option<Quota>>, now_ms: u64, shared: &Shared) -> Self {
-        let (quota, origin) = shared.default_quota.load().unless(own);
-        let gate = if self.is_new {
-            // Nobody has called it yet.
-            Gate::new(quota, origin, shared.terms(), now_ms, None)
-        } else {
-            self.gate.changed(quota, origin, shared.terms(), now_ms).unwrap_or_else(|| self.gate.clone())
-        };
-        Self { gate, is_new: false, ..self.clone() }
     }
 
     pub(crate) fn has_source_counts(&self) -> bool {
@@ -194,7 +159,7 @@ impl Principal {
         now_ms: u64,
         shared: &Shared,
     ) -> Result<Charged, Refused> {
-        let gate = self.gate(shared);
+        let gate = &self.gate;
         let Some(source) = source else {
             return Ok(Charged { gate: gate.charge(None, now_ms)?, sources: self.sources.clone() });
         };
@@ -237,15 +202,10 @@ impl Principal {
         (dropped > 0).then(|| (Self { ids, ..self.clone() }, dropped))
     }
 
-    /// Whether a new principal would equal this one, so that dropping it gives nobody a token.
-    pub(crate) fn is_as_new(&self, now_ms: u64, shared: &Shared) -> bool {
-        self.gate(shared).is_as_new(now_ms)
-    }
-
     /// The shape of its next layer.
     pub(crate) fn next_layer(&self, now_ms: u64, shared: &Shared) -> (u64, Shape) {
         let config = &shared.config;
-        let rate = self.gate(shared).quota().map(|quota| quota.rate_per_hour());
+        let rate = self.gate.quota.map(|quota| quota.rate_per_hour());
         let sizing = if rate.is_some() { &shared.sizing_under_quota } else { &shared.sizing };
         let start_capacity = sizing.start_capacity(rate, config.window_ms(), config.layers());
         self.ids.next_layer(sizing, start_capacity, now_ms, shared.window)
@@ -253,7 +213,7 @@ impl Principal {
 
     /// How long a new ID would wait behind `ahead` others.
     pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32, now_ms: u64, shared: &Shared) -> u64 {
-        let gate = self.gate(shared);
+        let gate = &self.gate;
         let count = source.map(|source| {
             let count =
                 |held: &Arc<HeldSources>| held.counts.count(source, gate.period_ms(shared.terms()), now_ms);
@@ -264,13 +224,13 @@ impl Principal {
 
     /// The sources that brought new IDs recently, the heaviest first.
     pub(crate) fn heaviest_sources(&self, now_ms: u64, shared: &Shared) -> Vec<SourceCount> {
-        let period_ms = self.gate(shared).period_ms(shared.terms());
+        let period_ms = self.gate.period_ms(shared.terms());
         self.sources.as_ref().map_or_else(Vec::new, |held| held.counts.heaviest(period_ms, now_ms))
     }
 
     /// `known` is the slot's Known count.
     pub(crate) fn stats(&self, known: u64, now_ms: u64, shared: &Shared) -> Stats {
-        let (gate, filter) = (self.gate(shared), self.ids.stats(now_ms, shared.window, shared.hasher));
+        let (gate, filter) = (&self.gate, self.ids.stats(now_ms, shared.window, shared.hasher));
         let life = &self.life;
         Stats {
             known: known.wrapping_sub(life.known_before),
@@ -283,7 +243,7 @@ impl Principal {
                 + self.sources.as_ref().map_or(0, |sources| sources.held.bytes()),
             rate_per_hour: life.rate.per_hour(now_ms, shared.config.window_ms()),
             tokens: gate.tokens(now_ms).unwrap_or(f64::NAN),
-            quota_per_hour: gate.quota().map_or(f64::NAN, |quota| quota.rate_per_hour()),
+            quota_per_hour: gate.quota.map_or(f64::NAN, |quota| quota.rate_per_hour()),
             ..filter
         }
     }
@@ -303,7 +263,7 @@ impl Principal {
             is_overflow: self.id == PrincipalId::OVERFLOW,
             last_call: last_call(),
             counts: [stats.known, stats.admitted, stats.throttled, stats.re_recorded, stats.ghost_hits],
-            left: self.gate(shared).left(now_ms),
+            left: self.gate.left(now_ms),
             filter,
         }
     }

@@ -17,14 +17,6 @@
 //! - A principal is stored in its slot before its handle is put into the map. The map's cells
 //!   publish with release and load with acquire, so whoever finds a handle finds its principal
 //!   (loom-tests: `two_callers_intern_one_name`).
-//! - A quota that is set while its name is interned must hold. `intern` puts the name into the map,
-//!   then fences (sequentially consistent), then reads the name's quota. `set_quota` stores the
-//!   quota, then fences, then looks the name up. So one of the two applies it. Whoever applies a
-//!   quota reads it after the principal's value. So if another thread has applied a newer one, the
-//!   swap fails. Nobody gets a handle before that: a caller that finds the name of a new principal
-//!   applies the quota first
-//!   (loom-tests: `a_quota_set_while_its_name_is_interned_holds`,
-//!   `of_two_quotas_set_at_once_the_stored_one_holds`, `a_quota_set_before_a_name_is_found_holds`).
 
 use crate::config::Config;
 use crate::engine::free::FreeSlots;
@@ -32,20 +24,10 @@ use crate::engine::known::KnownCounts;
 use crate::engine::names::Names;
 use crate::engine::principal::{Principal, PrincipalId};
 use crate::engine::slot::Slot;
-use crate::memory::{Budget, Held, Reservation, Room};
-use crate::quota::{Limiter, Quota};
-use crate::sync::{fence, Arc, Ordering::SeqCst};
+use crate::memory::{Budget, Held, Room};
+use crate::quota::Limiter;
+use crate::sync::Arc;
 use std::collections::BinaryHeap;
-
-#[derive(Clone)]
-struct OwnQuota {
-    quota: Option<Quota>,
-    /// The name's place among the quotas and its memory, shared by all quotas that are set for it.
-    held: Arc<(Reservation, Held)>,
-}
-
-/// The bytes of a name with its own quota: key, value, and their place in the map.
-const BYTES_PER_OWN_QUOTA: u64 = 256;
 
 /// An eviction also frees a sixteenth of the memory, so that the next one is not due at once.
 const FREE_AFTER_EVICTION: u64 = 16;
@@ -56,10 +38,6 @@ pub(crate) struct Registry {
     slot_bits: u32,
     names: Names<u32>,
     free: FreeSlots,
-    /// Quotas by name. Their principals may come and go.
-    own_quotas: Names<OwnQuota>,
-    /// Its limit is a number of names, not of bytes.
-    quota_places: Arc<Budget>,
     /// The part of the memory that names and principals may take.
     share: Arc<Budget>,
     known: KnownCounts,
@@ -74,8 +52,6 @@ impl Registry {
             slot_bits: u32::BITS - count.leading_zeros(),
             names: Names::new(count, config.seed()),
             free: FreeSlots::new(count),
-            own_quotas: Names::new(count, config.seed()),
-            quota_places: Arc::new(Budget::new(count.into())),
             share: Arc::new(Budget::new(config.max_memory_bytes() / 2)),
             known: KnownCounts::new(count as usize + 1),
             limiter: config.limiter(),
@@ -154,8 +130,7 @@ impl Registry {
         let name: Arc<str> = Arc::from(name);
         let known_before = self.known.of(number as usize);
         slot.move_in(make((id, Arc::clone(&name)), held, known_before), last_call_ms);
-        let before = self.names.update(&name, |held| Some(*held.unwrap_or(&id.0)));
-        let winner = before.unwrap_or(id.0);
+        let winner = self.names.update(&name, |held| Some(*held.unwrap_or(&id.0)))?;
         if winner != id.0 {
             // No sweep has touched it, because it is new, and no other thread knows the slot.
             slot.move_out();
@@ -174,36 +149,6 @@ impl Registry {
     pub(crate) fn free(&self, principal: &Principal) {
         self.forget(&principal.life.name, principal.id);
         self.free.push(self.slot_of(principal.id) as u32);
-    }
-
-    /// The quota that is set for a name, read after everything that this thread did before.
-    pub(crate) fn own_quota(&self, name: &str) -> Option<Option<Quota>> {
-        fence(SeqCst);
-        self.own_quotas.get(name, |own| own.quota)
-    }
-
-    fn reserve_own_quota(&self, name: &str, room: &impl Room) -> Option<Arc<(Reservation, Held)>> {
-        let place = Budget::reserve(&self.quota_places, 1)?;
-        Some(Arc::new((place, self.reserve(BYTES_PER_OWN_QUOTA + name.len() as u64, room)?)))
-    }
-
-    /// Stores a quota for a name. False if `max_principals` names have one already, or there is no
-    /// memory left for it. A quota that replaces another takes no memory.
-    #[must_use]
-    pub(crate) fn set_own_quota(&self, name: &str, quota: Option<Quota>, room: &impl Room) -> bool {
-        let mut is_stored = false;
-        self.own_quotas.update(&Arc::from(name), |own| {
-            let held = own.map(|own| Arc::clone(&own.held)).or_else(|| self.reserve_own_quota(name, room));
-            is_stored = held.is_some();
-            held.map(|held| OwnQuota { quota, held })
-        });
-        fence(SeqCst); // before the name is looked up
-        is_stored
-    }
-
-    pub(crate) fn clear_own_quota(&self, name: &str) {
-        self.own_quotas.update(&Arc::from(name), |_| None);
-        fence(SeqCst); // before the name is looked up
     }
 
     /// Drops the oldest layers of the largest principals until `bytes` and a little more fit into

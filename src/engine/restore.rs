@@ -77,9 +77,9 @@ impl Engine {
             let (principal, layers) =
                 Principal::new(named, held, known_before, Some(saved), now_ms, &self.shared, room);
             kept = layers;
-            principal.interned()
+            principal
         });
-        id?;
+        self.apply_quota(id?);
         self.count_restored(saved.known());
         Some(kept)
     }

@@ -2,7 +2,7 @@
 
 use crate::config::Config;
 use crate::filter::{Hasher, Lookup, Sizing, Window};
-use crate::quota::{SharedDefault, Terms};
+use crate::quota::Terms;
 
 /// One layer takes at most an eighth of the memory.
 const LARGEST_LAYER: u64 = 8;
@@ -13,7 +13,6 @@ pub(crate) struct Shared {
     pub(crate) sizing: Sizing,
     pub(crate) sizing_under_quota: Sizing,
     pub(crate) hasher: Hasher,
-    pub(crate) default_quota: SharedDefault,
 }
 
 impl Shared {
@@ -25,7 +24,6 @@ impl Shared {
             sizing_under_quota: sizing.under_quota(),
             sizing,
             hasher: Hasher::new(config.seed()),
-            default_quota: SharedDefault::new(config.default_quota()),
             config,
         }
     }

@@ -294,7 +294,7 @@ impl Slot {
             || principal.id == PrincipalId::OVERFLOW
             // Read after the value.
             || shared.window.is_live(self.last_call_ms(), now_ms)
-            || !principal.is_as_new(now_ms, shared);
+            || !principal.gate.is_as_new(now_ms);
         // If it fails, there was a call.
         (!stays && self.principal.replace(&held, None).is_ok()).then_some(held)
     }

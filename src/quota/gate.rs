@@ -21,7 +21,7 @@
 
 use super::bucket::Refill;
 use super::shared::{Level, SharedBucket};
-use super::terms::{DefaultQuota, Limiter, Origin, Quota, Terms};
+use super::terms::{Limiter, Quota, Terms};
 use super::window::{SampleCount, Span, Window};
 use crate::sync::Arc;
 use std::borrow::Cow;
@@ -36,6 +36,10 @@ pub(crate) struct Left {
 }
 
 impl Left {
+    fn full(since_ms: u64) -> Self {
+        Self { since_ms, level: Level::FULL, taken: Vec::new() }
+    }
+
     /// The samples for a windowed limiter. What a bucket had spent becomes one sample, as if all of
     /// it had come last.
     fn taken(&self, span: Span) -> Cow<'_, [SampleCount]> {
@@ -135,10 +139,9 @@ pub(crate) struct Refused {
 }
 
 /// A principal's quota at one moment.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Gate {
-    quota: Option<Quota>,
-    origin: Origin,
+    pub(crate) quota: Option<Quota>,
     /// Counts against the quota. Without one, it is the limiter of the last quota, if there was
     /// one.
     meter: Option<Meter>,
@@ -148,26 +151,10 @@ pub(crate) struct Gate {
 }
 
 impl Gate {
-    /// `left` is what a snapshot says was left.
-    pub(crate) fn new(
-        quota: Option<Quota>,
-        origin: Origin,
-        terms: Terms,
-        now_ms: u64,
-        left: Option<Left>,
-    ) -> Self {
+    /// A gate without a quota, whose first one goes on with what a snapshot says was left.
+    pub(crate) fn restored(left: Option<Left>, terms: Terms, now_ms: u64) -> Self {
         let until_ms = now_ms.saturating_add(terms.window_ms);
-        let restored = left.map(|left| Arc::new(Restored { left, until_ms }));
-        let none = Self { quota: None, origin, meter: None, restored, charged: 0 };
-        none.changed(quota, origin, terms, now_ms).unwrap_or(none)
-    }
-
-    pub(crate) fn quota(&self) -> Option<Quota> {
-        self.quota
-    }
-
-    pub(crate) fn origin(&self) -> Origin {
-        self.origin
+        Self { restored: left.map(|left| Arc::new(Restored { left, until_ms })), ..Self::default() }
     }
 
     /// The limiter in force.
@@ -189,37 +176,19 @@ impl Gate {
         Ok(Self { meter: Some(next), restored, charged, ..*self })
     }
 
-    /// The gate with another quota. `None` if it has this one, or a newer default.
-    pub(crate) fn changed(
-        &self,
-        quota: Option<Quota>,
-        origin: Origin,
-        terms: Terms,
-        now_ms: u64,
-    ) -> Option<Self> {
-        if (self.quota, self.origin) == (quota, origin) || origin.is_older_than(self.origin) {
-            return None;
-        }
-        let Some(new) = quota else { return Some(Self { quota, origin, ..self.clone() }) };
-        let restored = self.restored.as_deref();
-        let corrects = restored.filter(|restored| origin == Origin::Own && now_ms < restored.until_ms);
-        let meter = match (&self.meter, restored) {
-            (Some(meter), _) if self.quota == quota && corrects.is_none() => meter.clone(),
-            (Some(meter), _) => {
-                let next = meter.next(new, terms, now_ms);
-                match corrects {
-                    Some(restored) => self.corrected(next, restored, new, terms, now_ms),
-                    None => next,
-                }
+    /// The gate with another quota. `is_own` if that was set for its name.
+    pub(crate) fn changed(&self, quota: Option<Quota>, is_own: bool, terms: Terms, now_ms: u64) -> Self {
+        let Some(new) = quota else { return Self { quota, ..self.clone() } };
+        let meter = match (&self.meter, self.restored.as_deref()) {
+            (Some(meter), Some(restored)) if is_own && now_ms < restored.until_ms => {
+                self.corrected(meter.next(new, terms, now_ms), restored, new, terms, now_ms)
             }
+            (Some(meter), _) if self.quota == quota => meter.clone(),
+            (Some(meter), _) => meter.next(new, terms, now_ms),
             (None, Some(restored)) => Meter::with(new, terms, &restored.left),
-            (None, None) => {
-                let full = Left { since_ms: now_ms, level: Level::FULL, taken: Vec::new() };
-                Meter::with(new, terms, &full)
-            }
+            (None, None) => Meter::with(new, terms, &Left::full(now_ms)),
         };
-        let restored = self.restored.clone().filter(|_| origin != Origin::Own);
-        Some(Self { quota, origin, meter: Some(meter), restored, charged: self.charged })
+        Self { quota, meter: Some(meter), restored: self.restored.clone().filter(|_| !is_own), ..*self }
     }
 
     /// The limiter of the first quota that is set for the name after a restore. `next` is made from
@@ -239,15 +208,6 @@ impl Gate {
             Meter::Window(window) if before.tokens(now_ms) < window.tokens(now_ms) => before,
             Meter::Window(window) => Meter::Window(window),
         }
-    }
-
-    /// The gate with the newest default quota. `None` if it has that, or a quota of its own.
-    pub(crate) fn following(&self, default: &DefaultQuota, terms: Terms) -> Option<Self> {
-        let origin = Origin::Default { version: default.version };
-        if self.origin == Origin::Own {
-            return None;
-        }
-        self.changed(default.quota, origin, terms, default.since_ms)
     }
 
     /// Milliseconds until there is a token beyond those for `ahead` others. 0 without a quota.
@@ -294,7 +254,6 @@ mod tests {
     const HOUR: u64 = 3_600_000;
     const BUCKET: Terms = Terms { limiter: Limiter::TokenBucket, window_ms: HOUR };
     const WINDOWED: Terms = Terms { limiter: Limiter::Windowed, window_ms: HOUR };
-    const DEFAULT: Origin = Origin::Default { version: 0 };
 
     fn quota(rate: f64, burst: f64) -> Option<Quota> {
         Some(Quota::per_hour(rate, burst).unwrap())
@@ -307,7 +266,7 @@ mod tests {
 
     impl Test {
         fn new(rate: f64, burst: f64, terms: Terms) -> Self {
-            Self { gate: Gate::new(quota(rate, burst), DEFAULT, terms, 0, None), terms }
+            Self { gate: Gate::default().changed(quota(rate, burst), false, terms, 0), terms }
         }
 
         fn admits(&mut self, now_ms: u64) -> bool {
@@ -318,8 +277,8 @@ mod tests {
             (0..tries).filter(|_| self.admits(now_ms)).count()
         }
 
-        fn set(&mut self, quota: Option<Quota>, origin: Origin, now_ms: u64) {
-            self.gate = self.gate.changed(quota, origin, self.terms, now_ms).unwrap_or(self.gate.clone());
+        fn set(&mut self, quota: Option<Quota>, is_own: bool, now_ms: u64) {
+            self.gate = self.gate.changed(quota, is_own, self.terms, now_ms);
         }
 
         fn tokens(&self, now_ms: u64) -> f64 {
@@ -350,12 +309,11 @@ mod tests {
 
     #[test]
     fn a_names_quota_gets_the_restored_tokens_even_if_it_equals_the_default() {
-        let left = Left { since_ms: 0, level: Level::FULL, taken: Vec::new() };
-        let gate = Gate::new(quota(10.0, 1.0), DEFAULT, BUCKET, 0, Some(left));
+        let gate = Gate::restored(Some(Left::full(0)), BUCKET, 0).changed(quota(10.0, 1.0), false, BUCKET, 0);
         let mut test = Test { gate, terms: BUCKET };
-        test.set(quota(100.0, 1.0), Origin::Default { version: 1 }, 0);
+        test.set(quota(100.0, 1.0), false, 0);
         assert_eq!(test.tokens(0), 10.0);
-        test.set(quota(100.0, 1.0), Origin::Own, 0);
+        test.set(quota(100.0, 1.0), true, 0);
         assert_eq!(test.tokens(0), 100.0);
     }
 
@@ -363,9 +321,9 @@ mod tests {
     fn windowed_what_was_admitted_stays_counted() {
         let mut test = Test::new(100.0, 1.0, WINDOWED);
         assert_eq!((test.admitted(40, 0), test.tokens(0)), (40, 60.0));
-        test.set(quota(1000.0, 1.0), Origin::Own, 0);
+        test.set(quota(1000.0, 1.0), true, 0);
         assert_eq!(test.tokens(0), 960.0);
-        test.set(quota(10.0, 1.0), Origin::Own, 0);
+        test.set(quota(10.0, 1.0), true, 0);
         assert_eq!((test.tokens(HOUR - 1), test.tokens(HOUR)), (0.0, 10.0));
     }
 
@@ -375,7 +333,7 @@ mod tests {
         let mut test = Test::new(3600.0, 0.0, WINDOWED);
         let mut passed = 0;
         for now in (0..60_000).step_by(100) {
-            test.set(quota(3600.0 + f64::from(now as u32 / 100 % 2), 0.0), Origin::Own, now);
+            test.set(quota(3600.0 + f64::from(now as u32 / 100 % 2), 0.0), true, now);
             passed += u32::from(test.admits(now));
         }
         assert!((48..=61).contains(&passed), "{passed} in a minute");
@@ -386,10 +344,10 @@ mod tests {
         let mut test = Test::new(100.0, 1.0, BUCKET);
         assert_eq!((test.admitted(40, 0), test.tokens(0)), (40, 60.0));
         for rate in [1000.0, 2000.0] {
-            test.set(quota(rate, 1.0), Origin::Own, 0);
+            test.set(quota(rate, 1.0), true, 0);
             assert!((test.tokens(0) - 60.0).abs() < 1e-6);
         }
-        test.set(quota(10.0, 1.0), Origin::Own, 0);
+        test.set(quota(10.0, 1.0), true, 0);
         assert_eq!((test.tokens(0), test.admitted(50, 0)), (10.0, 10));
     }
 
@@ -398,25 +356,12 @@ mod tests {
         for terms in [BUCKET, WINDOWED] {
             let mut test = Test::new(10.0, 1.0, terms);
             assert_eq!(test.admitted(7, 0), 7);
-            test.set(None, Origin::Own, 0);
+            test.set(None, true, 0);
             assert_eq!((test.admitted(1000, 0), test.gate.tokens(0)), (1000, None));
             assert!(!test.gate.is_as_new(0), "{terms:?}: a new one would be full");
-            test.set(None, DEFAULT, 0);
-            test.set(quota(10.0, 1.0), Origin::Own, 0);
+            test.set(None, false, 0);
+            test.set(quota(10.0, 1.0), true, 0);
             assert!((test.tokens(0) - 3.0).abs() < 1e-6, "{terms:?}");
         }
-    }
-
-    #[test]
-    fn a_default_is_followed_unless_it_is_old_or_the_name_has_its_own() {
-        let v0 = DefaultQuota { quota: None, version: 0, since_ms: 0 };
-        let v1 = DefaultQuota { quota: quota(10.0, 1.0), version: 1, since_ms: HOUR };
-        let mut test = Test::new(10.0, 1.0, BUCKET);
-        assert_eq!(test.admitted(10, 0), 10);
-        test.gate = test.gate.following(&v1, BUCKET).unwrap();
-        assert_eq!(test.admitted(20, HOUR), 10);
-        assert!(test.gate.following(&v0, BUCKET).is_none() && test.gate.following(&v1, BUCKET).is_none());
-        test.set(quota(5.0, 1.0), Origin::Own, HOUR);
-        assert!(test.gate.following(&DefaultQuota { version: 2, ..v1 }, BUCKET).is_none());
     }
 }

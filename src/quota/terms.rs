@@ -1,11 +1,6 @@
-//! A quota, where it comes from, and what a limiter needs to know besides.
+//! A quota, and what a limiter needs to know besides.
 
 use crate::error::{above_zero, within, ConfigError, Double};
-use crate::sync::{
-    Arc, AtomicU64, Guard,
-    Ordering::{Acquire, Release},
-    Swap,
-};
 
 /// The kind of limiter that enforces the quotas of an engine.
 ///
@@ -77,81 +72,6 @@ impl Quota {
     #[must_use]
     pub fn capacity(&self, window_ms: u64) -> f64 {
         (self.per_hour * (window_ms as f64 / 3_600_000.0) * self.burst).clamp(1.0, f64::MAX)
-    }
-}
-
-/// Where a principal's quota comes from.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Origin {
-    /// The engine's default, in this version.
-    Default { version: u64 },
-    /// It was set for this principal.
-    Own,
-}
-
-impl Origin {
-    /// Whether this is a default that was replaced since it was read. It must not come back.
-    pub(crate) fn is_older_than(self, held: Self) -> bool {
-        matches!((self, held), (Self::Default { version: new }, Self::Default { version: held }) if new < held)
-    }
-}
-
-/// The engine's default quota. The version tells a principal whether it has an old one.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct DefaultQuota {
-    pub(crate) quota: Option<Quota>,
-    pub(crate) version: u64,
-    /// When it was set. The old refill ends then, however late a principal notices.
-    pub(crate) since_ms: u64,
-}
-
-impl DefaultQuota {
-    /// The quota of a name: its own if there is one, otherwise this.
-    pub(crate) fn unless(&self, own: Option<Option<Quota>>) -> (Option<Quota>, Origin) {
-        match own {
-            Some(quota) => (quota, Origin::Own),
-            None => (self.quota, Origin::Default { version: self.version }),
-        }
-    }
-}
-
-/// The default quota that all principals of an engine share.
-///
-/// The version also has a word of its own, because a charge only has to know whether it has
-/// changed. Whoever sees a new version there must find its quota, or a charge would look for it in
-/// a loop. So the word is raised with release and read with acquire (loom-tests:
-/// `a_charge_that_sees_a_new_default_finds_it`). Whoever loads a quota raises the word before
-/// using it, so that the quota holds for all principals at once (loom-tests:
-/// `a_default_quota_once_seen_holds_for_all_principals`).
-pub(crate) struct SharedDefault {
-    quota: Swap<Arc<DefaultQuota>>,
-    version: AtomicU64,
-}
-
-impl SharedDefault {
-    pub(crate) fn new(quota: Option<Quota>) -> Self {
-        let first = DefaultQuota { quota, version: 0, since_ms: 0 };
-        Self { quota: Swap::new(Arc::new(first)), version: AtomicU64::new(first.version) }
-    }
-
-    pub(crate) fn load(&self) -> Guard<Arc<DefaultQuota>> {
-        let default = self.quota.load();
-        if self.version() < default.version {
-            self.version.fetch_max(default.version, Release);
-        }
-        default
-    }
-
-    pub(crate) fn version(&self) -> u64 {
-        self.version.load(Acquire)
-    }
-
-    /// Puts `next` in place of `current`. False means that another one was there already.
-    #[must_use]
-    pub(crate) fn replace(&self, current: &Guard<Arc<DefaultQuota>>, next: DefaultQuota) -> bool {
-        let is_replaced = self.quota.replace(current, Arc::new(next)).is_ok();
-        drop(self.load()); // raises the version
-        is_replaced
     }
 }
 
