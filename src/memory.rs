@@ -116,16 +116,6 @@ pub(crate) trait Room {
     fn reserve_for_principal(&self, bytes: u64) -> Option<Held>;
 }
 
-impl Room for Arc<Budget> {
-    fn reserve(&self, bytes: u64, _is_patient: bool) -> Option<Reservation> {
-        Budget::reserve(self, bytes)
-    }
-
-    fn reserve_for_principal(&self, bytes: u64) -> Option<Held> {
-        Budget::reserve(self, bytes).map(Held::outside)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

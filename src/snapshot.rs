@@ -1,8 +1,7 @@
 //! The format of snapshots, and functions that read and write their files.
 //!
 //! A restored engine knows what the old one knew, for what is left of the window. A snapshot that
-//! is cut or damaged anywhere is refused, and the host starts with an empty engine. Calls may go on
-//! while a snapshot is taken. An ID that is admitted meanwhile may or may not be in it.
+//! is cut or damaged anywhere is refused, and the host starts with an empty engine.
 //!
 //! All numbers are little-endian. A u64 length precedes strings and lists.
 //!
@@ -13,7 +12,7 @@
 //!               tokens f64 (NaN: no quota), reserve f64,
 //!               taken: [ last_ms u64, count u64 ] (of a windowed quota), open u8,
 //!               small: [ pid u64, recorded_ms u64 ],
-//!               layers: [ start_ms capacity growth recorded moved u64, blocks: [ 8 x u64 ] ] ]
+//!               layers: [ start_ms capacity growth recorded moved u64, words: [ u64 ] ] ]
 //! XXH3-64 of all before
 //! ```
 //!
@@ -25,10 +24,6 @@
 //! layer count or false-positive rate holds for new layers. Principals and layers that no longer
 //! fit are left out and counted ([`Restored`]).
 
-use crate::filter::UNSALTED;
-use crate::quota::gate::Left;
-use crate::quota::shared::Level;
-use crate::quota::window::SampleCount;
 use crate::sync::thread_number;
 use std::fmt;
 use std::fs::{self, File};
@@ -41,7 +36,6 @@ const MAGIC: &[u8; 8] = b"TOLLGATE";
 /// older snapshots still open.
 const VERSION: u32 = 4;
 const OLDEST_VERSION: u32 = 2;
-const CHECKSUM_BYTES: usize = 8;
 
 /// Why the bytes of a snapshot were refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,14 +53,11 @@ impl fmt::Display for SnapshotError {
         match self {
             Self::NotASnapshot => write!(f, "these bytes are no snapshot of Tollgate"),
             Self::Version(version) => {
-                write!(
-                    f,
-                    "snapshot version {version}: this library reads versions {OLDEST_VERSION} to {VERSION}; \
-                     start empty"
-                )
+                let known = format!("versions {OLDEST_VERSION} to {VERSION}");
+                write!(f, "snapshot version {version}: this library reads {known}; start empty")
             }
             Self::Damaged => {
-                write!(f, "the snapshot is cut or damaged: its checksum does not fit; start empty")
+                f.write_str("the snapshot is cut or damaged: its checksum does not fit; start empty")
             }
         }
     }
@@ -88,255 +79,74 @@ pub struct Restored {
     pub layers_left_out: u64,
 }
 
-/// A principal in a snapshot.
-pub(crate) struct PrincipalSnapshot {
-    pub(crate) name: String,
-    pub(crate) is_overflow: bool,
-    pub(crate) last_call: u64,
-    /// known, admitted, throttled, re_recorded, ghost_hits.
-    pub(crate) counts: [u64; 5],
-    /// `None` without a quota.
-    pub(crate) left: Option<Left>,
-    pub(crate) filter: FilterSnapshot,
-}
-
-/// A filter's ring in a snapshot.
-pub(crate) struct FilterSnapshot {
-    pub(crate) open: bool,
-    /// IDs, and when each was recorded.
-    pub(crate) small: Vec<(u64, u64)>,
-    pub(crate) layers: Vec<LayerSnapshot>,
-}
-
-/// A layer with its bits.
-pub(crate) struct LayerSnapshot {
-    pub(crate) start_ms: u64,
-    pub(crate) capacity: u64,
-    pub(crate) growth: u32,
-    pub(crate) recorded: u64,
-    pub(crate) moved: u64,
-    pub(crate) words: Vec<u64>,
-}
-
-impl PrincipalSnapshot {
-    pub(crate) fn known(&self) -> u64 {
-        self.counts[0]
-    }
-}
-
-/// What a snapshot says about the whole engine.
-#[derive(Clone, Copy)]
-pub(crate) struct Head {
-    pub(crate) seed: u64,
-    /// By the engine's time, like all times in a snapshot. The host's clock is `lead_ms` behind
-    /// (src/engine/time.rs).
-    pub(crate) taken_ms: u64,
-    pub(crate) lead_ms: u64,
-}
-
-/// Writes a snapshot. Principals are added one by one, so only the bytes take memory beside the
-/// engine.
-pub(crate) struct Writer {
-    bytes: Vec<u8>,
-    principals: u64,
-}
-
-/// Where the number of principals stands.
-const COUNT_AT: usize = MAGIC.len() + 4 + 3 * 8;
+/// Writes a snapshot. Each part of the engine adds its own numbers, so only the bytes take memory.
+pub(crate) struct Writer(pub(crate) Vec<u8>);
 
 impl Writer {
-    /// `most_bytes` is what the engine holds. Room for that is reserved at once. The system
-    /// provides the memory only as it is filled.
-    pub(crate) fn new(head: Head, most_bytes: u64) -> Self {
-        let mut writer = Self { bytes: Vec::with_capacity(most_bytes as usize), principals: 0 };
-        writer.bytes.extend_from_slice(MAGIC);
-        writer.bytes.extend_from_slice(&VERSION.to_le_bytes());
-        [head.seed, head.taken_ms, head.lead_ms, 0].iter().for_each(|&number| writer.number(number));
-        writer
+    /// Reserves `most_bytes` at once. The system provides the memory only as it is filled.
+    pub(crate) fn new(most_bytes: u64) -> Self {
+        let mut bytes = Vec::with_capacity(most_bytes as usize);
+        bytes.extend(MAGIC.iter().chain(&VERSION.to_le_bytes()));
+        Self(bytes)
     }
 
-    fn number(&mut self, value: u64) {
-        self.bytes.extend_from_slice(&value.to_le_bytes());
+    pub(crate) fn numbers<const N: usize>(&mut self, numbers: [u64; N]) {
+        self.0.extend_from_slice(numbers.map(u64::to_le_bytes).as_flattened());
     }
 
-    fn flag(&mut self, value: bool) {
-        self.bytes.push(u8::from(value));
-    }
-
-    fn list<T>(&mut self, items: &[T], mut each: impl FnMut(&mut Self, &T)) {
-        self.number(items.len() as u64);
-        items.iter().for_each(|item| each(self, item));
-    }
-
-    pub(crate) fn add(&mut self, principal: &PrincipalSnapshot) {
-        self.principals += 1;
-        self.list(principal.name.as_bytes(), |writer, byte| writer.bytes.push(*byte));
-        self.flag(principal.is_overflow);
-        self.number(principal.last_call);
-        principal.counts.iter().for_each(|&count| self.number(count));
-        let level = principal.left.as_ref().map(|left| left.level);
-        self.number(level.map_or(f64::NAN, |level| level.bucket).to_bits());
-        self.number(level.map_or(f64::NAN, |level| level.reserve).to_bits());
-        self.list(principal.left.as_ref().map_or(&[], |left| &left.taken), |writer, taken| {
-            writer.number(taken.last_ms);
-            writer.number(u64::from(taken.count));
-        });
-        self.flag(principal.filter.open);
-        self.list(&principal.filter.small, |writer, &(pid, recorded_ms)| {
-            writer.number(pid);
-            writer.number(recorded_ms);
-        });
-        self.list(&principal.filter.layers, |writer, layer| {
-            let growth = u64::from(layer.growth);
-            [layer.start_ms, layer.capacity, growth, layer.recorded, layer.moved]
-                .iter()
-                .for_each(|&number| writer.number(number));
-            writer.list(&layer.words, |writer, &word| writer.number(word));
-        });
+    pub(crate) fn list<T>(&mut self, items: impl Iterator<Item = T>, mut write: impl FnMut(&mut Self, T)) {
+        let start = self.0.len();
+        self.numbers([0]);
+        let count = items.map(|item| write(self, item)).fold(0_u64, |count, ()| count + 1);
+        self.0[start..start + 8].copy_from_slice(&count.to_le_bytes());
     }
 
     pub(crate) fn finish(mut self) -> Vec<u8> {
-        self.bytes[COUNT_AT..COUNT_AT + 8].copy_from_slice(&self.principals.to_le_bytes());
-        let checksum = xxh3_64(&self.bytes);
-        self.number(checksum);
-        self.bytes
+        self.numbers([xxh3_64(&self.0)]);
+        self.0
     }
 }
 
 /// Reads what [`Writer`] wrote. `None` if there are fewer bytes than asked for.
-#[derive(Clone, Copy)]
-struct Reader<'a> {
-    rest: &'a [u8],
-    /// Of the snapshot.
-    version: u32,
+pub(crate) struct Reader<'a> {
+    pub(crate) rest: &'a [u8],
+    pub(crate) version: u32,
 }
 
 impl<'a> Reader<'a> {
-    fn bytes(&mut self, count: usize) -> Option<&'a [u8]> {
-        let (taken, rest) = self.rest.split_at_checked(count)?;
-        self.rest = rest;
-        Some(taken)
-    }
-
-    fn number(&mut self) -> Option<u64> {
-        Some(u64::from_le_bytes(self.bytes(8)?.try_into().ok()?))
-    }
-
-    /// A number that snapshots before `version` do not have. `otherwise` stands for it.
-    fn number_since(&mut self, version: u32, otherwise: u64) -> Option<u64> {
-        if self.version < version {
-            Some(otherwise)
-        } else {
-            self.number()
-        }
-    }
-
-    fn flag(&mut self) -> Option<bool> {
-        match self.bytes(1)?[0] {
-            0 => Some(false),
-            1 => Some(true),
-            _ => None,
-        }
-    }
-
-    /// `least` is the smallest size of an item. So a length that does not fit into the rest is
-    /// refused before anything is allocated.
-    fn list<T>(&mut self, least: usize, mut each: impl FnMut(&mut Self) -> Option<T>) -> Option<Vec<T>> {
-        let count = usize::try_from(self.number()?).ok()?;
-        if count > self.rest.len() / least {
-            return None;
-        }
-        (0..count).map(|_| each(self)).collect()
-    }
-}
-
-/// A snapshot that was checked to be complete. Its principals are read one by one.
-pub(crate) struct EngineSnapshot<'a> {
-    pub(crate) head: Head,
-    principals: u64,
-    rest: Reader<'a>,
-}
-
-impl<'a> EngineSnapshot<'a> {
-    pub(crate) fn from_bytes(bytes: &'a [u8]) -> Result<Self, SnapshotError> {
+    pub(crate) fn new(bytes: &'a [u8]) -> Result<Self, SnapshotError> {
         let start = bytes.strip_prefix(MAGIC).and_then(<[u8]>::first_chunk);
         let version = u32::from_le_bytes(*start.ok_or(SnapshotError::NotASnapshot)?);
-        let (content, checksum) =
-            bytes.split_last_chunk::<CHECKSUM_BYTES>().ok_or(SnapshotError::NotASnapshot)?;
-        if xxh3_64(content) != u64::from_le_bytes(*checksum) {
-            return Err(SnapshotError::Damaged);
-        }
-        // Checked after the checksum, so that a flipped bit does not look like another version.
-        if !(OLDEST_VERSION..=VERSION).contains(&version) {
-            return Err(SnapshotError::Version(version));
-        }
-        // If the checksum fits and the contents do not, another program wrote this format.
-        let rest = Reader { rest: &content[MAGIC.len() + 4..], version };
-        Self::content(rest).ok_or(SnapshotError::Damaged)
+        let (content, checksum) = bytes.split_last_chunk().ok_or(SnapshotError::NotASnapshot)?;
+        let rest = content.get(MAGIC.len() + 4..).filter(|_| xxh3_64(content).to_le_bytes() == *checksum);
+        // The checksum comes first, so that a flipped bit does not look like another version.
+        let reader = Self { rest: rest.ok_or(SnapshotError::Damaged)?, version };
+        (OLDEST_VERSION..=VERSION).contains(&version).then_some(reader).ok_or(SnapshotError::Version(version))
     }
 
-    /// Reads everything once, so that nothing is restored from contents that end early.
-    fn content(mut rest: Reader<'a>) -> Option<Self> {
-        let (seed, taken_ms) = (rest.number()?, rest.number()?);
-        let head = Head { seed, taken_ms, lead_ms: rest.number_since(3, 0)? };
-        let snapshot = Self { head, principals: rest.number()?, rest };
-        let mut reader = snapshot.rest;
-        for _ in 0..snapshot.principals {
-            Self::principal(&mut reader, head.taken_ms)?;
-        }
-        reader.rest.is_empty().then_some(snapshot)
+    pub(crate) fn numbers<const N: usize>(&mut self) -> Option<[u64; N]> {
+        let numbers = self.rest.split_off(..8 * N)?.as_chunks().0;
+        Some(std::array::from_fn(|n| u64::from_le_bytes(numbers[n])))
     }
 
-    pub(crate) fn principals(&self) -> impl Iterator<Item = PrincipalSnapshot> + 'a {
-        let (mut reader, taken_ms) = (self.rest, self.head.taken_ms);
-        (0..self.principals).map_while(move |_| Self::principal(&mut reader, taken_ms))
+    /// A number that snapshots before `version` do not have. 0 stands for it.
+    pub(crate) fn number_since(&mut self, version: u32) -> Option<u64> {
+        Some(if self.version < version { 0 } else { self.numbers::<1>()?[0] })
     }
 
-    fn left(reader: &mut Reader<'_>, since_ms: u64) -> Option<Option<Left>> {
-        let bucket = f64::from_bits(reader.number()?);
-        let level = Level { bucket, reserve: f64::from_bits(reader.number_since(4, 0)?) };
-        let taken = reader.list(16, |reader| {
-            // Nothing was taken after the snapshot, whatever it says.
-            let last_ms = reader.number()?.min(since_ms);
-            Some(SampleCount { last_ms, count: u32::try_from(reader.number()?).unwrap_or(u32::MAX) })
-        })?;
-        Some(level.bucket.is_finite().then_some(Left { since_ms, level, taken }))
+    pub(crate) fn flag(&mut self) -> Option<bool> {
+        self.rest.split_off_first().filter(|&&byte| byte <= 1).map(|&byte| byte == 1)
     }
 
-    fn principal(reader: &mut Reader<'_>, taken_ms: u64) -> Option<PrincipalSnapshot> {
-        let name = reader.list(1, |reader| reader.bytes(1).map(|byte| byte[0]))?;
-        Some(PrincipalSnapshot {
-            name: String::from_utf8(name).ok()?,
-            is_overflow: reader.flag()?,
-            last_call: reader.number()?,
-            counts: [
-                reader.number()?,
-                reader.number()?,
-                reader.number()?,
-                reader.number()?,
-                reader.number()?,
-            ],
-            left: Self::left(reader, taken_ms)?,
-            filter: FilterSnapshot {
-                open: reader.flag()?,
-                small: reader.list(16, |reader| Some((reader.number()?, reader.number()?)))?,
-                layers: reader.list(6 * 8, |reader| {
-                    let layer = LayerSnapshot {
-                        start_ms: reader.number()?,
-                        capacity: reader.number()?,
-                        growth: match u32::try_from(reader.number()?).ok()? {
-                            _ if reader.version < 3 => UNSALTED,
-                            growth => growth,
-                        },
-                        recorded: reader.number()?,
-                        moved: reader.number()?,
-                        words: reader.list(8, Reader::number)?,
-                    };
-                    let whole = !layer.words.is_empty() && layer.words.len().is_multiple_of(8);
-                    (whole && layer.capacity > 0).then_some(layer)
-                })?,
-            },
-        })
+    /// The list grows as it is read, so a wrong length allocates nothing.
+    pub(crate) fn list<T>(&mut self, mut read: impl FnMut(&mut Self) -> Option<T>) -> Option<Vec<T>> {
+        (0..self.numbers::<1>()?[0]).map(|_| read(self)).collect()
+    }
+
+    /// A list whose items have `N` bytes, without a copy.
+    pub(crate) fn slice<const N: usize>(&mut self) -> Option<&'a [[u8; N]]> {
+        let bytes = usize::try_from(self.numbers::<1>()?[0]).ok()?.checked_mul(N)?;
+        Some(self.rest.split_off(..bytes)?.as_chunks().0)
     }
 }
 

@@ -39,16 +39,23 @@ impl KnownCounts {
         }
     }
 
+    /// Goes on from the count in a snapshot. That may be any number, so sums saturate.
+    pub(crate) fn restore(&self, slot: usize, count: u64) {
+        self.shared[0][slot].store(count, Relaxed);
+    }
+
     fn rows(&self) -> impl Iterator<Item = &Box<[AtomicU64]>> {
         self.own.iter().chain(&self.shared)
     }
 
     pub(crate) fn of(&self, slot: usize) -> u64 {
-        self.rows().map(|row| row.get(slot).map_or(0, |count| count.load(Relaxed))).sum()
+        self.rows()
+            .map(|row| row.get(slot).map_or(0, |count| count.load(Relaxed)))
+            .fold(0, u64::saturating_add)
     }
 
     pub(crate) fn total(&self) -> u64 {
-        self.rows().flat_map(|row| row.iter()).map(|count| count.load(Relaxed)).sum()
+        self.rows().flat_map(|row| row.iter()).map(|count| count.load(Relaxed)).fold(0, u64::saturating_add)
     }
 }
 

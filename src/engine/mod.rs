@@ -22,7 +22,6 @@ use crate::engine::shared::Shared;
 use crate::engine::time::EngineTime;
 use crate::memory::{Budget, Held, Reservation, Room};
 use crate::quota::SourceCount;
-use crate::snapshot::{PrincipalSnapshot, Restored};
 use crate::stats::{Stats, Swept, Totals};
 use crate::sync::{
     Arc, AtomicU64,
@@ -62,8 +61,6 @@ pub struct Engine {
     time: EngineTime,
     overflow_interns: AtomicU64,
     evicted_layers: AtomicU64,
-    /// Known answers from before a restore. The registry counts the later ones.
-    restored_known: AtomicU64,
     /// Counts of dropped principals.
     dropped: LastingCounts,
     /// The highest counts that `totals` has returned.
@@ -89,29 +86,19 @@ impl Engine {
     /// Creates an empty engine.
     #[must_use]
     pub fn new(config: Config) -> Self {
-        Self::with_overflow(config, None, EngineTime::new(0, 0)).0
+        Self::with_time(config, EngineTime::new(0, 0))
     }
 
-    /// Creates an engine. If there is a snapshot of the overflow gate, the gate is restored from
-    /// it.
-    fn with_overflow(
-        config: Config,
-        saved: Option<&PrincipalSnapshot>,
-        time: EngineTime,
-    ) -> (Self, Restored) {
+    fn with_time(config: Config, time: EngineTime) -> Self {
         let budget = Arc::new(Budget::new(config.max_memory_bytes()));
         let reserve =
             |bytes| Budget::reserve(&budget, bytes).expect("Config checks that the fixed part fits");
         let slots = u64::from(config.max_principals()) * BYTES_PER_PRINCIPAL_SLOT;
-        // Reserved first, because restored layers take whatever is left.
         let fixed = reserve(BYTES_PER_ENGINE + slots);
         let held = Held::outside(reserve(Principal::bytes_for("", config.limiter())));
         let (registry, shared) = (Registry::new(&config), Shared::new(config));
-        let overflow = (PrincipalId::OVERFLOW, Arc::from(""));
-        let (overflow, layers) = Principal::new(overflow, held, 0, saved, time.latest_ms(), &shared, &budget);
         let slot = registry.slot(PrincipalId::OVERFLOW).expect("it has the last slot");
-        slot.move_in(overflow, saved.map_or(0, |saved| saved.last_call));
-        let layers_left_out = saved.map_or(0, |saved| saved.filter.layers.len() as u64) - layers;
+        slot.move_in(Principal::new(PrincipalId::OVERFLOW, "".into(), held, 0), 0);
         let engine = Self {
             registry,
             quotas: Quotas::new(&shared.config),
@@ -121,12 +108,11 @@ impl Engine {
             time,
             overflow_interns: AtomicU64::new(0),
             evicted_layers: AtomicU64::new(0),
-            restored_known: AtomicU64::new(saved.map_or(0, PrincipalSnapshot::known)),
             dropped: LastingCounts::default(),
             returned: LastingCounts::default(),
         };
         engine.apply_quota(PrincipalId::OVERFLOW);
-        (engine, Restored { layers, layers_left_out, ..Restored::default() })
+        engine
     }
 
     /// Returns the settings of this engine.
@@ -155,7 +141,7 @@ impl Engine {
             }
         }
         let now_ms = self.time.advance(now_ms);
-        let Some(id) = found.or_else(|| self.add(name, now_ms)) else {
+        let Some(id) = found.or_else(|| self.registry.add(name, now_ms, self)) else {
             self.overflow_interns.fetch_add(1, Relaxed);
             return PrincipalId::OVERFLOW;
         };
@@ -163,12 +149,6 @@ impl Engine {
         // principal.
         self.apply_quota_of(name);
         id
-    }
-
-    fn add(&self, name: &str, now_ms: u64) -> Option<PrincipalId> {
-        self.registry.add(name, now_ms, self, |named, held, known_before| {
-            Principal::new(named, held, known_before, None, now_ms, &self.shared, &self.budget).0
-        })
     }
 
     /// Returns `true` if the handle still stands for its principal. Changes nothing.
@@ -343,7 +323,7 @@ impl Engine {
     pub fn totals(&self, now_ms: u64) -> Totals {
         let now_ms = self.time.at(now_ms);
         let mut sum = Stats {
-            known: self.registry.known_total().saturating_add(self.restored_known.load(Relaxed)),
+            known: self.registry.known_total(),
             tokens: f64::NAN,
             quota_per_hour: f64::NAN,
             ..Stats::default()

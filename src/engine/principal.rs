@@ -6,13 +6,12 @@
 use crate::config::Config;
 use crate::engine::shared::Shared;
 use crate::filter::{Found, Ids, Lookup, Shape, SmallSet};
-use crate::memory::{Budget, Held};
+use crate::memory::Held;
 use crate::quota::gate::{Gate, Refused};
 use crate::quota::sources::{SourceCount, Sources};
 use crate::quota::window::SAMPLES_BYTES;
 use crate::quota::Limiter;
 use crate::rate::Sliding;
-use crate::snapshot::PrincipalSnapshot;
 use crate::stats::Stats;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use std::borrow::Cow;
@@ -57,8 +56,8 @@ pub(crate) struct Life {
     held: Held,
     /// The slot's Known count when this principal moved in.
     known_before: u64,
-    throttled: AtomicU64,
-    re_recorded: AtomicU64,
+    pub(crate) throttled: AtomicU64,
+    pub(crate) re_recorded: AtomicU64,
     rate: Sliding,
 }
 
@@ -113,38 +112,10 @@ impl Principal {
         (size_of::<Self>() + size_of::<Life>()) as u64 + PLACE + SmallSet::BYTES + samples + name.len() as u64
     }
 
-    /// Creates a principal, and restores it if there is a snapshot. Also returns how many layers
-    /// could be kept.
-    pub(crate) fn new(
-        (id, name): (PrincipalId, Arc<str>),
-        held: Held,
-        known_before: u64,
-        saved: Option<&PrincipalSnapshot>,
-        now_ms: u64,
-        shared: &Shared,
-        budget: &Arc<Budget>,
-    ) -> (Self, u64) {
-        let [known, admitted, throttled, re_recorded, ghost_hits] =
-            saved.map_or([0; 5], |saved| saved.counts);
-        let life = Life {
-            name,
-            held,
-            // Modulo 2^64: with a restored count it is below zero.
-            known_before: known_before.wrapping_sub(known),
-            throttled: AtomicU64::new(throttled),
-            re_recorded: AtomicU64::new(re_recorded),
-            rate: Sliding::new(),
-        };
-        let left = saved.and_then(|saved| saved.left.clone());
-        let gate = Gate::restored(left, shared.terms(), now_ms);
-        let (ids, layers) = saved.map_or_else(
-            || (Ids::new(), 0),
-            |saved| {
-                Ids::restored(&saved.filter, now_ms, shared.window, |bytes| Budget::reserve(budget, bytes))
-            },
-        );
-        let life = Arc::new(life);
-        (Self { id, is_new: true, ids, gate, sources: None, admitted, ghost_hits, life }, layers)
+    pub(crate) fn new(id: PrincipalId, name: Arc<str>, held: Held, known_before: u64) -> Self {
+        let (throttled, re_recorded, rate, gate) = Default::default();
+        let life = Arc::new(Life { name, held, known_before, throttled, re_recorded, rate });
+        Self { id, is_new: true, ids: Ids::new(), gate, sources: None, admitted: 0, ghost_hits: 0, life }
     }
 
     pub(crate) fn has_source_counts(&self) -> bool {
@@ -245,26 +216,6 @@ impl Principal {
             tokens: gate.tokens(now_ms).unwrap_or(f64::NAN),
             quota_per_hour: gate.quota.map_or(f64::NAN, |quota| quota.rate_per_hour()),
             ..filter
-        }
-    }
-
-    /// What a snapshot keeps. The time of the last call is read after the IDs.
-    pub(crate) fn save(
-        &self,
-        known: u64,
-        last_call: impl Fn() -> u64,
-        now_ms: u64,
-        shared: &Shared,
-    ) -> PrincipalSnapshot {
-        let stats = self.stats(known, now_ms, shared);
-        let filter = self.ids.save(now_ms, shared.window);
-        PrincipalSnapshot {
-            name: self.life.name.as_ref().to_owned(),
-            is_overflow: self.id == PrincipalId::OVERFLOW,
-            last_call: last_call(),
-            counts: [stats.known, stats.admitted, stats.throttled, stats.re_recorded, stats.ghost_hits],
-            left: self.gate.left(now_ms),
-            filter,
         }
     }
 }

@@ -40,7 +40,7 @@ pub(crate) struct Registry {
     free: FreeSlots,
     /// The part of the memory that names and principals may take.
     share: Arc<Budget>,
-    known: KnownCounts,
+    pub(crate) known: KnownCounts,
     limiter: Limiter,
 }
 
@@ -58,7 +58,7 @@ impl Registry {
         }
     }
 
-    fn slot_of(&self, id: PrincipalId) -> usize {
+    pub(crate) fn slot_of(&self, id: PrincipalId) -> usize {
         if id == PrincipalId::OVERFLOW {
             self.slots.len() - 1
         } else {
@@ -110,14 +110,8 @@ impl Registry {
         Some(Held::within(Budget::reserve(&self.share, bytes)?, room.reserve(bytes, true)?))
     }
 
-    /// Adds a name and the principal that `make` makes. `None` if there is no slot or no memory.
-    pub(crate) fn add(
-        &self,
-        name: &str,
-        last_call_ms: u64,
-        room: &impl Room,
-        make: impl FnOnce((PrincipalId, Arc<str>), Held, u64) -> Principal,
-    ) -> Option<PrincipalId> {
+    /// Adds a name and its principal. `None` if there is no slot or no memory.
+    pub(crate) fn add(&self, name: &str, last_call_ms: u64, room: &impl Room) -> Option<PrincipalId> {
         // The slot comes first. Without one, the reservation might evict layers for nothing.
         let number = self.free.pop()?;
         let Some(held) = self.reserve(Principal::bytes_for(name, self.limiter), room) else {
@@ -129,7 +123,7 @@ impl Registry {
         let id = PrincipalId(slot.next_generation() << self.slot_bits | number);
         let name: Arc<str> = Arc::from(name);
         let known_before = self.known.of(number as usize);
-        slot.move_in(make((id, Arc::clone(&name)), held, known_before), last_call_ms);
+        slot.move_in(Principal::new(id, Arc::clone(&name), held, known_before), last_call_ms);
         let winner = self.names.update(&name, |held| Some(*held.unwrap_or(&id.0)))?;
         if winner != id.0 {
             // No sweep has touched it, because it is new, and no other thread knows the slot.

@@ -1,15 +1,11 @@
 //! Saves an engine to a snapshot and restores it. src/snapshot.rs has the format.
 //!
-//! Principals are saved one by one while calls go on. To restore an engine, its overflow gate is
-//! restored first, and then each principal is added as if its name were interned. What no longer
-//! fits into the settings is left out and counted.
+//! Principals are saved one by one while calls go on, and restored as if their names were interned.
 
-use super::Engine;
-use crate::config::Config;
-use crate::engine::principal::{Principal, PrincipalId};
-use crate::engine::time::EngineTime;
-use crate::snapshot::{EngineSnapshot, Head, PrincipalSnapshot, Restored, SnapshotError, Writer};
+use super::{time::EngineTime, Engine, Principal, PrincipalId};
+use crate::snapshot::{Reader, Restored, SnapshotError, Writer};
 use crate::sync::Ordering::Relaxed;
+use crate::{config::Config, filter::Ids, memory::Budget, quota::gate::Gate};
 
 impl Engine {
     /// Creates an engine that knows what a snapshot holds, and returns it with what could be kept.
@@ -39,49 +35,50 @@ impl Engine {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn restore(config: Config, snapshot: &[u8], now_ms: u64) -> Result<(Self, Restored), SnapshotError> {
-        let snapshot = EngineSnapshot::from_bytes(snapshot)?;
-        let Head { seed, taken_ms, lead_ms } = snapshot.head;
-        let time = EngineTime::new(taken_ms, lead_ms);
-        let now_ms = time.advance(now_ms);
-        let overflow = snapshot.principals().find(|saved| saved.is_overflow);
-        let (engine, mut restored) = Self::with_overflow(config.with_seed(seed), overflow.as_ref(), time);
-        for saved in snapshot.principals().filter(|saved| !saved.is_overflow) {
-            let layers = saved.filter.layers.len() as u64;
-            if let Some(kept) = engine.add_restored(&saved, now_ms) {
-                restored.principals += 1;
-                restored.layers += kept;
-                restored.layers_left_out += layers - kept;
-            } else {
-                restored.principals_left_out += 1;
-                restored.layers_left_out += layers;
-            }
-        }
-        Ok((engine, restored))
+        // If the checksum fits and the contents do not, another program wrote this format.
+        Self::read(config, &mut Reader::new(snapshot)?, now_ms).ok_or(SnapshotError::Damaged)
     }
 
-    /// Saturating, because a snapshot may hold any number.
-    fn count_restored(&self, known: u64) {
-        let restored = &self.restored_known;
-        restored.store(restored.load(Relaxed).saturating_add(known), Relaxed);
+    fn read(config: Config, reader: &mut Reader<'_>, now_ms: u64) -> Option<(Self, Restored)> {
+        let [seed, taken_ms] = reader.numbers()?;
+        let time = EngineTime::new(taken_ms, reader.number_since(3)?);
+        time.advance(now_ms);
+        let (engine, mut restored) = (Self::with_time(config.with_seed(seed), time), Restored::default());
+        reader.list(|reader| engine.read_principal(reader, taken_ms, &mut restored))?;
+        reader.rest.is_empty().then_some((engine, restored))
     }
 
-    /// Returns how many layers were kept. `None` if there was no room for the principal, or its
-    /// name came twice.
-    fn add_restored(&self, saved: &PrincipalSnapshot, now_ms: u64) -> Option<u64> {
-        if self.registry.find(&saved.name).is_some() {
-            return None;
-        }
-        let mut kept = 0;
-        let room = &self.budget;
-        let id = self.registry.add(&saved.name, saved.last_call, room, |named, held, known_before| {
-            let (principal, layers) =
-                Principal::new(named, held, known_before, Some(saved), now_ms, &self.shared, room);
-            kept = layers;
-            principal
-        });
-        self.apply_quota(id?);
-        self.count_restored(saved.known());
-        Some(kept)
+    fn read_principal(&self, reader: &mut Reader<'_>, taken_ms: u64, restored: &mut Restored) -> Option<()> {
+        let (name, is_overflow) = (str::from_utf8(reader.slice::<1>()?.as_flattened()).ok()?, reader.flag()?);
+        let [last_call_ms, known, admitted, throttled, re_recorded, ghost_hits] = reader.numbers()?;
+        // Nothing is evicted for it, and a name that comes twice is left out.
+        let fits = self.budget.missing(Principal::bytes_for(name, self.config().limiter())) == 0;
+        let id = match self.registry.find(name) {
+            _ if is_overflow => Some(PrincipalId::OVERFLOW),
+            None if fits => self.registry.add(name, last_call_ms, self),
+            _ => None,
+        };
+        let (now_ms, window) = (self.time.latest_ms(), self.shared.window);
+        let gate = Gate::read(reader, taken_ms, now_ms + window.window_ms)?;
+        let ids = Ids::read(
+            reader,
+            now_ms,
+            window,
+            |bytes| id.and_then(|_| Budget::reserve(&self.budget, bytes)),
+            restored,
+        )?;
+        let Some(id) = id else {
+            restored.principals_left_out += 1;
+            return Some(());
+        };
+        restored.principals += u64::from(!is_overflow);
+        self.registry.known.restore(self.registry.slot_of(id), known);
+        let empty = self.registry.with(id, Principal::clone)?;
+        empty.life.throttled.store(throttled, Relaxed);
+        empty.life.re_recorded.store(re_recorded, Relaxed);
+        self.registry.slot(id)?.move_in(Principal { ids, gate, admitted, ghost_hits, ..empty }, last_call_ms);
+        self.apply_quota(id);
+        Some(())
     }
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
@@ -92,19 +89,19 @@ impl Engine {
     #[must_use]
     pub fn snapshot(&self, now_ms: u64) -> Vec<u8> {
         let now_ms = self.time.at(now_ms);
-        let head = Head { seed: self.config().seed(), taken_ms: now_ms, lead_ms: self.time.lead_ms() };
-        let mut writer = Writer::new(head, self.budget.used());
-        for slot in self.registry.slots() {
-            let loaded = slot.load();
-            let Some(principal) = loaded.as_deref() else { continue };
-            let id = principal.id;
-            // Leaves out a principal that lost the race to intern its name, and one that a sweep is
-            // removing.
-            if id == PrincipalId::OVERFLOW || self.registry.find(&principal.life.name) == Some(id) {
-                let known = self.registry.known_of(id);
-                writer.add(&principal.save(known, || slot.last_call_ms(), now_ms, &self.shared));
-            }
-        }
+        let mut writer = Writer::new(self.budget.used());
+        writer.numbers([self.config().seed(), now_ms, self.time.lead_ms()]);
+        // A new principal holds nothing yet, and may still lose the race for its name.
+        let principals = self.registry.slots().iter().filter_map(|slot| Some((slot, slot.load().clone()?)));
+        writer.list(principals.filter(|(_, principal)| !principal.is_new), |writer, (slot, principal)| {
+            let stats = principal.stats(self.registry.known_of(principal.id), now_ms, &self.shared);
+            writer.list(principal.life.name.bytes(), |writer, byte| writer.0.push(byte));
+            writer.0.push((principal.id == PrincipalId::OVERFLOW).into());
+            writer.numbers([slot.last_call_ms(), stats.known, stats.admitted, stats.throttled]);
+            writer.numbers([stats.re_recorded, stats.ghost_hits]);
+            principal.gate.write(writer, now_ms);
+            principal.ids.write(writer, now_ms, self.shared.window);
+        });
         writer.finish()
     }
 }

@@ -21,7 +21,7 @@ use super::shape::{Shape, Sizing};
 use super::small::{SmallSet, SMALL_CAPACITY};
 use super::window::Window;
 use crate::memory::Reservation;
-use crate::snapshot::FilterSnapshot;
+use crate::snapshot::{Reader, Restored, Writer};
 use crate::stats::Stats;
 use crate::sync::Arc;
 
@@ -264,40 +264,38 @@ impl Ids {
             .unwrap_or(0)
     }
 
-    pub(crate) fn save(&self, now_ms: u64, window: Window) -> FilterSnapshot {
+    pub(crate) fn write(&self, writer: &mut Writer, now_ms: u64, window: Window) {
         self.settle();
-        FilterSnapshot {
-            open: self.live_layers(now_ms, window).next().is_none(),
-            small: self.small.iter().flat_map(|small| small.entries()).collect(),
-            layers: self.layers().rev().map(|layer| layer.save()).collect(),
-        }
+        writer.0.push(self.live_layers(now_ms, window).next().is_none().into());
+        writer.list(self.small.iter().flat_map(|small| small.entries()).map(<[_; 2]>::from), Writer::numbers);
+        writer.list(self.layers().rev(), |writer, layer| layer.write(writer));
     }
 
-    /// Restores what is still of use at `now_ms` and fits into the memory, the newest layers first.
-    /// Also returns the number of layers.
-    pub(crate) fn restored(
-        saved: &FilterSnapshot,
+    /// Reads what is still of use and fits into the memory, the newest layers first.
+    pub(crate) fn read(
+        reader: &mut Reader<'_>,
         now_ms: u64,
         window: Window,
         reserve: impl Fn(u64) -> Option<Reservation>,
-    ) -> (Self, u64) {
-        let is_of_use = |start_ms: u64| window.is_of_use(start_ms, now_ms);
-        let newest_first = saved.layers.iter().rev().take_while(|layer| is_of_use(layer.start_ms));
-        let mut layers = newest_first.map_while(|layer| {
-            let bytes = reserve(Layer::bytes_for(Layer::shape_of(layer)))?;
-            Some(Arc::new(Layer::restored(layer, bytes)))
-        });
-        let (newest, older) = (layers.next(), layers.collect::<Arc<[_]>>());
-        let entries = saved.small.iter().filter(|(_, recorded_ms)| is_of_use(*recorded_ms));
-        // A set holds as many entries as were saved. A forged snapshot may hold more, and loses
-        // them.
-        let small = entries.fold(None, |small: Option<SmallSet>, &(pid, recorded_ms)| {
-            let held = small.unwrap_or_else(SmallSet::new);
-            Some(held.with(pid, recorded_ms, window).unwrap_or(held))
-        });
-        let kept = newest.iter().chain(&*older).count() as u64;
-        let older = Some(older).filter(|older| !older.is_empty());
-        (Self { small: small.map(Arc::new), newest, older, pending: None }, kept)
+        restored: &mut Restored,
+    ) -> Option<Self> {
+        let (_open, small, saved) =
+            (reader.flag()?, reader.list(Reader::numbers)?, reader.list(Layer::read)?);
+        // A forged snapshot may hold more entries than a set, and loses them.
+        let small = small.into_iter().filter(|&[_, at_ms]| window.is_of_use(at_ms, now_ms));
+        let small =
+            small.fold(SmallSet::new(), |set, [pid, at_ms]| set.with(pid, at_ms, window).unwrap_or(set));
+        let of_use = saved.iter().rev().take_while(|(start_ms, ..)| window.is_of_use(*start_ms, now_ms));
+        let layers: Vec<_> =
+            of_use.map_while(|(_, bytes, make)| reserve(*bytes).map(make).map(Arc::new)).collect();
+        restored.layers += layers.len() as u64;
+        restored.layers_left_out += (saved.len() - layers.len()) as u64;
+        Some(Self {
+            small: Some(small.into()),
+            newest: layers.first().cloned(),
+            older: layers.get(1..).map(Arc::from),
+            pending: None,
+        })
     }
 }
 

@@ -14,7 +14,7 @@
 use super::hash::PidHash;
 use super::shape::Shape;
 use crate::memory::Reservation;
-use crate::snapshot::LayerSnapshot;
+use crate::snapshot::{Reader, Writer};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 use crossbeam_utils::CachePadded;
 use xxhash_rust::xxh3::xxh3_64;
@@ -77,30 +77,30 @@ impl Layer {
         }
     }
 
-    pub(crate) fn restored(saved: &LayerSnapshot, reservation: Reservation) -> Self {
-        let layer = Self::new(saved.start_ms, Self::shape_of(saved), reservation);
-        for (bits, &word) in layer.blocks.iter().flat_map(|block| &block.0).zip(&saved.words) {
-            bits.store(word, Relaxed);
-        }
-        layer.counts.recorded.store(saved.recorded, Relaxed);
-        layer.counts.moved.store(saved.moved, Relaxed);
-        layer
+    /// Returns the start and the bytes of a layer, and a function that makes it.
+    pub(crate) fn read<'a>(reader: &mut Reader<'a>) -> Option<(u64, u64, impl Fn(Reservation) -> Self + 'a)> {
+        let ([start_ms, capacity, growth, recorded, moved], words) = (reader.numbers()?, reader.slice()?);
+        let growth = if reader.version < 3 { UNSALTED } else { growth.try_into().ok()? };
+        let shape = Shape { capacity, blocks: (words.len() / WORDS) as u64, growth };
+        let make = move |reservation| {
+            let layer = Self::new(start_ms, shape, reservation);
+            layer.words().zip(words).for_each(|(bits, &word)| bits.store(u64::from_le_bytes(word), Relaxed));
+            layer.counts.recorded.store(recorded, Relaxed);
+            layer.counts.moved.store(moved, Relaxed);
+            layer
+        };
+        let is_whole = capacity > 0 && !words.is_empty() && words.len().is_multiple_of(WORDS);
+        is_whole.then_some((start_ms, Self::bytes_for(shape), make))
     }
 
-    pub(crate) fn shape_of(saved: &LayerSnapshot) -> Shape {
-        let blocks = (saved.words.len() / WORDS) as u64;
-        Shape { capacity: saved.capacity, blocks, growth: saved.growth }
+    pub(crate) fn write(&self, writer: &mut Writer) {
+        let (Shape { capacity, growth, .. }, moved) = (self.shape(), self.counts.moved.load(Relaxed));
+        writer.numbers([self.start_ms, capacity, growth.into(), self.recorded(), moved]);
+        writer.list(self.words().map(|bits| [bits.load(Relaxed)]), Writer::numbers);
     }
 
-    pub(crate) fn save(&self) -> LayerSnapshot {
-        LayerSnapshot {
-            start_ms: self.start_ms,
-            capacity: self.shape.capacity,
-            growth: self.shape.growth,
-            recorded: self.recorded(),
-            moved: self.counts.moved.load(Relaxed),
-            words: self.blocks.iter().flat_map(|block| &block.0).map(|bits| bits.load(Relaxed)).collect(),
-        }
+    fn words(&self) -> impl Iterator<Item = &AtomicU64> {
+        self.blocks.iter().flat_map(|block| &block.0)
     }
 
     /// The start of its layer period. All layers of a period have the same.
@@ -191,7 +191,7 @@ impl Layer {
 
 /// The growth step of layers from snapshots of version 2, which had no salt. The layers by which
 /// they grow have none either.
-pub(crate) const UNSALTED: u32 = u32::MAX;
+const UNSALTED: u32 = u32::MAX;
 
 /// The period and the growth step tell a layer from its neighbours. Multiplying by an odd number
 /// loses nothing of the hash, and a random one moves two IDs of one block far apart.
@@ -235,7 +235,7 @@ mod tests {
     fn ids_keep_their_bits_from_version_to_version() {
         let (layer, hasher) = (of_shape(7, Shape { capacity: 100, blocks: 50, growth: 1 }), Hasher::new(3));
         (0..100).for_each(|pid| layer.insert(hasher.hash(pid)));
-        let bits: Vec<u8> = layer.save().words.iter().flat_map(|word| word.to_le_bytes()).collect();
+        let bits: Vec<u8> = layer.words().flat_map(|word| word.load(Relaxed).to_le_bytes()).collect();
         let why = "layers of older snapshots do not know their ids any more: raise snapshot::VERSION";
         assert_eq!(xxh3_64(&bits), 0x5d29_8c1d_1faa_40f6, "{why}");
     }

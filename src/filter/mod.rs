@@ -21,7 +21,7 @@ mod window;
 
 pub(crate) use hash::{Hasher, Lookup};
 pub(crate) use ids::{Found, Ids, Overfill};
-pub(crate) use layer::{Layer, UNSALTED};
+pub(crate) use layer::Layer;
 pub(crate) use shape::{Shape, Sizing};
 pub use size::FilterSize;
 pub(crate) use small::SmallSet;

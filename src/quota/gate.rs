@@ -23,33 +23,21 @@ use super::bucket::Refill;
 use super::shared::{Level, SharedBucket};
 use super::terms::{Limiter, Quota, Terms};
 use super::window::{SampleCount, Span, Window};
+use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
-use std::borrow::Cow;
 
 /// What a limiter had left when a snapshot was taken.
 #[derive(Clone, Debug)]
-pub(crate) struct Left {
-    pub(crate) since_ms: u64,
-    pub(crate) level: Level,
+struct Left {
+    since_ms: u64,
+    level: Level,
     /// What a windowed limiter had counted, the oldest sample first.
-    pub(crate) taken: Vec<SampleCount>,
+    taken: Vec<SampleCount>,
 }
 
 impl Left {
     fn full(since_ms: u64) -> Self {
         Self { since_ms, level: Level::FULL, taken: Vec::new() }
-    }
-
-    /// The samples for a windowed limiter. What a bucket had spent becomes one sample, as if all of
-    /// it had come last.
-    fn taken(&self, span: Span) -> Cow<'_, [SampleCount]> {
-        // Float to integer conversion saturates.
-        let count = span.limit().saturating_sub(self.level.bucket as u32);
-        if self.taken.is_empty() && count > 0 {
-            Cow::Owned(vec![SampleCount { last_ms: self.since_ms, count }])
-        } else {
-            Cow::Borrowed(&self.taken)
-        }
     }
 }
 
@@ -76,7 +64,11 @@ impl Meter {
             }
             Limiter::Windowed => {
                 let span = span(quota, terms);
-                Self::Window(Window::after(span, &left.taken(span)))
+                // What a bucket had spent becomes one sample, as if all of it had come last.
+                let count = span.limit().saturating_sub(left.level.bucket as u32);
+                let spent = [SampleCount { last_ms: left.since_ms, count }];
+                let taken = if left.taken.is_empty() && count > 0 { &spent } else { &left.taken[..] };
+                Self::Window(Window::after(span, taken))
             }
         }
     }
@@ -112,16 +104,6 @@ impl Meter {
             Self::Window(window) => window.taken(now_ms).is_empty(),
         }
     }
-
-    fn left(&self, now_ms: u64) -> Left {
-        let (level, taken) = match self {
-            Self::Bucket(bucket) => (bucket.level(now_ms), Vec::new()),
-            Self::Window(window) => {
-                (Level { bucket: window.tokens(now_ms), reserve: 0.0 }, window.taken(now_ms).to_vec())
-            }
-        };
-        Left { since_ms: now_ms, level, taken }
-    }
 }
 
 /// What a snapshot had left, for the first quota that the host sets for the name.
@@ -151,10 +133,30 @@ pub(crate) struct Gate {
 }
 
 impl Gate {
-    /// A gate without a quota, whose first one goes on with what a snapshot says was left.
-    pub(crate) fn restored(left: Option<Left>, terms: Terms, now_ms: u64) -> Self {
-        let until_ms = now_ms.saturating_add(terms.window_ms);
-        Self { restored: left.map(|left| Arc::new(Restored { left, until_ms })), ..Self::default() }
+    /// A gate without a quota. Its first one goes on with what was left at `since_ms`.
+    pub(crate) fn read(reader: &mut Reader<'_>, since_ms: u64, until_ms: u64) -> Option<Self> {
+        let [bucket, reserve] = [reader.numbers::<1>()?[0], reader.number_since(4)?].map(f64::from_bits);
+        let taken = reader.list(|reader| {
+            let [last_ms, count] = reader.numbers()?;
+            // Nothing was taken after the snapshot, whatever it says.
+            Some(SampleCount { last_ms: last_ms.min(since_ms), count: count.min(u32::MAX.into()) as u32 })
+        })?;
+        let left = Left { since_ms, level: Level { bucket, reserve }, taken };
+        let restored = bucket.is_finite().then(|| Arc::new(Restored { left, until_ms }));
+        Some(Self { restored, ..Self::default() })
+    }
+
+    pub(crate) fn write(&self, writer: &mut Writer, now_ms: u64) {
+        let (level, taken) = match (&self.meter, self.restored.as_deref()) {
+            (Some(Meter::Bucket(bucket)), _) => (bucket.level(now_ms), &[][..]),
+            (Some(Meter::Window(window)), _) => {
+                (Level { bucket: window.tokens(now_ms), reserve: 0.0 }, window.taken(now_ms))
+            }
+            (None, Some(Restored { left, until_ms })) if now_ms < *until_ms => (left.level, &left.taken[..]),
+            (None, _) => (Level { bucket: f64::NAN, reserve: f64::NAN }, &[][..]),
+        };
+        writer.numbers([level.bucket, level.reserve].map(f64::to_bits));
+        writer.list(taken.iter().map(|taken| [taken.last_ms, taken.count.into()]), Writer::numbers);
     }
 
     /// The limiter in force.
@@ -232,15 +234,6 @@ impl Gate {
         self.meter().map(|meter| meter.tokens(now_ms))
     }
 
-    /// Returns what a snapshot keeps. `None` if there has been no quota.
-    pub(crate) fn left(&self, now_ms: u64) -> Option<Left> {
-        match (&self.meter, &self.restored) {
-            (Some(meter), _) => Some(meter.left(now_ms)),
-            (None, Some(restored)) if now_ms < restored.until_ms => Some(restored.left.clone()),
-            (None, _) => None,
-        }
-    }
-
     /// Whether a new gate would equal this one, so that forgetting it hands out no token.
     pub(crate) fn is_as_new(&self, now_ms: u64) -> bool {
         self.meter.as_ref().is_none_or(|meter| meter.is_full(now_ms))
@@ -309,8 +302,9 @@ mod tests {
 
     #[test]
     fn a_names_quota_gets_the_restored_tokens_even_if_it_equals_the_default() {
-        let gate = Gate::restored(Some(Left::full(0)), BUCKET, 0).changed(quota(10.0, 1.0), false, BUCKET, 0);
-        let mut test = Test { gate, terms: BUCKET };
+        let restored = Some(Arc::new(Restored { left: Left::full(0), until_ms: HOUR }));
+        let mut test = Test { gate: Gate { restored, ..Gate::default() }, terms: BUCKET };
+        test.set(quota(10.0, 1.0), false, 0);
         test.set(quota(100.0, 1.0), false, 0);
         assert_eq!(test.tokens(0), 10.0);
         test.set(quota(100.0, 1.0), true, 0);
