@@ -9,70 +9,48 @@ pub(crate) use std::sync::Arc;
 
 #[cfg(not(tollgate_loom))]
 mod real {
-    pub(crate) use arc_swap::Guard;
-    use arc_swap::{ArcSwapAny, RefCnt};
-    use crossbeam_utils::Backoff;
-    use std::cell::Cell;
+    use super::{step, Arc};
     pub(crate) use std::sync::atomic::{fence, AtomicU32, AtomicU64, Ordering};
-    use std::time::Duration;
 
-    /// A cell with a shared immutable value that is replaced as a whole: an `Arc`, or `None`.
-    pub(crate) struct Swap<T: RefCnt>(ArcSwapAny<T>);
+    pub(crate) type Guard<T> = arc_swap::Guard<Option<Arc<T>>>;
 
-    impl<T: RefCnt> Swap<T> {
-        pub(crate) fn new(value: T) -> Self {
-            Self(ArcSwapAny::new(value))
+    /// A cell with a shared immutable value that is replaced as a whole, or with none.
+    pub(crate) struct Swap<T>(arc_swap::ArcSwapOption<T>);
+
+    impl<T> Swap<T> {
+        pub(crate) fn new(value: Option<T>) -> Self {
+            Self(value.map(Arc::new).into())
         }
 
         /// Wait-free.
         #[inline]
         pub(crate) fn load(&self) -> Guard<T> {
-            super::step();
+            step();
             self.0.load()
         }
 
-        pub(crate) fn store(&self, value: T) {
-            super::step();
-            self.0.store(value);
+        pub(crate) fn store(&self, value: Option<T>) {
+            step();
+            self.0.store(value.map(Arc::new));
         }
 
-        /// Puts `next` in place of `current`. If another value was there already, returns that.
-        pub(crate) fn replace(&self, current: &Guard<T>, next: T) -> Result<(), Guard<T>> {
-            super::step();
-            let previous = self.0.compare_and_swap(current, next);
-            if T::as_ptr(&previous) == T::as_ptr(current) {
-                Ok(())
-            } else {
-                Err(previous)
-            }
+        /// Puts `next` in place of `current`. `false` if another value was there already.
+        #[must_use]
+        pub(crate) fn replace(&self, current: &Guard<T>, next: Option<T>) -> bool {
+            step();
+            let previous = self.0.compare_and_swap(current, next.map(Arc::new));
+            previous.as_ref().map(Arc::as_ptr) == current.as_ref().map(Arc::as_ptr)
         }
     }
 
-    /// Waits for a few instructions of another thread: spins and yields for some microseconds, then
-    /// sleeps. A thread of real-time priority that only yielded would keep the other one off the
-    /// processor.
-    pub(crate) struct Wait {
-        backoff: Backoff,
-        sleeps: Cell<u32>,
-    }
-
-    impl Wait {
-        pub(crate) fn new() -> Self {
-            Self { backoff: Backoff::new(), sleeps: Cell::new(0) }
-        }
-
-        pub(crate) fn pause(&self) {
-            if self.backoff.is_completed() {
-                self.sleeps.set(self.sleeps.get() + 1);
-                std::thread::sleep(Duration::from_millis(1));
-            } else {
-                self.backoff.snooze();
-            }
-        }
-
-        /// Whether it has slept `times` times, for at least a millisecond each.
-        pub(crate) fn has_slept(&self, times: u32) -> bool {
-            self.sleeps.get() >= times
+    /// Waits for another thread, for the `n`th time. It spins and yields at first, then sleeps for a
+    /// millisecond: a thread of real-time priority that only yielded would keep the other one off
+    /// the processor.
+    pub(crate) fn pause(n: u32) {
+        match n {
+            0..=6 => (0..1 << n).for_each(|_| std::hint::spin_loop()),
+            7..=10 => std::thread::yield_now(),
+            _ => std::thread::sleep(std::time::Duration::from_millis(1)),
         }
     }
 
@@ -90,12 +68,6 @@ mod real {
         use std::sync::atomic::AtomicBool;
         static TAKEN: [AtomicBool; OWN_ROWS] = [const { AtomicBool::new(false) }; OWN_ROWS];
         struct Row(Option<usize>);
-        impl Row {
-            fn take() -> Self {
-                let mut rows = TAKEN.iter().enumerate();
-                Self(rows.find(|(_, taken)| !taken.swap(true, Ordering::Acquire)).map(|(row, _)| row))
-            }
-        }
         impl Drop for Row {
             fn drop(&mut self) {
                 if let Some(row) = self.0 {
@@ -104,7 +76,7 @@ mod real {
             }
         }
         thread_local! {
-            static ROW: Row = Row::take();
+            static ROW: Row = Row(TAKEN.iter().position(|taken| !taken.swap(true, Ordering::Acquire)));
         }
         // A thread that is ending has given its row back.
         ROW.try_with(|row| row.0).unwrap_or(None)
@@ -112,17 +84,9 @@ mod real {
 
     /// A small number for each thread, given at its first call.
     pub(crate) fn thread_number() -> usize {
-        use std::sync::atomic::AtomicUsize;
-        static NEXT: AtomicUsize = AtomicUsize::new(0);
-        thread_local! {
-            static NUMBER: Cell<usize> = const { Cell::new(usize::MAX) };
-        }
-        NUMBER.with(|number| {
-            if number.get() == usize::MAX {
-                number.set(NEXT.fetch_add(1, Ordering::Relaxed));
-            }
-            number.get()
-        })
+        static NEXT: AtomicU64 = AtomicU64::new(0);
+        thread_local!(static NUMBER: usize = NEXT.fetch_add(1, Ordering::Relaxed) as usize);
+        NUMBER.with(|&number| number)
     }
 }
 

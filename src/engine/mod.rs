@@ -1,34 +1,20 @@
-//! The engine and its public calls: names, decisions, quotas, sweeps and statistics.
+//! The engine and its public calls.
 //!
 //! Each call first turns the host's time into the engine's own (time.rs). Then it finds the
-//! principal's slot by its handle (registry.rs), and the slot decides (slot.rs).
-//!
-//! Memory is reserved before it is allocated. When none is left, the engine evicts the oldest
-//! layers of the largest principals, and tries again.
-//!
-//! Orderings
-//! - The totals keep the counts of dropped principals. A sweep removes a principal, and then adds
-//!   its counts to `dropped` with release. `totals` reads `dropped` with acquire, and then visits
-//!   the principals. So it never counts one twice. It may miss one between the two steps. Then it
-//!   returns the counts that it returned before, because a monitoring system takes a counter that
-//!   falls for a restart (loom-tests: `totals_stay_while_a_principal_is_dropped`).
+//! principal's slot by its handle (registry.rs), and decides (decide.rs). Each memory ordering has
+//! its reason beside it, and loom-tests/README.md names the model that fails without it.
 
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
 use crate::decision::{Decision, Touch};
-use crate::engine::principal::Principal;
-use crate::engine::quotas::Quotas;
-use crate::engine::registry::Registry;
-use crate::engine::shared::Shared;
-use crate::engine::time::EngineTime;
-use crate::memory::{Budget, Held, Reservation, Room};
+use crate::filter::{Found, Sizing, Window};
+use crate::memory::{Budget, Reservation};
 use crate::quota::SourceCount;
 use crate::stats::{Stats, Swept, Totals};
-use crate::sync::{
-    Arc, AtomicU64,
-    Ordering::{Acquire, Relaxed, Release},
-    Wait,
-};
+use crate::sync::Ordering::{Acquire, Relaxed, Release};
+use crate::sync::{Arc, AtomicU64};
+use {decide::Ask, principal::Principal, quotas::Quotas, registry::Registry, time::EngineTime};
 
+mod decide;
 mod free;
 mod known;
 mod names;
@@ -37,7 +23,7 @@ mod quotas;
 mod registry;
 mod restore;
 mod retry;
-mod shared;
+mod room;
 mod slot;
 #[cfg(all(test, not(tollgate_loom)))]
 pub(crate) mod stopped;
@@ -54,10 +40,15 @@ pub use principal::PrincipalId;
 /// Decisions never fail. If there is no room for a new principal or layer, the call is decided
 /// without it, and [`Totals`] counts that.
 pub struct Engine {
-    shared: Shared,
+    config: Config,
+    /// Kept, because to compute it takes a division.
+    period_ms: u64,
+    sizing: Sizing,
     registry: Registry,
     quotas: Quotas,
-    budget: Arc<Budget>,
+    budget: Budget,
+    /// The part of the memory that names and principals may take.
+    names_budget: Budget,
     time: EngineTime,
     overflow_interns: AtomicU64,
     evicted_layers: AtomicU64,
@@ -69,10 +60,8 @@ pub struct Engine {
     _fixed: Reservation,
 }
 
-/// They take some microseconds.
-const QUICK_TRIES: u32 = 8;
-/// Together they take about a tenth of a second.
-const PATIENT_TRIES: u32 = 110;
+/// One layer takes at most an eighth of the memory.
+const LARGEST_LAYER: u64 = 8;
 
 const LASTING: usize = 4;
 type LastingCounts = [AtomicU64; LASTING];
@@ -90,20 +79,17 @@ impl Engine {
     }
 
     fn with_time(config: Config, time: EngineTime) -> Self {
-        let budget = Arc::new(Budget::new(config.max_memory_bytes()));
-        let reserve =
-            |bytes| Budget::reserve(&budget, bytes).expect("Config checks that the fixed part fits");
-        let slots = u64::from(config.max_principals()) * BYTES_PER_PRINCIPAL_SLOT;
-        let fixed = reserve(BYTES_PER_ENGINE + slots);
-        let held = Held::outside(reserve(Principal::bytes_for("", config.limiter())));
-        let (registry, shared) = (Registry::new(&config), Shared::new(config));
-        let slot = registry.slot(PrincipalId::OVERFLOW).expect("it has the last slot");
-        slot.move_in(Principal::new(PrincipalId::OVERFLOW, "".into(), held, 0), 0);
+        let budget = Budget::new(config.max_memory_bytes());
+        let reserve = |bytes| budget.reserve(bytes).expect("Config checks that the fixed part fits");
+        let held = (reserve(0), reserve(Principal::bytes_for("", config.limiter())));
         let engine = Self {
-            registry,
-            quotas: Quotas::new(&shared.config),
-            shared,
-            _fixed: fixed,
+            _fixed: reserve(BYTES_PER_ENGINE + u64::from(config.max_principals()) * BYTES_PER_PRINCIPAL_SLOT),
+            period_ms: config.layer_period_ms(),
+            sizing: Sizing::new(config.false_positive_rate(), config.layers(), budget.limit / LARGEST_LAYER),
+            registry: Registry::new(&config, Principal::new(PrincipalId::OVERFLOW, "".into(), held, 0)),
+            quotas: Quotas::new(&config),
+            names_budget: Budget::new(budget.limit / 2),
+            config,
             budget,
             time,
             overflow_interns: AtomicU64::new(0),
@@ -115,10 +101,15 @@ impl Engine {
         engine
     }
 
+    #[inline]
+    fn window(&self, now_ms: u64) -> Window {
+        Window { now_ms, window_ms: self.config.window_ms(), period_ms: self.period_ms }
+    }
+
     /// Returns the settings of this engine.
     #[must_use]
     pub fn config(&self) -> &Config {
-        &self.shared.config
+        &self.config
     }
 
     /// Returns the handle of the principal with this name, and creates the principal if there is
@@ -128,25 +119,22 @@ impl Engine {
     /// without a principal share that gate, under the default quota. Do not keep this handle: there
     /// may be room when the name is interned again.
     pub fn intern(&self, name: &str, now_ms: u64) -> PrincipalId {
-        let mut found = self.registry.find(name);
-        if let Some(id) = found {
-            match self.registry.with(id, |principal| principal.is_new) {
-                Some(false) => return id,
-                Some(true) => {}
-                None => {
-                    // A sweep has dropped the principal, but not yet removed its name.
-                    self.registry.forget(&Arc::from(name), id);
-                    found = None;
-                }
+        let found = match self.registry.find(name).map(|id| (id, self.registry.with(id, |it| it.is_new))) {
+            Some((id, Some(false))) => return id,
+            Some((id, None)) => {
+                // A sweep has dropped the principal, but not yet removed its name.
+                self.registry.forget(&name.into(), id);
+                None
             }
-        }
+            new => new.map(|(id, _)| id),
+        };
         let now_ms = self.time.advance(now_ms);
-        let Some(id) = found.or_else(|| self.registry.add(name, now_ms, self)) else {
+        let hold = || self.reserve_for_name(Principal::bytes_for(name, self.config.limiter()));
+        let Some(id) = found.or_else(|| self.registry.add(name, now_ms, hold)) else {
             self.overflow_interns.fetch_add(1, Relaxed);
             return PrincipalId::OVERFLOW;
         };
-        // The quota must hold before anyone gets the handle, even if another thread made the
-        // principal.
+        // The quota must hold before anyone gets the handle, whichever thread made the principal.
         self.apply_quota_of(name);
         id
     }
@@ -165,7 +153,7 @@ impl Engine {
     /// new ID of a layer period may wait for memory.
     #[inline]
     pub fn track(&self, id: PrincipalId, pid: u64, now_ms: u64) -> Decision {
-        self.track_for(id, pid, None, now_ms)
+        self.ask(id, pid, Ask::Charge { source: None }, now_ms)
     }
 
     /// Decides about one producer ID that comes from a source within the principal.
@@ -183,18 +171,7 @@ impl Engine {
     /// source.
     #[inline]
     pub fn track_from(&self, id: PrincipalId, source: u64, pid: u64, now_ms: u64) -> Decision {
-        self.track_for(id, pid, Some(source), now_ms)
-    }
-
-    #[inline]
-    fn track_for(&self, id: PrincipalId, pid: u64, source: Option<u64>, now_ms: u64) -> Decision {
-        let lookup = self.shared.lookup(pid, self.time.advance(now_ms));
-        let Some(slot) = self.registry.slot(id) else { return Decision::Stale };
-        let decision = slot.track(id, lookup, source, &self.shared, self);
-        if decision == Decision::Known {
-            self.registry.count_known(id);
-        }
-        decision
+        self.ask(id, pid, Ask::Charge { source: Some(source) }, now_ms)
     }
 
     /// Looks for a producer ID, but does not admit it if it is new.
@@ -217,13 +194,11 @@ impl Engine {
     /// ```
     #[inline]
     pub fn touch(&self, id: PrincipalId, pid: u64, now_ms: u64) -> Touch {
-        let lookup = self.shared.lookup(pid, self.time.advance(now_ms));
-        let Some(slot) = self.registry.slot(id) else { return Touch::Stale };
-        let touch = slot.touch(id, lookup, &self.shared, self);
-        if touch == Touch::Known {
-            self.registry.count_known(id);
+        match self.ask(id, pid, Ask::Nothing, now_ms) {
+            Decision::Known => Touch::Known,
+            Decision::Stale => Touch::Stale,
+            _ => Touch::New,
         }
-        touch
     }
 
     /// Records a producer ID without charging it, because the host knows it already.
@@ -231,17 +206,15 @@ impl Engine {
     /// Returns [`Decision::Known`] or [`Decision::Stale`]. The call only counts in
     /// [`Stats::re_recorded`], since it decides nothing.
     pub fn remember(&self, id: PrincipalId, pid: u64, now_ms: u64) -> Decision {
-        let lookup = self.shared.lookup(pid, self.time.advance(now_ms));
-        let Some(slot) = self.registry.slot(id) else { return Decision::Stale };
-        slot.remember(id, lookup, &self.shared, self)
+        self.ask(id, pid, Ask::Record, now_ms)
     }
 
     /// Returns `true` if [`track`](Self::track) would answer Known, and `false` for a stale handle.
     /// Changes nothing. Wait-free.
     #[must_use]
     pub fn contains(&self, id: PrincipalId, pid: u64, now_ms: u64) -> bool {
-        let lookup = self.shared.lookup(pid, self.time.at(now_ms));
-        self.registry.slot(id).is_some_and(|slot| slot.contains(id, lookup, &self.shared))
+        let lookup = self.lookup(pid, self.time.at(now_ms));
+        self.registry.with(id, |principal| matches!(principal.ids.find(lookup), Found::Absent)) == Some(false)
     }
 
     /// Returns the milliseconds until [`track`](Self::track) would admit a new ID, or `None` for a
@@ -251,7 +224,7 @@ impl Engine {
     /// no more come. Nothing is charged or counted. Lock-free.
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
-        self.wait_ms_for(id, None, ahead, now_ms)
+        self.registry.with(id, |principal| principal.gate.wait_ms(None, ahead, self.time.at(now_ms)))
     }
 
     /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new ID, or
@@ -261,12 +234,8 @@ impl Engine {
     /// are any, the result is an estimate.
     #[must_use]
     pub fn wait_ms_from(&self, id: PrincipalId, source: u64, ahead: u32, now_ms: u64) -> Option<u64> {
-        self.wait_ms_for(id, Some(source), ahead, now_ms)
-    }
-
-    fn wait_ms_for(&self, id: PrincipalId, source: Option<u64>, ahead: u32, now_ms: u64) -> Option<u64> {
-        let now_ms = self.time.at(now_ms);
-        self.registry.with(id, |principal| principal.wait_ms(source, ahead, now_ms, &self.shared))
+        let window = self.window(self.time.at(now_ms));
+        self.registry.with(id, |it| it.gate.wait_ms(Some(it.count_of(source, window)), ahead, window.now_ms))
     }
 
     /// Returns the sources that brought most of a principal's new IDs, the heaviest first, or
@@ -278,64 +247,53 @@ impl Engine {
     /// out.
     #[must_use]
     pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
-        let now_ms = self.time.at(now_ms);
-        self.registry.with(id, |principal| principal.heaviest_sources(now_ms, &self.shared))
+        self.registry.with(id, |principal| {
+            let (period_ms, now_ms) =
+                (principal.gate.period_ms(self.config.window_ms()), self.time.at(now_ms));
+            principal.sources.as_deref().map_or(Vec::new(), |(counts, _)| counts.heaviest(period_ms, now_ms))
+        })
     }
 
     /// Drops expired layers and idle principals. Call it once per layer period.
     pub fn sweep(&self, now_ms: u64) -> Swept {
-        let now_ms = self.time.advance(now_ms);
-        let mut swept = Swept::default();
-        for slot in self.registry.slots() {
-            let mut layers = 0;
-            let pruned = slot.change(|principal| {
-                let (next, dropped) = principal.pruned(now_ms, &self.shared)?;
-                layers = dropped as u32;
-                Some(next)
-            });
-            swept.layers += if pruned.is_some() { layers } else { 0 };
-            if let Some(idle) = slot.retire(now_ms, &self.shared) {
-                idle.as_deref().inspect(|idle| self.drop_principal(idle, now_ms));
-                swept.principals += 1;
+        let (window, mut swept) = (self.window(self.time.advance(now_ms)), Swept::default());
+        for slot in &self.registry.slots {
+            let before =
+                slot.change(|old| (old.ids.expired(window) > 0).then(|| old.with(old.ids.pruned(window))));
+            swept.layers += before.map_or(0, |before| before.ids.expired(window) as u32);
+            let Some(idle) = slot.retire(window) else { continue };
+            self.registry.free(&idle);
+            swept.principals += 1;
+            let mut last = idle.stats(0, window, self.config.seed());
+            for (dropped, last) in self.dropped.iter().zip(counts(&mut last)) {
+                // Whoever reads these counts must not find the principal and count it twice.
+                dropped.fetch_add(*last, Release);
             }
         }
         swept
     }
 
-    fn drop_principal(&self, principal: &Principal, now_ms: u64) {
-        let mut last = principal.stats(0, now_ms, &self.shared);
-        self.registry.free(principal);
-        for (dropped, last) in self.dropped.iter().zip(counts(&mut last)) {
-            dropped.fetch_add(*last, Release);
-        }
-    }
-
     /// Returns the statistics of one principal, or `None` for a stale handle.
     #[must_use]
     pub fn stats(&self, id: PrincipalId, now_ms: u64) -> Option<Stats> {
-        let now_ms = self.time.at(now_ms);
-        let known = self.registry.known_of(id);
-        self.registry.with(id, |principal| principal.stats(known, now_ms, &self.shared))
+        let (window, known) =
+            (self.window(self.time.at(now_ms)), self.registry.known.of(self.registry.slot_of(id)));
+        self.registry.with(id, |principal| principal.stats(known, window, self.config.seed()))
     }
 
     /// Returns the statistics of all principals together, including dropped ones.
     #[must_use]
     pub fn totals(&self, now_ms: u64) -> Totals {
-        let now_ms = self.time.at(now_ms);
-        let mut sum = Stats {
-            known: self.registry.known_total(),
-            tokens: f64::NAN,
-            quota_per_hour: f64::NAN,
-            ..Stats::default()
-        };
+        let (window, known) = (self.window(self.time.at(now_ms)), self.registry.known.total());
+        let mut sum = Stats { known, tokens: f64::NAN, quota_per_hour: f64::NAN, ..Stats::default() };
         for (sum, dropped) in counts(&mut sum).into_iter().zip(&self.dropped) {
-            *sum = dropped.load(Acquire);
+            *sum = dropped.load(Acquire); // before the principals
         }
         // A restored count may be any number.
         let add = |sum: &mut u64, count: u64| *sum = sum.saturating_add(count);
         let mut principals = 0;
-        self.registry.for_each(|principal| {
-            let mut stats = principal.stats(0, now_ms, &self.shared);
+        for principal in self.registry.principals() {
+            let mut stats = principal.stats(0, window, self.config.seed());
             for (sum, count) in counts(&mut sum).into_iter().zip(counts(&mut stats)) {
                 add(sum, *count);
             }
@@ -345,8 +303,10 @@ impl Engine {
             sum.rate_per_hour += stats.rate_per_hour;
             sum.fill = sum.fill.max(stats.fill);
             sum.false_positive_rate = sum.false_positive_rate.max(stats.false_positive_rate);
-            principals += u64::from(Self::is_listed(principal));
-        });
+            principals += u64::from(principal.is_listed());
+        }
+        // A principal that is being dropped may be missed. A monitoring system would take a counter
+        // that falls for a restart.
         for (sum, returned) in counts(&mut sum).into_iter().zip(&self.returned) {
             *sum = returned.fetch_max(*sum, Relaxed).max(*sum);
         }
@@ -368,41 +328,6 @@ impl Engine {
 
     /// Calls `visit` with the handle and name of each principal, except the overflow gate.
     pub fn for_each_principal(&self, mut visit: impl FnMut(PrincipalId, &str)) {
-        self.registry.for_each(|principal| {
-            if Self::is_listed(principal) {
-                visit(principal.id, &principal.life.name);
-            }
-        });
-    }
-
-    /// Returns `false` for the overflow gate, and for a principal that is not interned yet. If two
-    /// threads intern one name at once, only one of their principals stays.
-    fn is_listed(principal: &Principal) -> bool {
-        principal.id != PrincipalId::OVERFLOW && !principal.is_new
-    }
-}
-
-/// The memory of an engine, for a call that holds no principal: its layers could not come free.
-impl Room for Engine {
-    fn reserve(&self, bytes: u64, is_patient: bool) -> Option<Reservation> {
-        let evict = |free: u64| {
-            let evicted = self.registry.evict(free, &self.budget);
-            self.evicted_layers.fetch_add(evicted, Relaxed);
-            Budget::reserve(&self.budget, bytes)
-        };
-        let (wait, tries) = (Wait::new(), if is_patient { PATIENT_TRIES } else { QUICK_TRIES });
-        let reserved = (0..tries).find_map(|_| {
-            let reserved = Budget::reserve(&self.budget, bytes).or_else(|| evict(bytes));
-            if reserved.is_none() {
-                wait.pause();
-            }
-            reserved
-        });
-        let insist = || evict(bytes.saturating_add(self.budget.leaving()));
-        reserved.or_else(|| if is_patient { insist() } else { None })
-    }
-
-    fn reserve_for_principal(&self, bytes: u64) -> Option<Held> {
-        self.registry.reserve(bytes, self)
+        self.registry.principals().filter(|it| it.is_listed()).for_each(|it| visit(it.id, &it.life.name));
     }
 }

@@ -13,7 +13,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 const NAMES_PER_BUCKET: u32 = 2;
 
-type Bucket<V> = Swap<Option<Arc<Box<[(Arc<str>, V)]>>>>;
+type Bucket<V> = Swap<Box<[(Arc<str>, V)]>>;
 
 pub(crate) struct Names<V> {
     buckets: Box<[Bucket<V>]>,
@@ -49,7 +49,7 @@ impl<V: Clone> Names<V> {
             let after = next(entries.iter().find(|(held, _)| held == name).map(|(_, value)| value));
             let others = entries.iter().filter(|(held, _)| held != name).cloned();
             let changed: Box<[_]> = others.chain(after.clone().map(|value| (name.clone(), value))).collect();
-            if bucket.replace(&held, (!changed.is_empty()).then(|| Arc::new(changed))).is_ok() {
+            if bucket.replace(&held, (!changed.is_empty()).then_some(changed)) {
                 return after;
             }
         }

@@ -3,18 +3,11 @@
 //! All that decides about a new ID stands in this value. It never changes; src/engine/slot.rs
 //! replaces it as a whole. What changes with nearly every call stands beside it, in [`Life`].
 
-use crate::config::Config;
-use crate::engine::shared::Shared;
-use crate::filter::{Found, Ids, Lookup, Shape, SmallSet};
-use crate::memory::Held;
+use crate::filter::{Ids, Lookup, SmallSet, Window};
 use crate::quota::gate::{Gate, Refused};
-use crate::quota::sources::{SourceCount, Sources};
-use crate::quota::window::SAMPLES_BYTES;
-use crate::quota::Limiter;
-use crate::rate::Sliding;
-use crate::stats::Stats;
+use crate::quota::{sources::Sources, window::SAMPLES_BYTES, Limiter};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
-use std::borrow::Cow;
+use crate::{memory::Held, rate::Sliding, stats::Stats};
 
 /// The handle of a principal, as a number that a host can keep.
 ///
@@ -49,8 +42,7 @@ impl PrincipalId {
     }
 }
 
-/// What stays the same from a principal's first value to its last, and what changes without a new
-/// value.
+/// What all values of a principal share.
 pub(crate) struct Life {
     pub(crate) name: Arc<str>,
     held: Held,
@@ -58,29 +50,13 @@ pub(crate) struct Life {
     known_before: u64,
     pub(crate) throttled: AtomicU64,
     pub(crate) re_recorded: AtomicU64,
-    rate: Sliding,
-}
-
-impl Life {
-    pub(crate) fn count_throttled(&self) {
-        self.throttled.fetch_add(1, Relaxed);
-    }
-
-    pub(crate) fn count_admitted(&self, now_ms: u64, config: &Config) {
-        self.rate.record(now_ms, config.window_ms());
-    }
+    pub(crate) rate: Sliding,
 }
 
 /// The counts of the sources, and their memory, which all later counts share.
-pub(crate) struct HeldSources {
-    counts: Sources,
-    held: Arc<Held>,
-}
-
-impl HeldSources {
-    /// With the counts of two `Arc`s.
-    pub(crate) const BYTES: u64 = (size_of::<Self>() + size_of::<Held>() + 4 * size_of::<usize>()) as u64;
-}
+type HeldSources = (Sources, Arc<Held>);
+/// With the counts of two `Arc`s.
+pub(crate) const SOURCES_BYTES: u64 = size_of::<(HeldSources, Held, [usize; 4])>() as u64;
 
 #[derive(Clone)]
 pub(crate) struct Principal {
@@ -95,12 +71,6 @@ pub(crate) struct Principal {
     pub(crate) admitted: u64,
     pub(crate) ghost_hits: u64,
     pub(crate) life: Arc<Life>,
-}
-
-/// What a new ID changes besides what is remembered.
-pub(crate) struct Charged {
-    gate: Gate,
-    sources: Option<Arc<HeldSources>>,
 }
 
 impl Principal {
@@ -118,104 +88,48 @@ impl Principal {
         Self { id, is_new: true, ids: Ids::new(), gate, sources: None, admitted: 0, ghost_hits: 0, life }
     }
 
-    pub(crate) fn has_source_counts(&self) -> bool {
-        self.sources.is_some()
+    pub(crate) fn with(&self, ids: Ids) -> Self {
+        Self { ids, ..self.clone() }
     }
 
-    /// Charges a new ID. `held` is memory for the counts of the sources, if there are none yet.
-    pub(crate) fn charge(
-        &self,
-        source: Option<u64>,
-        held: Option<&Arc<Held>>,
-        now_ms: u64,
-        shared: &Shared,
-    ) -> Result<Charged, Refused> {
-        let gate = &self.gate;
-        let Some(source) = source else {
-            return Ok(Charged { gate: gate.charge(None, now_ms)?, sources: self.sources.clone() });
-        };
-        let period_ms = gate.period_ms(shared.terms());
-        let counts = self.sources.as_ref().map(|sources| &sources.counts);
-        // Without memory for the counts, each source counts as one that has brought nothing yet.
-        let count = counts.map_or(0.0, |counts| counts.count(source, period_ms, now_ms));
-        let gate = gate.charge(Some(count), now_ms)?;
-        let held = self.sources.as_ref().map(|sources| &sources.held).or(held);
-        let sources = held.map(|held| {
-            let counts = counts.map_or_else(|| Cow::Owned(Sources::new(now_ms)), Cow::Borrowed);
-            Arc::new(HeldSources { counts: counts.with(source, period_ms, now_ms), held: Arc::clone(held) })
-        });
-        Ok(Charged { gate, sources })
+    /// What a source brought recently. Without memory for the counts, each has brought nothing.
+    pub(crate) fn count_of(&self, source: u64, window: Window) -> f64 {
+        let period_ms = self.gate.period_ms(window.window_ms);
+        self.sources.as_deref().map_or(0.0, |(counts, _)| counts.count(source, period_ms, window.now_ms))
     }
 
-    /// The principal after an ID is recorded in `ids`. It is a new one if it was charged.
-    pub(crate) fn with(&self, ids: Ids, charged: Option<Charged>, lookup: Lookup, shared: &Shared) -> Self {
-        let (id, is_new, life) = (self.id, self.is_new, Arc::clone(&self.life));
-        let Some(Charged { gate, sources }) = charged else { return Self { ids, ..self.clone() } };
-        let ghost_hits = self.ghost_hits.wrapping_add(u64::from(self.ids.is_ghost(lookup, shared.window)));
-        Self { id, is_new, ids, gate, sources, admitted: self.admitted.wrapping_add(1), ghost_hits, life }
-    }
-
-    /// Counts an ID that was recorded uncharged. `found` is its older record.
-    pub(crate) fn count_re_recorded(&self, found: &Found<'_>) {
-        self.life.re_recorded.fetch_add(1, Relaxed);
-        if let Found::Older(Some(layer)) = found {
-            layer.note_moved();
+    /// The principal after it has paid for a new ID.
+    pub(crate) fn charged(&self, source: Option<u64>, lookup: Lookup) -> Result<Self, Refused> {
+        let Window { now_ms, window_ms, .. } = lookup.window;
+        let gate = self.gate.charge(source.map(|source| self.count_of(source, lookup.window)), now_ms)?;
+        let mut next = Self { gate, admitted: self.admitted.wrapping_add(1), ..self.clone() };
+        next.ghost_hits = self.ghost_hits.wrapping_add(self.ids.is_ghost(lookup).into());
+        if let (Some(source), Some((counts, held))) = (source, self.sources.as_deref()) {
+            let counts = counts.with(source, self.gate.period_ms(window_ms), now_ms);
+            next.sources = Some(Arc::new((counts, Arc::clone(held))));
         }
-    }
-
-    pub(crate) fn without_oldest_layer(&self) -> Option<Self> {
-        Some(Self { ids: self.ids.without_oldest()?, ..self.clone() })
-    }
-
-    /// Without the layers that have expired, and how many they were. `None` if there are none.
-    pub(crate) fn pruned(&self, now_ms: u64, shared: &Shared) -> Option<(Self, usize)> {
-        let (ids, dropped) = self.ids.pruned(now_ms, shared.window);
-        (dropped > 0).then(|| (Self { ids, ..self.clone() }, dropped))
-    }
-
-    /// The shape of its next layer.
-    pub(crate) fn next_layer(&self, now_ms: u64, shared: &Shared) -> (u64, Shape) {
-        let config = &shared.config;
-        let rate = self.gate.quota.map(|quota| quota.rate_per_hour());
-        let sizing = if rate.is_some() { &shared.sizing_under_quota } else { &shared.sizing };
-        let start_capacity = sizing.start_capacity(rate, config.window_ms(), config.layers());
-        self.ids.next_layer(sizing, start_capacity, now_ms, shared.window)
-    }
-
-    /// How long a new ID would wait behind `ahead` others.
-    pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32, now_ms: u64, shared: &Shared) -> u64 {
-        let gate = &self.gate;
-        let count = source.map(|source| {
-            let count =
-                |held: &Arc<HeldSources>| held.counts.count(source, gate.period_ms(shared.terms()), now_ms);
-            self.sources.as_ref().map_or(0.0, count)
-        });
-        gate.wait_ms(count, ahead, now_ms)
-    }
-
-    /// The sources that brought new IDs recently, the heaviest first.
-    pub(crate) fn heaviest_sources(&self, now_ms: u64, shared: &Shared) -> Vec<SourceCount> {
-        let period_ms = self.gate.period_ms(shared.terms());
-        self.sources.as_ref().map_or_else(Vec::new, |held| held.counts.heaviest(period_ms, now_ms))
+        Ok(next)
     }
 
     /// `known` is the slot's Known count.
-    pub(crate) fn stats(&self, known: u64, now_ms: u64, shared: &Shared) -> Stats {
-        let (gate, filter) = (&self.gate, self.ids.stats(now_ms, shared.window, shared.hasher));
-        let life = &self.life;
+    pub(crate) fn stats(&self, known: u64, window: Window, seed: u64) -> Stats {
+        let sources_bytes = if self.sources.is_some() { SOURCES_BYTES } else { 0 };
         Stats {
-            known: known.wrapping_sub(life.known_before),
+            known: known.wrapping_sub(self.life.known_before),
             admitted: self.admitted,
-            throttled: life.throttled.load(Relaxed),
-            re_recorded: life.re_recorded.load(Relaxed),
+            throttled: self.life.throttled.load(Relaxed),
+            re_recorded: self.life.re_recorded.load(Relaxed),
             ghost_hits: self.ghost_hits,
-            bytes: filter.bytes
-                + life.held.bytes()
-                + self.sources.as_ref().map_or(0, |sources| sources.held.bytes()),
-            rate_per_hour: life.rate.per_hour(now_ms, shared.config.window_ms()),
-            tokens: gate.tokens(now_ms).unwrap_or(f64::NAN),
-            quota_per_hour: gate.quota.map_or(f64::NAN, |quota| quota.rate_per_hour()),
-            ..filter
+            bytes: self.ids.layer_bytes() + self.life.held.1.bytes() + sources_bytes,
+            rate_per_hour: self.life.rate.per_hour(window.now_ms, window.window_ms),
+            tokens: self.gate.tokens(window.now_ms).unwrap_or(f64::NAN),
+            quota_per_hour: self.gate.quota.map_or(f64::NAN, |quota| quota.rate_per_hour()),
+            ..self.ids.stats(window, seed)
         }
+    }
+
+    /// `false` for the overflow gate, and for a new principal, which may lose the race for its name.
+    pub(crate) fn is_listed(&self) -> bool {
+        self.id != PrincipalId::OVERFLOW && !self.is_new
     }
 }

@@ -17,19 +17,19 @@ const BYTES_PER_OWN_QUOTA: u64 = 256;
 type OwnQuota = (Option<Quota>, Arc<(Reservation, Held)>);
 
 pub(super) struct Quotas {
-    default: Swap<Option<Arc<Quota>>>,
+    default: Swap<Quota>,
     /// Their principals may come and go.
     own: Names<OwnQuota>,
     /// Its limit is a number of names, not of bytes.
-    places: Arc<Budget>,
+    places: Budget,
 }
 
 impl Quotas {
     pub(super) fn new(config: &Config) -> Self {
         Self {
-            default: Swap::new(config.default_quota().map(Arc::new)),
+            default: Swap::new(config.default_quota()),
             own: Names::new(config.max_principals(), config.seed()),
-            places: Arc::new(Budget::new(config.max_principals().into())),
+            places: Budget::new(config.max_principals().into()),
         }
     }
 }
@@ -46,12 +46,12 @@ impl Engine {
     pub fn set_quota(&self, name: &str, quota: Option<Quota>, now_ms: u64) -> Result<(), ConfigError> {
         self.time.advance(now_ms);
         let reserve = || {
-            let place = Budget::reserve(&self.quotas.places, 1)?;
-            Some(Arc::new((place, self.registry.reserve(BYTES_PER_OWN_QUOTA + name.len() as u64, self)?)))
+            let place = self.quotas.places.reserve(1)?;
+            Some(Arc::new((place, self.reserve_for_name(BYTES_PER_OWN_QUOTA + name.len() as u64)?)))
         };
         let next = |own: Option<&OwnQuota>| Some((quota, own.map(|own| own.1.clone()).or_else(reserve)?));
         if self.quotas.own.update(&name.into(), next).is_none() {
-            let (names, bytes) = (self.config().max_principals(), self.config().max_memory_bytes());
+            let (names, bytes) = (self.config.max_principals(), self.config.max_memory_bytes());
             let range =
                 format!("at most max_principals = {names}, and fit into half of max_memory_bytes = {bytes}");
             return Err(ConfigError { field: "names with a quota", value: "too many".to_owned(), range });
@@ -73,9 +73,9 @@ impl Engine {
     /// This visits every principal. When it returns, the quota holds for all of them.
     pub fn set_default_quota(&self, quota: Option<Quota>, now_ms: u64) {
         self.time.advance(now_ms);
-        self.quotas.default.store(quota.map(Arc::new));
+        self.quotas.default.store(quota);
         fence(SeqCst); // before the slots are read
-        self.registry.slots().iter().for_each(|slot| _ = slot.change(|old| Some(self.with_quota(old))));
+        self.registry.slots.iter().for_each(|slot| _ = slot.change(|old| Some(self.with_quota(old))));
     }
 
     pub(super) fn apply_quota_of(&self, name: &str) {
@@ -85,9 +85,7 @@ impl Engine {
 
     /// For a principal that can be found. It is no longer new afterwards.
     pub(super) fn apply_quota(&self, id: PrincipalId) {
-        let next =
-            |old: &Principal| (old.id == id).then(|| Principal { is_new: false, ..self.with_quota(old) });
-        self.registry.slot(id).and_then(|slot| slot.change(next));
+        self.registry.change(id, |old| Some(Principal { is_new: false, ..self.with_quota(old) }));
     }
 
     /// The quota and the time are read after the value, and the value is replaced even if it has
@@ -96,7 +94,7 @@ impl Engine {
         let own =
             self.quotas.own.get(&old.life.name, |own| own.0).filter(|_| old.id != PrincipalId::OVERFLOW);
         let quota = own.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());
-        let gate = old.gate.changed(quota, own.is_some(), self.config().terms(), self.time.latest_ms());
+        let gate = old.gate.changed(quota, own.is_some(), self.config.terms(), self.time.latest_ms());
         Principal { gate, ..old.clone() }
     }
 }

@@ -52,31 +52,29 @@ impl Engine {
         let (name, is_overflow) = (str::from_utf8(reader.slice::<1>()?.as_flattened()).ok()?, reader.flag()?);
         let [last_call_ms, known, admitted, throttled, re_recorded, ghost_hits] = reader.numbers()?;
         // Nothing is evicted for it, and a name that comes twice is left out.
-        let fits = self.budget.missing(Principal::bytes_for(name, self.config().limiter())) == 0;
+        let bytes = Principal::bytes_for(name, self.config.limiter());
+        let hold = || self.names_budget.reserve(bytes).zip(self.budget.reserve(bytes));
         let id = match self.registry.find(name) {
             _ if is_overflow => Some(PrincipalId::OVERFLOW),
-            None if fits => self.registry.add(name, last_call_ms, self),
-            _ => None,
+            None => self.registry.add(name, last_call_ms, hold),
+            Some(_) => None,
         };
-        let (now_ms, window) = (self.time.latest_ms(), self.shared.window);
-        let gate = Gate::read(reader, taken_ms, now_ms + window.window_ms)?;
-        let ids = Ids::read(
-            reader,
-            now_ms,
-            window,
-            |bytes| id.and_then(|_| Budget::reserve(&self.budget, bytes)),
-            restored,
-        )?;
+        let (window, nothing) = (self.window(self.time.latest_ms()), Budget::new(0));
+        let gate = Gate::read(reader, taken_ms, window.now_ms + window.window_ms)?;
+        let (ids, saved) = Ids::read(reader, window, if id.is_some() { &self.budget } else { &nothing })?;
+        restored.layers += ids.layers.len() as u64;
+        restored.layers_left_out += (saved - ids.layers.len()) as u64;
         let Some(id) = id else {
             restored.principals_left_out += 1;
             return Some(());
         };
         restored.principals += u64::from(!is_overflow);
-        self.registry.known.restore(self.registry.slot_of(id), known);
-        let empty = self.registry.with(id, Principal::clone)?;
+        let (slot, empty) = (self.registry.slot_of(id), self.registry.with(id, Principal::clone)?);
+        self.registry.known.restore(slot, known);
         empty.life.throttled.store(throttled, Relaxed);
         empty.life.re_recorded.store(re_recorded, Relaxed);
-        self.registry.slot(id)?.move_in(Principal { ids, gate, admitted, ghost_hits, ..empty }, last_call_ms);
+        let principal = Principal { ids, gate, admitted, ghost_hits, ..empty };
+        self.registry.slots[slot].store(Some(principal), last_call_ms);
         self.apply_quota(id);
         Some(())
     }
@@ -88,19 +86,19 @@ impl Engine {
     /// bytes secret.
     #[must_use]
     pub fn snapshot(&self, now_ms: u64) -> Vec<u8> {
-        let now_ms = self.time.at(now_ms);
+        let (window, seed) = (self.window(self.time.at(now_ms)), self.config.seed());
         let mut writer = Writer::new(self.budget.used());
-        writer.numbers([self.config().seed(), now_ms, self.time.lead_ms()]);
+        writer.numbers([seed, window.now_ms, self.time.lead_ms()]);
         // A new principal holds nothing yet, and may still lose the race for its name.
-        let principals = self.registry.slots().iter().filter_map(|slot| Some((slot, slot.load().clone()?)));
-        writer.list(principals.filter(|(_, principal)| !principal.is_new), |writer, (slot, principal)| {
-            let stats = principal.stats(self.registry.known_of(principal.id), now_ms, &self.shared);
+        writer.list(self.registry.principals().filter(|principal| !principal.is_new), |writer, principal| {
+            let slot = self.registry.slot_of(principal.id);
+            let stats = principal.stats(self.registry.known.of(slot), window, seed);
             writer.list(principal.life.name.bytes(), |writer, byte| writer.0.push(byte));
             writer.0.push((principal.id == PrincipalId::OVERFLOW).into());
-            writer.numbers([slot.last_call_ms(), stats.known, stats.admitted, stats.throttled]);
-            writer.numbers([stats.re_recorded, stats.ghost_hits]);
-            principal.gate.write(writer, now_ms);
-            principal.ids.write(writer, now_ms, self.shared.window);
+            writer.numbers([self.registry.slots[slot].last_call_ms.load(Relaxed), stats.known]);
+            writer.numbers([stats.admitted, stats.throttled, stats.re_recorded, stats.ghost_hits]);
+            principal.gate.write(writer, window.now_ms);
+            principal.ids.write(writer, window);
         });
         writer.finish()
     }

@@ -15,66 +15,53 @@ use super::hash::PidHash;
 use super::shape::Shape;
 use crate::memory::Reservation;
 use crate::snapshot::{Reader, Writer};
-use crate::sync::{AtomicU64, Ordering::Relaxed};
-use crossbeam_utils::CachePadded;
+use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Words of a block. An ID has one bit in each.
-#[cfg(any(not(tollgate_loom), tollgate_shuttle))]
-const WORDS: usize = 8;
-/// loom explores all orders in which the words are read. Two words show all that eight can.
-#[cfg(all(tollgate_loom, not(tollgate_shuttle)))]
-const WORDS: usize = 2;
-
-/// The false-positive rate is measured on at most this many blocks: 64 KiB.
-#[cfg(not(tollgate_loom))]
-const SAMPLED_BLOCKS: usize = 1024;
-/// Not measured under a model checker, which would explore all values that each load may return.
-#[cfg(tollgate_loom)]
-const SAMPLED_BLOCKS: usize = 0;
+/// Words of a block. loom explores all orders in which they are read; two show all that eight can.
+const WORDS: usize = if cfg!(all(tollgate_loom, not(tollgate_shuttle))) { 2 } else { 8 };
+/// The false-positive rate is measured on at most 64 KiB. A model checker would explore each load.
+const SAMPLED_BLOCKS: usize = if cfg!(tollgate_loom) { 0 } else { 1024 };
+/// A layer's `Info`, its place in a list, and the counts of their `Arc`s.
+const BYTES_BESIDE_BLOCKS: u64 = 256;
 
 /// One cache line.
 #[repr(align(64))]
 #[derive(Default)]
 struct Block([AtomicU64; WORDS]);
 
-/// What a lookup reads comes first, on one cache line.
-#[repr(C)]
+/// Clones share their bits and counts.
+#[derive(Clone)]
 pub(crate) struct Layer {
-    start_ms: u64,
+    /// The start of its layer period. All layers of a period have the same.
+    pub(crate) start_ms: u64,
     /// Odd, and different in each new layer. It moves IDs to other blocks.
     salt: u64,
-    blocks: Box<[Block]>,
-    shape: Shape,
-    reservation: Reservation,
-    counts: CachePadded<Counts>,
+    blocks: Arc<[Block]>,
+    pub(crate) info: Arc<Info>,
 }
 
-/// On a cache line of their own, away from the fields that every lookup reads.
-#[derive(Default)]
-struct Counts {
+/// On a cache line of its own, away from what every lookup reads.
+#[repr(align(64))]
+pub(crate) struct Info {
+    pub(crate) shape: Shape,
+    pub(crate) memory: Reservation,
     /// IDs recorded here.
     recorded: AtomicU64,
     /// How many of them were recorded again in a newer layer. They must not count as live twice.
-    moved: AtomicU64,
+    pub(crate) moved: AtomicU64,
 }
 
 impl Layer {
     /// The bytes that [`Layer::new`] needs.
     pub(crate) fn bytes_for(shape: Shape) -> u64 {
-        shape.bytes() + size_of::<Self>() as u64
+        shape.bytes() + BYTES_BESIDE_BLOCKS
     }
 
-    pub(crate) fn new(start_ms: u64, shape: Shape, reservation: Reservation) -> Self {
-        debug_assert_eq!(reservation.bytes(), Self::bytes_for(shape));
-        Self {
-            start_ms,
-            salt: salt(start_ms, shape.growth),
-            shape,
-            blocks: (0..shape.blocks).map(|_| Block::default()).collect(),
-            reservation,
-            counts: CachePadded::default(),
-        }
+    pub(crate) fn new(start_ms: u64, shape: Shape, memory: Reservation) -> Self {
+        let info = Arc::new(Info { shape, memory, recorded: AtomicU64::new(0), moved: AtomicU64::new(0) });
+        let blocks = (0..shape.blocks as usize).map(|_| Block::default()).collect();
+        Self { start_ms, salt: salt(start_ms, shape.growth), blocks, info }
     }
 
     /// Returns the start and the bytes of a layer, and a function that makes it.
@@ -85,8 +72,8 @@ impl Layer {
         let make = move |reservation| {
             let layer = Self::new(start_ms, shape, reservation);
             layer.words().zip(words).for_each(|(bits, &word)| bits.store(u64::from_le_bytes(word), Relaxed));
-            layer.counts.recorded.store(recorded, Relaxed);
-            layer.counts.moved.store(moved, Relaxed);
+            layer.info.recorded.store(recorded, Relaxed);
+            layer.info.moved.store(moved, Relaxed);
             layer
         };
         let is_whole = capacity > 0 && !words.is_empty() && words.len().is_multiple_of(WORDS);
@@ -94,7 +81,7 @@ impl Layer {
     }
 
     pub(crate) fn write(&self, writer: &mut Writer) {
-        let (Shape { capacity, growth, .. }, moved) = (self.shape(), self.counts.moved.load(Relaxed));
+        let (Shape { capacity, growth, .. }, moved) = (self.info.shape, self.info.moved.load(Relaxed));
         writer.numbers([self.start_ms, capacity, growth.into(), self.recorded(), moved]);
         writer.list(self.words().map(|bits| [bits.load(Relaxed)]), Writer::numbers);
     }
@@ -103,40 +90,8 @@ impl Layer {
         self.blocks.iter().flat_map(|block| &block.0)
     }
 
-    /// The start of its layer period. All layers of a period have the same.
-    pub(crate) fn start_ms(&self) -> u64 {
-        self.start_ms
-    }
-
-    pub(crate) fn shape(&self) -> Shape {
-        self.shape
-    }
-
-    pub(crate) fn bytes(&self) -> u64 {
-        self.reservation.bytes()
-    }
-
-    /// Notes that the layer was evicted. It comes free when its last reader is done.
-    pub(crate) fn leave(&self) {
-        self.reservation.leave();
-    }
-
     pub(crate) fn recorded(&self) -> u64 {
-        self.counts.recorded.load(Relaxed)
-    }
-
-    pub(crate) fn is_full(&self) -> bool {
-        self.recorded() >= self.shape.capacity
-    }
-
-    /// IDs whose newest record is here.
-    pub(crate) fn newest_here(&self) -> u64 {
-        self.recorded().saturating_sub(self.counts.moved.load(Relaxed))
-    }
-
-    /// Notes that an ID of this layer was recorded again in a newer one.
-    pub(crate) fn note_moved(&self) {
-        self.counts.moved.fetch_add(1, Relaxed);
+        self.info.recorded.load(Relaxed)
     }
 
     /// The share of never-seen IDs that this layer calls known, measured on its bits. IDs spread
@@ -149,25 +104,23 @@ impl Layer {
     }
 
     #[inline]
-    fn block(&self, hash: PidHash) -> &Block {
-        let place = hash.block.wrapping_mul(self.salt);
-        let index = (u128::from(place) * self.blocks.len() as u128) >> 64;
-        &self.blocks[index as usize]
+    fn block_of(&self, hash: PidHash) -> usize {
+        ((u128::from(hash.block.wrapping_mul(self.salt)) * self.blocks.len() as u128) >> 64) as usize
     }
 
     /// Reads one cache line. Wait-free.
     #[inline]
     pub(crate) fn contains(&self, hash: PidHash) -> bool {
         // Reads all eight without a branch: they share a cache line, and a hit needs all of them.
-        let words = self.block(hash).0.iter().enumerate();
+        let words = self.blocks[self.block_of(hash)].0.iter().enumerate();
         words.fold(1, |found, (word, bits)| found & (bits.load(Relaxed) >> hash.bit(word))) != 0
     }
 
     /// Sets the ID's bits. Returns whether one of them was unset. Wait-free.
     pub(crate) fn set(&self, hash: PidHash) -> bool {
         let mut flipped = false;
-        for (word, bits) in self.block(hash).0.iter().enumerate() {
-            let mask = hash.mask(word);
+        for (word, bits) in self.blocks[self.block_of(hash)].0.iter().enumerate() {
+            let mask = 1 << hash.bit(word);
             // Loads first: a bit that is set already needs no exclusive cache line.
             if bits.load(Relaxed) & mask == 0 {
                 flipped |= bits.fetch_or(mask, Relaxed) & mask == 0;
@@ -176,15 +129,10 @@ impl Layer {
         flipped
     }
 
-    /// Counts an ID that was recorded here.
-    pub(crate) fn count(&self) {
-        self.counts.recorded.fetch_add(1, Relaxed);
-    }
-
-    /// Records an ID, and counts it if it was not here.
-    pub(crate) fn insert(&self, hash: PidHash) {
-        if self.set(hash) {
-            self.count();
+    /// Records an ID, and counts it if it was not here. A pending one counts whoever set its bits.
+    pub(crate) fn insert(&self, hash: PidHash, is_pending: bool) {
+        if self.set(hash) || is_pending {
+            self.info.recorded.fetch_add(1, Relaxed);
         }
     }
 }
@@ -199,42 +147,32 @@ fn salt(start_ms: u64, growth: u32) -> u64 {
     if growth == UNSALTED {
         return 1;
     }
-    let mut key = [0; 12];
-    key[..8].copy_from_slice(&start_ms.to_le_bytes());
-    key[8..].copy_from_slice(&growth.to_le_bytes());
-    xxh3_64(&key) | 1
+    xxh3_64(&(u128::from(growth) << 64 | u128::from(start_ms)).to_le_bytes()[..12]) | 1
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::filter::hash::Hasher;
-    use crate::filter::shape::Sizing;
-    use crate::memory::Budget;
-    use crate::sync::Arc;
+    use crate::{filter::Sizing, memory::Budget};
 
-    fn of_shape(start_ms: u64, shape: Shape) -> Layer {
-        let budget = Arc::new(Budget::new(u64::MAX));
-        Layer::new(start_ms, shape, Budget::reserve(&budget, Layer::bytes_for(shape)).unwrap())
+    fn hash(pid: u64) -> PidHash {
+        PidHash::new(pid, 3)
     }
 
-    fn layer(capacity: u64) -> Layer {
-        of_shape(0, Sizing::new(0.001, 4, u64::MAX).shape(capacity, 0))
+    fn shape(capacity: u64) -> Shape {
+        Sizing::new(0.001, 4, u64::MAX).shape(capacity, 0)
     }
 
-    #[test]
-    fn what_was_inserted_is_contained() {
-        let (layer, hasher) = (layer(1000), Hasher::new(3));
-        (0..1000).for_each(|pid| layer.insert(hasher.hash(pid)));
-        assert!((0..1000).all(|pid| layer.contains(hasher.hash(pid))));
+    fn layer(shape: Shape, pids: impl IntoIterator<Item = u64>) -> Layer {
+        let layer = Layer::new(7, shape, Budget::new(0).reserve(0).unwrap());
+        pids.into_iter().for_each(|pid| layer.insert(hash(pid), false));
+        layer
     }
 
-    /// The bits depend on the hash, the salt and the layout of a block. A snapshot has only the
-    /// bits.
+    /// The bits depend on the hash, the salt and the layout of a block. A snapshot has only them.
     #[test]
     fn ids_keep_their_bits_from_version_to_version() {
-        let (layer, hasher) = (of_shape(7, Shape { capacity: 100, blocks: 50, growth: 1 }), Hasher::new(3));
-        (0..100).for_each(|pid| layer.insert(hasher.hash(pid)));
+        let layer = layer(Shape { capacity: 100, blocks: 50, growth: 1 }, 0..100);
         let bits: Vec<u8> = layer.words().flat_map(|word| word.load(Relaxed).to_le_bytes()).collect();
         let why = "layers of older snapshots do not know their ids any more: raise snapshot::VERSION";
         assert_eq!(xxh3_64(&bits), 0x5d29_8c1d_1faa_40f6, "{why}");
@@ -242,48 +180,29 @@ mod tests {
 
     #[test]
     fn distinct_ids_count_once() {
-        let (layer, hasher) = (layer(10), Hasher::new(3));
-        (0..9).for_each(|_| layer.insert(hasher.hash(7)));
-        assert_eq!(layer.recorded(), 1);
+        assert_eq!(layer(shape(10), [7; 9]).recorded(), 1);
     }
 
     #[test]
     fn bits_of_two_threads_in_one_word_add_up() {
-        let (layer, hasher) = (layer(1), Hasher::new(3));
-        assert_eq!(layer.blocks.len(), 1);
-        std::thread::scope(|scope| {
-            for pid in 0..2 {
-                let (layer, hash) = (&layer, hasher.hash(pid));
-                scope.spawn(move || layer.insert(hash));
-            }
-        });
-        for (word, bits) in layer.blocks[0].0.iter().enumerate() {
-            assert_eq!(bits.load(Relaxed), hasher.hash(0).mask(word) | hasher.hash(1).mask(word));
-        }
+        let layer = &layer(shape(1), []);
+        std::thread::scope(|scope| (0..2).for_each(|pid| _ = scope.spawn(move || layer.set(hash(pid)))));
+        let both = (0..WORDS).map(|word| 1 << hash(0).bit(word) | 1 << hash(1).bit(word));
+        assert!(layer.words().map(|bits| bits.load(Relaxed)).eq(both));
     }
 
     #[test]
-    fn sequential_ids_stay_within_the_layers_rate() {
-        let (layer, hasher) = (layer(250_000), Hasher::new(3));
-        (0..layer.shape.capacity).for_each(|pid| layer.insert(hasher.hash(pid)));
-        let asked = 1_000_000u64;
-        let wrong =
-            (1_000_000..1_000_000 + asked).filter(|&pid| layer.contains(hasher.hash(pid))).count() as f64;
-        // The first layer of a period gets three quarters of the period's rate; that is a quarter
-        // of 0.001.
-        let expected = 0.000_187_6 * asked as f64;
-        assert!(wrong <= expected + 4.0 * expected.sqrt(), "{wrong} of {expected}");
+    fn sequential_ids_are_contained_and_stay_within_the_layers_rate() {
+        let pids = 0..shape(250_000).capacity;
+        let layer = layer(shape(250_000), pids.clone());
+        assert!(pids.map(hash).all(|hash| layer.contains(hash)));
+        // The first layer of a period gets three quarters of a quarter of 0.001.
+        let wrong = (1_000_000..2_000_000).filter(|&pid| layer.contains(hash(pid))).count() as f64;
+        assert!(wrong <= 187.6 + 4.0 * f64::sqrt(187.6), "{wrong} of a million");
     }
 
     #[test]
     fn the_last_block_of_a_large_layer_is_reachable() {
-        let (layer, hasher) = (layer(250_000), Hasher::new(3));
-        let mut used = vec![false; layer.blocks.len()];
-        for pid in 0..1_000_000u64 {
-            let block: *const Block = layer.block(hasher.hash(pid));
-            let first: *const Block = &raw const layer.blocks[0];
-            used[(block.addr() - first.addr()) / size_of::<Block>()] = true;
-        }
-        assert!(used.iter().all(|&used| used));
+        assert!(layer(shape(250_000), 0..1_000_000).words().all(|bits| bits.load(Relaxed) != 0));
     }
 }

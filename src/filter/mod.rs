@@ -19,10 +19,10 @@ mod size;
 mod small;
 mod window;
 
-pub(crate) use hash::{Hasher, Lookup};
-pub(crate) use ids::{Found, Ids, Overfill};
+pub(crate) use hash::PidHash;
+pub(crate) use ids::{Found, Ids, Lookup, Overfill};
 pub(crate) use layer::Layer;
-pub(crate) use shape::{Shape, Sizing};
+pub(crate) use shape::Sizing;
 pub use size::FilterSize;
 pub(crate) use small::SmallSet;
 pub(crate) use window::Window;

@@ -5,12 +5,8 @@
 
 use super::window::Window;
 
-/// IDs that a set holds.
-#[cfg(not(tollgate_loom))]
-pub(crate) const SMALL_CAPACITY: usize = 64;
 /// Two under a model checker, so that a set grows into a filter within the steps it can explore.
-#[cfg(tollgate_loom)]
-pub(crate) const SMALL_CAPACITY: usize = 2;
+pub(crate) const SMALL_CAPACITY: usize = if cfg!(tollgate_loom) { 2 } else { 64 };
 
 /// A lookup compares this many entries with one branch.
 const GROUP: usize = if SMALL_CAPACITY < 8 { SMALL_CAPACITY } else { 8 };
@@ -28,9 +24,8 @@ impl SmallSet {
     /// With the two counts of its `Arc`.
     pub(crate) const BYTES: u64 = (size_of::<Self>() + 2 * size_of::<usize>()) as u64;
 
-    pub(crate) fn new() -> Self {
-        Self { used: 0, pids: [0; SMALL_CAPACITY], recorded_ms: [0; SMALL_CAPACITY] }
-    }
+    pub(crate) const EMPTY: Self =
+        Self { used: 0, pids: [0; SMALL_CAPACITY], recorded_ms: [0; SMALL_CAPACITY] };
 
     fn index_of(&self, pid: u64) -> Option<usize> {
         let groups = &self.pids.as_chunks::<GROUP>().0[..self.used.div_ceil(GROUP)];
@@ -46,21 +41,18 @@ impl SmallSet {
     }
 
     /// The set after an ID is recorded. `None` if all entries are live.
-    pub(crate) fn with(&self, pid: u64, now_ms: u64, window: Window) -> Option<Self> {
+    pub(crate) fn with(&self, pid: u64, window: Window) -> Option<Self> {
         let oldest = (0..self.used).min_by_key(|&index| self.recorded_ms[index]);
-        let oldest_unless = |is_held: fn(Window, u64, u64) -> bool| {
-            oldest.filter(|&index| !is_held(window, self.recorded_ms[index], now_ms))
-        };
         // An entry that can still show a ghost is used last.
         let index = self
             .index_of(pid)
-            .or_else(|| oldest_unless(Window::is_of_use))
-            .or_else(|| Some(self.used).filter(|&used| used < SMALL_CAPACITY))
-            .or_else(|| oldest_unless(Window::is_live))?;
+            .or(oldest.filter(|&index| !window.is_of_use(self.recorded_ms[index])))
+            .or((self.used < SMALL_CAPACITY).then_some(self.used))
+            .or(oldest.filter(|&index| !window.is_live(self.recorded_ms[index])))?;
         let mut next = self.clone();
         next.used = self.used.max(index + 1);
         next.pids[index] = pid;
-        next.recorded_ms[index] = now_ms.max(self.recorded_ms[index]);
+        next.recorded_ms[index] = window.now_ms.max(self.recorded_ms[index]);
         Some(next)
     }
 
@@ -74,24 +66,24 @@ impl SmallSet {
 mod tests {
     use super::*;
 
-    const WINDOW: Window = Window { window_ms: 400, period_ms: 100 };
+    const WINDOW: Window = Window { now_ms: 10, window_ms: 400, period_ms: 100 };
 
     fn with_all(set: SmallSet, pids: impl IntoIterator<Item = u64>, now_ms: u64) -> SmallSet {
-        pids.into_iter().fold(set, |set, pid| set.with(pid, now_ms, WINDOW).unwrap())
+        pids.into_iter().fold(set, |set, pid| set.with(pid, Window { now_ms, ..WINDOW }).unwrap())
     }
 
     #[test]
     fn sixty_four_ids_are_exact_and_the_next_is_refused() {
-        let set = with_all(SmallSet::new(), 0..64, 10);
-        assert!(set.with(64, 10, WINDOW).is_none() && set.with(63, 10, WINDOW).is_some());
+        let set = with_all(SmallSet::EMPTY, 0..64, 10);
+        assert!(set.with(64, WINDOW).is_none() && set.with(63, WINDOW).is_some());
         assert!((0..64).all(|pid| set.recorded_ms(pid) == Some(10)));
         assert!((64..100_000).all(|pid| set.recorded_ms(pid).is_none()));
-        assert!(with_all(SmallSet::new(), [7], 10).recorded_ms(0).is_none());
+        assert!(with_all(SmallSet::EMPTY, [7], 10).recorded_ms(0).is_none());
     }
 
     #[test]
     fn expired_entries_are_used_again_and_ghosts_last() {
-        let set = with_all(with_all(SmallSet::new(), 0..32, 0), 100..131, 50);
+        let set = with_all(with_all(SmallSet::EMPTY, 0..32, 0), 100..131, 50);
         let set = with_all(set, [200, 201], 460);
         assert_eq!((set.recorded_ms(0), set.recorded_ms(1)), (None, Some(0)));
         let set = with_all(set, 300..331, 520);
@@ -101,7 +93,7 @@ mod tests {
 
     #[test]
     fn the_ends_of_time_are_legal() {
-        let set = with_all(SmallSet::new().with(1, 0, WINDOW).unwrap(), [2], u64::MAX);
+        let set = with_all(with_all(SmallSet::EMPTY, [1], 0), [2], u64::MAX);
         assert_eq!((set.recorded_ms(2), set.recorded_ms(1)), (Some(u64::MAX), None));
     }
 }

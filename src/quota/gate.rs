@@ -222,10 +222,10 @@ impl Gate {
     }
 
     /// The time for which a source's IDs count: in which the bucket fills, or the window.
-    pub(crate) fn period_ms(&self, terms: Terms) -> f64 {
+    pub(crate) fn period_ms(&self, window_ms: u64) -> f64 {
         match self.meter() {
             Some(Meter::Bucket(bucket)) => bucket.refill().period_ms(),
-            _ => terms.window_ms as f64,
+            _ => window_ms as f64,
         }
     }
 

@@ -8,14 +8,8 @@
 //! So no atomic is touched and nothing is dropped while a mutex is held: either may switch to
 //! another of the checker's threads.
 
-#![allow(
-    clippy::needless_pass_by_value,
-    clippy::unused_self,
-    reason = "the methods are called like those that they stand in for"
-)]
-
 use std::ops::Deref;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use Ordering::{AcqRel, Acquire};
 
 pub(crate) use checker::sync::atomic::{fence, AtomicU32, AtomicU64, Ordering};
@@ -25,11 +19,11 @@ use loom as checker;
 use shuttle as checker;
 
 /// A loaded value, and its number in the cell.
-pub(crate) struct Guard<T>(u64, T);
+pub(crate) struct Guard<T>(u64, Option<Arc<T>>);
 
 impl<T> Deref for Guard<T> {
-    type Target = T;
-    fn deref(&self) -> &T {
+    type Target = Option<Arc<T>>;
+    fn deref(&self) -> &Self::Target {
         &self.1
     }
 }
@@ -38,12 +32,12 @@ impl<T> Deref for Guard<T> {
 /// cell by number, and the number of the current one.
 pub(crate) struct Swap<T> {
     current: AtomicU64,
-    values: Mutex<Vec<Option<T>>>,
+    values: Mutex<Vec<Option<Option<Arc<T>>>>>,
 }
 
-impl<T: Clone> Swap<T> {
-    pub(crate) fn new(value: T) -> Self {
-        Self { current: AtomicU64::new(0), values: Mutex::new(vec![Some(value)]) }
+impl<T> Swap<T> {
+    pub(crate) fn new(value: Option<T>) -> Self {
+        Self { current: AtomicU64::new(0), values: Mutex::new(vec![Some(value.map(Arc::new))]) }
     }
 
     pub(crate) fn load(&self) -> Guard<T> {
@@ -52,9 +46,9 @@ impl<T: Clone> Swap<T> {
         value.map_or_else(|| self.load(), |value| Guard(number, value))
     }
 
-    fn add(&self, value: T) -> u64 {
+    fn add(&self, value: Option<T>) -> u64 {
         let mut values = self.values.lock().unwrap();
-        values.push(Some(value));
+        values.push(Some(value.map(Arc::new)));
         values.len() as u64 - 1
     }
 
@@ -66,34 +60,21 @@ impl<T: Clone> Swap<T> {
         }
     }
 
-    pub(crate) fn store(&self, value: T) {
+    pub(crate) fn store(&self, value: Option<T>) {
         // arc-swap stores by an exchange too.
         self.retire(self.current.swap(self.add(value), AcqRel));
     }
 
-    pub(crate) fn replace(&self, current: &Guard<T>, next: T) -> Result<(), Guard<T>> {
+    pub(crate) fn replace(&self, current: &Guard<T>, next: Option<T>) -> bool {
         let next = self.add(next);
         let replaced = self.current.compare_exchange(current.0, next, AcqRel, Acquire);
         self.retire(replaced.unwrap_or(next));
-        replaced.map(drop).map_err(|_| self.load())
+        replaced.is_ok()
     }
 }
 
-pub(crate) struct Wait;
-
-impl Wait {
-    pub(crate) fn new() -> Self {
-        Self
-    }
-
-    pub(crate) fn pause(&self) {
-        checker::thread::yield_now();
-    }
-
-    /// In a model no thread is ever gone.
-    pub(crate) fn has_slept(&self, _times: u32) -> bool {
-        false
-    }
+pub(crate) fn pause(_n: u32) {
+    checker::thread::yield_now();
 }
 
 /// All threads share a row.
