@@ -13,7 +13,6 @@ use super::slot::{Loaded, Slot};
 use super::{retry::retry_after, room::Growth, Engine, Principal, PrincipalId};
 use crate::decision::Decision;
 use crate::filter::{Found, Lookup, PidHash};
-use crate::quota::gate::Refused;
 use crate::sync::{step, Ordering::Relaxed};
 
 /// What a call wants to do with an ID that is not known.
@@ -65,7 +64,11 @@ impl Engine {
                 }
                 (Found::Absent, Ask::Charge { source }) => match old.charged(source, lookup) {
                     Ok(next) => next,
-                    Err(refused) => return self.throttle(old, refused, lookup.hash),
+                    Err(refused) => {
+                        old.life.throttled.fetch_add(1, Relaxed);
+                        let (spread, most_ms) = (lookup.hash.spread(), self.config.max_throttle_ms());
+                        return Decision::Throttled { retry_after_ms: retry_after(refused, spread, most_ms) };
+                    }
                 },
                 _ => match old.ids.writable(window, growth.overfill) {
                     // No swap is needed to keep sweeps away: the call that added this layer noted its
@@ -97,12 +100,6 @@ impl Engine {
             held = slot.load();
         }
         Decision::Stale
-    }
-
-    fn throttle(&self, principal: &Principal, refused: Refused, hash: PidHash) -> Decision {
-        principal.life.throttled.fetch_add(1, Relaxed);
-        let (Refused { wait_ms, interval_ms }, most_ms) = (refused, self.config.max_throttle_ms());
-        Decision::Throttled { retry_after_ms: retry_after(wait_ms, interval_ms, hash.spread(), most_ms) }
     }
 }
 

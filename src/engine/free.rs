@@ -4,8 +4,8 @@
 //! stopped between reading the top and replacing it can't put an old one back. A thread that is
 //! stopped anywhere holds up nobody.
 //!
-//! A slot is emptied, then pushed with release. It is popped with acquire, so the next thread finds
-//! it empty (loom-tests: `a_slot_goes_from_sweep_to_intern_whole`).
+//! A slot is emptied and linked, then pushed with release. It is popped with acquire, so the next
+//! thread sees both.
 
 use crate::sync::{
     step, AtomicU32, AtomicU64,

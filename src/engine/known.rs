@@ -11,51 +11,36 @@
 
 use crate::sync::{own_row, thread_number, AtomicU64, Ordering::Relaxed, OWN_ROWS};
 
-/// Half as many shared rows as own ones.
-const OWN_PER_SHARED: usize = 2;
+const SHARED_ROWS: usize = OWN_ROWS.div_ceil(2);
 
-pub(crate) struct KnownCounts {
-    own: Box<[Box<[AtomicU64]>]>,
-    shared: Box<[Box<[AtomicU64]>]>,
-}
+/// The own rows, then the shared ones.
+pub(crate) struct KnownCounts([Box<[AtomicU64]>; OWN_ROWS + SHARED_ROWS]);
 
 impl KnownCounts {
     pub(crate) fn new(slots: usize) -> Self {
-        let row = |_| (0..slots).map(|_| AtomicU64::new(0)).collect();
-        Self {
-            own: (0..OWN_ROWS).map(row).collect(),
-            shared: (0..OWN_ROWS.div_ceil(OWN_PER_SHARED)).map(row).collect(),
-        }
+        Self(std::array::from_fn(|_| (0..slots).map(|_| AtomicU64::new(0)).collect()))
     }
 
     /// Wait-free.
     #[inline]
     pub(crate) fn add(&self, slot: usize) {
-        if let Some(row) = own_row().and_then(|row| self.own.get(row)) {
-            // Nobody else writes here.
-            row[slot].store(row[slot].load(Relaxed).wrapping_add(1), Relaxed);
-        } else {
-            self.shared[thread_number() % self.shared.len()][slot].fetch_add(1, Relaxed);
+        match own_row().map(|row| &self.0[row][slot]) {
+            Some(count) => count.store(count.load(Relaxed).wrapping_add(1), Relaxed),
+            None => _ = self.0[OWN_ROWS + thread_number() % SHARED_ROWS][slot].fetch_add(1, Relaxed),
         }
     }
 
     /// Goes on from the count in a snapshot. That may be any number, so sums saturate.
     pub(crate) fn restore(&self, slot: usize, count: u64) {
-        self.shared[0][slot].store(count, Relaxed);
-    }
-
-    fn rows(&self) -> impl Iterator<Item = &Box<[AtomicU64]>> {
-        self.own.iter().chain(&self.shared)
+        self.0[OWN_ROWS][slot].store(count, Relaxed);
     }
 
     pub(crate) fn of(&self, slot: usize) -> u64 {
-        self.rows()
-            .map(|row| row.get(slot).map_or(0, |count| count.load(Relaxed)))
-            .fold(0, u64::saturating_add)
+        self.0.iter().filter_map(|row| Some(row.get(slot)?.load(Relaxed))).fold(0, u64::saturating_add)
     }
 
     pub(crate) fn total(&self) -> u64 {
-        self.rows().flat_map(|row| row.iter()).map(|count| count.load(Relaxed)).fold(0, u64::saturating_add)
+        self.0.iter().flatten().map(|count| count.load(Relaxed)).fold(0, u64::saturating_add)
     }
 }
 

@@ -49,7 +49,8 @@ pub struct Engine {
     budget: Budget,
     /// The part of the memory that names and principals may take.
     names_budget: Budget,
-    time: EngineTime,
+    /// On a cache line of its own, because each call reads it.
+    time: crossbeam_utils::CachePadded<EngineTime>,
     overflow_interns: AtomicU64,
     evicted_layers: AtomicU64,
     /// Counts of dropped principals.
@@ -91,7 +92,7 @@ impl Engine {
             names_budget: Budget::new(budget.limit / 2),
             config,
             budget,
-            time,
+            time: time.into(),
             overflow_interns: AtomicU64::new(0),
             evicted_layers: AtomicU64::new(0),
             dropped: LastingCounts::default(),
@@ -316,7 +317,7 @@ impl Engine {
             overflow_interns: self.overflow_interns.load(Relaxed),
             evicted_layers: self.evicted_layers.load(Relaxed),
             memory_bytes: self.budget.used(),
-            time_jumps: self.time.jumps(),
+            time_jumps: self.time.jumps.load(Relaxed),
         }
     }
 

@@ -1,11 +1,13 @@
 //! Calculates when a throttled caller should try again.
 
+use crate::quota::gate::Refused;
+
 /// Returns a wait that ends between the next token and the one after it. The ID decides where, so
 /// that a crowd comes back one after the other.
 ///
 /// If `most_ms` is too short for that, the wait ends within half an interval before the limit. A
 /// caller that comes too early is only told to wait again.
-pub(crate) fn retry_after(wait_ms: u64, interval_ms: u64, spread: u16, most_ms: u32) -> u32 {
+pub(crate) fn retry_after(Refused { wait_ms, interval_ms }: Refused, spread: u16, most_ms: u32) -> u32 {
     let most = u64::from(most_ms);
     let stretch = interval_ms.clamp(1, most);
     let latest = wait_ms.saturating_add(stretch).min(most);
@@ -18,29 +20,24 @@ pub(crate) fn retry_after(wait_ms: u64, interval_ms: u64, spread: u16, most_ms: 
 mod tests {
     use super::*;
 
+    /// The earliest retry, the next one, and the latest.
+    fn retries(wait_ms: u64, interval_ms: u64, most_ms: u32) -> [u32; 3] {
+        [0, 1, u16::MAX].map(|spread| retry_after(Refused { wait_ms, interval_ms }, spread, most_ms))
+    }
+
     #[test]
     fn retry_is_within_one_and_the_limit() {
         for wait in [1, 2, 999, 36_000, u64::MAX] {
-            for interval in [1, 36_000, u64::MAX] {
-                for most in [1, 2, 30_000, u32::MAX] {
-                    for spread in [0, 1, u16::MAX] {
-                        let retry = retry_after(wait, interval, spread, most);
-                        assert!(retry >= 1 && retry <= most, "{wait} {interval} {spread} {most}: {retry}");
-                    }
-                }
+            for most in [1, 2, 30_000, u32::MAX] {
+                let all = [1, 36_000, u64::MAX].map(|interval| retries(wait, interval, most));
+                assert!(all.iter().flatten().all(|ms| (1..=most).contains(ms)), "{wait} {most}: {all:?}");
             }
         }
     }
 
     #[test]
-    fn retry_does_not_come_before_the_token_where_the_limit_allows() {
-        assert_eq!(retry_after(500, 1000, 0, 30_000), 500);
-        assert_eq!(retry_after(500, 1000, u16::MAX, 30_000), 1500);
-    }
-
-    #[test]
-    fn a_crowd_at_the_limit_is_spread() {
-        assert_eq!(retry_after(3_600_000, 3_600_000, 0, 30_000), 15_000);
-        assert_eq!(retry_after(3_600_000, 3_600_000, u16::MAX, 30_000), 30_000);
+    fn a_crowd_is_spread_after_the_token_or_before_the_limit() {
+        assert_eq!(retries(500, 1000, 30_000), [500, 500, 1500]);
+        assert_eq!(retries(3_600_000, 3_600_000, 30_000), [15_000, 15_000, 30_000]);
     }
 }

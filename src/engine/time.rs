@@ -19,7 +19,6 @@
 //! moment earlier.
 
 use crate::sync::{AtomicU64, Ordering::Relaxed};
-use crossbeam_utils::CachePadded;
 
 /// No host sleeps longer between two calls.
 const LONGEST_IDLE_MS: u64 = 366 * 24 * 3_600_000;
@@ -39,7 +38,7 @@ const LAST_START_MS: u64 = 1 << 62;
 /// No call is behind or far ahead. Later than any time, so that the first late call replaces it.
 const NONE: u64 = u64::MAX;
 
-struct Words {
+pub(crate) struct EngineTime {
     latest_ms: AtomicU64,
     /// How far the engine's time is ahead of the host's clock, after that was corrected. Modulo
     /// 2^64, because it may be behind.
@@ -50,23 +49,20 @@ struct Words {
     /// The first and the last of the calls that agree on a time far ahead, by the host's clock.
     far_since_ms: AtomicU64,
     far_last_ms: AtomicU64,
-    jumps: AtomicU64,
+    pub(crate) jumps: AtomicU64,
 }
-
-/// On a cache line of its own, because each call reads it.
-pub(crate) struct EngineTime(CachePadded<Words>);
 
 impl EngineTime {
     /// `latest_ms` is 0 for a new engine.
     pub(crate) fn new(latest_ms: u64, lead_ms: u64) -> Self {
-        Self(CachePadded::new(Words {
+        Self {
             latest_ms: AtomicU64::new(latest_ms.min(LAST_START_MS)),
             lead_ms: AtomicU64::new(lead_ms),
             behind_since_ms: AtomicU64::new(NONE),
             far_since_ms: AtomicU64::new(NONE),
             far_last_ms: AtomicU64::new(NONE),
             jumps: AtomicU64::new(0),
-        }))
+        }
     }
 
     /// The time of a call that changes something. Wait-free, except for the first call of a
@@ -77,7 +73,7 @@ impl EngineTime {
         let engine_ms = now_ms.wrapping_add(self.lead_ms());
         // A time ahead of the latest wraps to far more than a second.
         let is_near = latest_ms.wrapping_sub(engine_ms) <= SECOND_MS;
-        if is_near && self.0.far_last_ms.load(Relaxed) == NONE {
+        if is_near && self.far_last_ms.load(Relaxed) == NONE {
             return latest_ms;
         }
         self.move_to(now_ms)
@@ -89,16 +85,16 @@ impl EngineTime {
             let (latest_ms, lead_ms) = (self.latest_ms(), self.lead_ms());
             let since_ms = match ahead(now_ms, lead_ms, latest_ms) {
                 Ahead::Far => {
-                    self.0.jumps.fetch_add(1, Relaxed);
+                    self.jumps.fetch_add(1, Relaxed);
                     self.agreed_since(now_ms)
                 }
                 Ahead::By(ms) => {
-                    self.0.far_last_ms.store(NONE, Relaxed);
+                    self.far_last_ms.store(NONE, Relaxed);
                     if ms == 0 {
                         return latest_ms;
                     }
-                    self.0.behind_since_ms.store(NONE, Relaxed);
-                    return self.0.latest_ms.fetch_max(latest_ms + ms, Relaxed).max(latest_ms + ms);
+                    self.behind_since_ms.store(NONE, Relaxed);
+                    return self.latest_ms.fetch_max(latest_ms + ms, Relaxed).max(latest_ms + ms);
                 }
                 Ahead::Behind => self.behind_since(now_ms),
             };
@@ -106,17 +102,17 @@ impl EngineTime {
             // The clock was corrected. One of several callers notes that; the others then find
             // themselves in time.
             let next = latest_ms.wrapping_sub(since_ms);
-            if self.0.lead_ms.compare_exchange(lead_ms, next, Relaxed, Relaxed).is_ok() {
-                self.0.jumps.fetch_add(1, Relaxed);
+            if self.lead_ms.compare_exchange(lead_ms, next, Relaxed, Relaxed).is_ok() {
+                self.jumps.fetch_add(1, Relaxed);
             }
         }
     }
 
     /// Since when calls have been behind, if that is long enough.
     fn behind_since(&self, now_ms: u64) -> Option<u64> {
-        let since_ms = self.0.behind_since_ms.load(Relaxed);
+        let since_ms = self.behind_since_ms.load(Relaxed);
         if now_ms < since_ms {
-            self.0.behind_since_ms.store(now_ms, Relaxed);
+            self.behind_since_ms.store(now_ms, Relaxed);
             return None;
         }
         (now_ms - since_ms >= SECOND_MS).then_some(since_ms)
@@ -127,12 +123,12 @@ impl EngineTime {
         if now_ms > LAST_REAL_MS {
             return None;
         }
-        let last_ms = self.0.far_last_ms.swap(now_ms, Relaxed);
+        let last_ms = self.far_last_ms.swap(now_ms, Relaxed);
         if last_ms == NONE || now_ms.abs_diff(last_ms) > CLOSE_MS {
-            self.0.far_since_ms.store(now_ms, Relaxed);
+            self.far_since_ms.store(now_ms, Relaxed);
             return None;
         }
-        let since_ms = self.0.far_since_ms.load(Relaxed);
+        let since_ms = self.far_since_ms.load(Relaxed);
         (now_ms.saturating_sub(since_ms) >= AGREED_MS).then_some(since_ms)
     }
 
@@ -147,15 +143,11 @@ impl EngineTime {
     }
 
     pub(crate) fn latest_ms(&self) -> u64 {
-        self.0.latest_ms.load(Relaxed)
+        self.latest_ms.load(Relaxed)
     }
 
     pub(crate) fn lead_ms(&self) -> u64 {
-        self.0.lead_ms.load(Relaxed)
-    }
-
-    pub(crate) fn jumps(&self) -> u64 {
-        self.0.jumps.load(Relaxed)
+        self.lead_ms.load(Relaxed)
     }
 }
 
@@ -193,7 +185,7 @@ mod tests {
         assert_eq!(time.advance(HOUR), 25 * HOUR);
         assert_eq!(time.advance(HOUR + 10_000), 25 * HOUR + 10_000);
         // A caller that was preempted stores its mark only now, and another one is late.
-        time.0.behind_since_ms.store(HOUR, Relaxed);
+        time.behind_since_ms.store(HOUR, Relaxed);
         assert!(time.advance(HOUR + 5_000) <= 25 * HOUR + 20_000);
     }
 

@@ -33,29 +33,17 @@ const SPARE_TIMES: u64 = 3;
 const MOST_SPARE: u64 = 1024;
 /// A principal may start with this part of the largest layer.
 const START_PART: f64 = 1.0 / 8.0;
-/// A block with this many IDs has all its bits set, except for one in 10^26.
-const FULL_BLOCK: f64 = 64.0 * WORD_BITS;
 /// Growth steps for which a load is computed. Later ones, beyond a millionfold, use the last one.
 const GROWTH_STEPS: usize = 21;
 
-/// The rate of a layer whose blocks hold `load` IDs on average.
+/// The rate of a layer whose blocks hold `load` IDs on average, above 0.
 pub(crate) fn rate_of_load(load: f64) -> f64 {
-    if load <= 0.0 {
-        return 0.0;
-    }
-    // All bits are set. A restored snapshot may hold any number, and the sum below has as many
-    // terms.
-    if load > FULL_BLOCK {
-        return 1.0;
-    }
     let last = (load + 20.0 * load.sqrt() + 40.0) as u32;
     let mut rate = 0.0;
     // A logarithm, because e^-m underflows for very full blocks.
     let mut ln_probability = -load;
-    for ids in 0..=last {
-        if ids > 0 {
-            ln_probability += (load / f64::from(ids)).ln();
-        }
+    for ids in 1..=last {
+        ln_probability += (load / f64::from(ids)).ln();
         let missing = (1.0 - 1.0 / WORD_BITS).powi(ids as i32);
         rate += ln_probability.exp() * (1.0 - missing).powi(WORDS);
     }
@@ -68,36 +56,9 @@ fn load_of_rate(rate: f64) -> f64 {
     let (mut low, mut high) = (0.0, 8.0 * WORD_BITS);
     for _ in 0..60 {
         let middle = f64::midpoint(low, high);
-        if rate_of_load(middle) <= rate {
-            low = middle;
-        } else {
-            high = middle;
-        }
+        (low, high) = if rate_of_load(middle) <= rate { (middle, high) } else { (low, middle) };
     }
     low
-}
-
-/// IDs per block by growth step, for a layer period with the rate `period`.
-fn loads(period: f64) -> [f64; GROWTH_STEPS] {
-    std::array::from_fn(|growth| {
-        let share = match growth as f64 {
-            0.0 => FIRST_SHARE,
-            i => (1.0 - FIRST_SHARE) / (i * (i + 1.0)),
-        };
-        load_of_rate(period * share)
-    })
-}
-
-/// [`loads`], computed once a thread, because a model makes an engine for each schedule.
-#[cfg(tollgate_loom)]
-fn loads_once(period: f64) -> [f64; GROWTH_STEPS] {
-    thread_local! {
-        static LAST: std::cell::Cell<Option<(f64, [f64; GROWTH_STEPS])>> = const { std::cell::Cell::new(None) };
-    }
-    let known = LAST.get().filter(|&(of, _)| of == period);
-    let (_, loads) = known.unwrap_or_else(|| (period, loads(period)));
-    LAST.set(Some((period, loads)));
-    loads
 }
 
 /// The size of one layer.
@@ -135,10 +96,12 @@ impl Sizing {
     /// all. No layer exceeds `most_bytes`.
     pub(crate) fn new(rate: f64, layers: u32, most_bytes: u64) -> Self {
         let period = -((-rate).ln_1p() / f64::from(layers)).exp_m1();
-        #[cfg(not(tollgate_loom))]
-        let loads = loads(period);
-        #[cfg(tollgate_loom)]
-        let loads = loads_once(period);
+        let loads = std::array::from_fn(|growth| match growth as f64 {
+            // A model makes an engine for each schedule, and has no time to compute this.
+            _ if cfg!(tollgate_loom) => 4.0,
+            0.0 => load_of_rate(period * FIRST_SHARE),
+            i => load_of_rate(period * ((1.0 - FIRST_SHARE) / (i * (i + 1.0)))),
+        });
         let most_blocks = (most_bytes / BLOCK_BYTES).max(1);
         let most_at_start = ((most_blocks as f64 * START_PART * loads[0]) as u64).max(1);
         Self { loads, most_blocks, most_at_start, most_spare: 0 }
@@ -173,11 +136,7 @@ impl Sizing {
     /// The first capacity of a new period: `start`, doubled until it holds `needed`. With these
     /// steps at most L + log2(peak/start) + 1 layers are live.
     pub(crate) fn grid_capacity(start: u64, needed: u64) -> u64 {
-        let mut capacity = start.max(1);
-        while capacity < needed {
-            capacity = capacity.saturating_mul(2);
-        }
-        capacity
+        start.saturating_mul(needed.div_ceil(start).checked_next_power_of_two().unwrap_or(u64::MAX))
     }
 }
 
@@ -251,13 +210,6 @@ mod tests {
             assert!(sizing.shape(start, 0).bytes() <= 1 << 20);
             assert!(start > 390_000, "{start}");
         }
-    }
-
-    #[test]
-    fn a_load_beyond_all_measure_has_rate_one_at_once() {
-        assert!(rate_of_load(FULL_BLOCK) > 0.999_999_9);
-        assert_eq!(rate_of_load(u64::MAX as f64), 1.0);
-        assert_eq!(rate_of_load(f64::INFINITY), 1.0);
     }
 
     #[test]

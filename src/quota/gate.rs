@@ -27,19 +27,16 @@ use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
 
 /// What a limiter had left when a snapshot was taken.
-#[derive(Clone, Debug)]
 struct Left {
     since_ms: u64,
+    /// Until then, it counts for the first quota that the host sets for the name.
+    until_ms: u64,
     level: Level,
     /// What a windowed limiter had counted, the oldest sample first.
     taken: Vec<SampleCount>,
 }
 
-impl Left {
-    fn full(since_ms: u64) -> Self {
-        Self { since_ms, level: Level::FULL, taken: Vec::new() }
-    }
-}
+const FULL: Left = Left { since_ms: 0, until_ms: u64::MAX, level: Level::FULL, taken: Vec::new() };
 
 /// The limiter of one quota.
 #[derive(Clone)]
@@ -65,7 +62,7 @@ impl Meter {
             Limiter::Windowed => {
                 let span = span(quota, terms);
                 // What a bucket had spent becomes one sample, as if all of it had come last.
-                let count = span.limit().saturating_sub(left.level.bucket as u32);
+                let count = span.limit.saturating_sub(left.level.bucket as u32);
                 let spent = [SampleCount { last_ms: left.since_ms, count }];
                 let taken = if left.taken.is_empty() && count > 0 { &spent } else { &left.taken[..] };
                 Self::Window(Window::after(span, taken))
@@ -83,33 +80,12 @@ impl Meter {
         }
     }
 
-    fn charge(&self, count: Option<f64>, now_ms: u64) -> Result<Self, u64> {
-        match self {
-            Self::Bucket(bucket) => bucket.charge(count, now_ms).map(Self::Bucket),
-            // It promises a bound for every window, and has no reserve to share by source.
-            Self::Window(window) => window.charge(now_ms).map(Self::Window),
-        }
-    }
-
     fn tokens(&self, now_ms: u64) -> f64 {
         match self {
             Self::Bucket(bucket) => bucket.level(now_ms).bucket,
             Self::Window(window) => window.tokens(now_ms),
         }
     }
-
-    fn is_full(&self, now_ms: u64) -> bool {
-        match self {
-            Self::Bucket(bucket) => bucket.is_full(now_ms),
-            Self::Window(window) => window.taken(now_ms).is_empty(),
-        }
-    }
-}
-
-/// What a snapshot had left, for the first quota that the host sets for the name.
-struct Restored {
-    left: Left,
-    until_ms: u64,
 }
 
 /// The answer to a new ID without a token: the next one comes after `wait_ms`, and then one every
@@ -127,7 +103,7 @@ pub(crate) struct Gate {
     /// Counts against the quota. Without one, it is the limiter of the last quota, if there was
     /// one.
     meter: Option<Meter>,
-    restored: Option<Arc<Restored>>,
+    restored: Option<Arc<Left>>,
     /// Tokens that were charged, modulo 2^32. Only used after a restore.
     charged: u32,
 }
@@ -141,9 +117,8 @@ impl Gate {
             // Nothing was taken after the snapshot, whatever it says.
             Some(SampleCount { last_ms: last_ms.min(since_ms), count: count.min(u32::MAX.into()) as u32 })
         })?;
-        let left = Left { since_ms, level: Level { bucket, reserve }, taken };
-        let restored = bucket.is_finite().then(|| Arc::new(Restored { left, until_ms }));
-        Some(Self { restored, ..Self::default() })
+        let left = Left { since_ms, until_ms, level: Level { bucket, reserve }, taken };
+        Some(Self { restored: bucket.is_finite().then(|| Arc::new(left)), ..Self::default() })
     }
 
     pub(crate) fn write(&self, writer: &mut Writer, now_ms: u64) {
@@ -152,7 +127,7 @@ impl Gate {
             (Some(Meter::Window(window)), _) => {
                 (Level { bucket: window.tokens(now_ms), reserve: 0.0 }, window.taken(now_ms))
             }
-            (None, Some(Restored { left, until_ms })) if now_ms < *until_ms => (left.level, &left.taken[..]),
+            (None, Some(left)) if now_ms < left.until_ms => (left.level, &left.taken[..]),
             (None, _) => (Level { bucket: f64::NAN, reserve: f64::NAN }, &[][..]),
         };
         writer.numbers([level.bucket, level.reserve].map(f64::to_bits));
@@ -168,14 +143,13 @@ impl Gate {
     /// [`period_ms`](Self::period_ms), if the call names a source.
     pub(crate) fn charge(&self, count: Option<f64>, now_ms: u64) -> Result<Self, Refused> {
         let Some(meter) = self.meter() else { return Ok(self.clone()) };
-        let interval_ms = || match meter {
-            Meter::Bucket(bucket) => bucket.refill().interval_ms(),
-            Meter::Window(window) => window.span().interval_ms(),
+        let (next, interval_ms) = match meter {
+            Meter::Bucket(it) => (it.charge(count, now_ms).map(Meter::Bucket), it.refill().interval_ms()),
+            // It promises a bound for every window, and has no reserve to share by source.
+            Meter::Window(it) => (it.charge(now_ms).map(Meter::Window), it.span.interval_ms()),
         };
-        let next = meter.charge(count, now_ms);
-        let next = next.map_err(|wait_ms| Refused { wait_ms, interval_ms: interval_ms() })?;
-        let (restored, charged) = (self.restored.clone(), self.charged.wrapping_add(1));
-        Ok(Self { meter: Some(next), restored, charged, ..*self })
+        let meter = Some(next.map_err(|wait_ms| Refused { wait_ms, interval_ms })?);
+        Ok(Self { meter, restored: self.restored.clone(), charged: self.charged.wrapping_add(1), ..*self })
     }
 
     /// The gate with another quota. `is_own` if that was set for its name.
@@ -187,17 +161,17 @@ impl Gate {
             }
             (Some(meter), _) if self.quota == quota => meter.clone(),
             (Some(meter), _) => meter.next(new, terms, now_ms),
-            (None, Some(restored)) => Meter::with(new, terms, &restored.left),
-            (None, None) => Meter::with(new, terms, &Left::full(now_ms)),
+            (None, Some(restored)) => Meter::with(new, terms, restored),
+            (None, None) => Meter::with(new, terms, &Left { since_ms: now_ms, ..FULL }),
         };
         Self { quota, meter: Some(meter), restored: self.restored.clone().filter(|_| !is_own), ..*self }
     }
 
     /// The limiter of the first quota that is set for the name after a restore. `next` is made from
     /// what the limiter in force has left.
-    fn corrected(&self, next: Meter, restored: &Restored, quota: Quota, terms: Terms, now_ms: u64) -> Meter {
+    fn corrected(&self, next: Meter, restored: &Left, quota: Quota, terms: Terms, now_ms: u64) -> Meter {
         // As if the quota had been in force since the snapshot, without a charge.
-        let before = Meter::with(quota, terms, &restored.left);
+        let before = Meter::with(quota, terms, restored);
         match next {
             // A smaller default quota has cut the tokens.
             Meter::Bucket(bucket) => {
@@ -236,7 +210,10 @@ impl Gate {
 
     /// Whether a new gate would equal this one, so that forgetting it hands out no token.
     pub(crate) fn is_as_new(&self, now_ms: u64) -> bool {
-        self.meter.as_ref().is_none_or(|meter| meter.is_full(now_ms))
+        self.meter.as_ref().is_none_or(|meter| match meter {
+            Meter::Bucket(bucket) => bucket.is_full(now_ms),
+            Meter::Window(window) => window.taken(now_ms).is_empty(),
+        })
     }
 }
 
@@ -302,8 +279,7 @@ mod tests {
 
     #[test]
     fn a_names_quota_gets_the_restored_tokens_even_if_it_equals_the_default() {
-        let restored = Some(Arc::new(Restored { left: Left::full(0), until_ms: HOUR }));
-        let mut test = Test { gate: Gate { restored, ..Gate::default() }, terms: BUCKET };
+        let mut test = Test { gate: Gate { restored: Some(FULL.into()), ..Gate::default() }, terms: BUCKET };
         test.set(quota(10.0, 1.0), false, 0);
         test.set(quota(100.0, 1.0), false, 0);
         assert_eq!(test.tokens(0), 10.0);

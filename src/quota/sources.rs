@@ -62,27 +62,21 @@ impl Sources {
 
     /// The counters after one more ID.
     pub(crate) fn with(&self, source: u64, period_ms: f64, now_ms: u64) -> Self {
-        let (mut next, now) = (self.clone(), self.since_first(now_ms));
-        let lightest = |a: &&mut Counter, b: &&mut Counter| a.one_at.total_cmp(&b.one_at);
-        let known = self.counters.iter().position(|counter| counter.source == source);
-        let before = known.map_or(0.0, |index| self.counters[index].count(now, period_ms));
-        let counter = match known {
-            Some(index) => &mut next.counters[index],
-            None => next.counters.iter_mut().min_by(lightest).expect("there are counters"),
-        };
-        *counter = Counter { source, one_at: now + period_ms * before.ln_1p() };
+        let lightest =
+            || (0..COUNTERS).min_by(|&a, &b| self.counters[a].one_at.total_cmp(&self.counters[b].one_at));
+        let index = self.counters.iter().position(|counter| counter.source == source).or_else(lightest);
+        let one_at = self.since_first(now_ms) + period_ms * self.count(source, period_ms, now_ms).ln_1p();
+        let mut next = self.clone();
+        next.counters[index.expect("there are counters")] = Counter { source, one_at };
         next
     }
 
     /// Sources that brought an ID recently, the heaviest first.
     pub(crate) fn heaviest(&self, period_ms: f64, now_ms: u64) -> Vec<SourceCount> {
         let now = self.since_first(now_ms);
-        let read = |counter: &Counter| SourceCount {
-            source: counter.source,
-            new_ids: counter.count(now, period_ms),
-        };
-        let mut counts: Vec<_> =
-            self.counters.iter().map(read).filter(|count| count.new_ids >= 0.5).collect();
+        let read = |it: Counter| SourceCount { source: it.source, new_ids: it.count(now, period_ms) };
+        let mut counts = self.counters.map(read).to_vec();
+        counts.retain(|count| count.new_ids >= 0.5);
         counts.sort_by(|a, b| b.new_ids.total_cmp(&a.new_ids));
         counts
     }

@@ -21,7 +21,7 @@ const LONGEST_MS: u64 = (1 << 43) - 1;
 /// A limit, and the span in which it holds.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Span {
-    limit: u32,
+    pub(crate) limit: u32,
     /// In ticks, so that rounding to milliseconds does not shift the rate.
     length: u64,
 }
@@ -40,17 +40,9 @@ impl Span {
         Self { limit, length }
     }
 
-    pub(crate) fn limit(self) -> u32 {
-        self.limit
-    }
-
     /// Milliseconds in which one place comes free on average, rounded up.
     pub(crate) fn interval_ms(self) -> u64 {
         (self.length / u64::from(self.limit)).div_ceil(TICKS_PER_MS)
-    }
-
-    fn has_passed(self, from_ms: u64, now_ms: u64) -> bool {
-        ticks(from_ms, now_ms) >= self.length
     }
 }
 
@@ -71,7 +63,7 @@ pub(crate) const SAMPLES_BYTES: u64 = (HELD * size_of::<SampleCount>() + 2 * siz
 /// A windowed limiter at one moment.
 #[derive(Clone, Debug)]
 pub(crate) struct Window {
-    span: Span,
+    pub(crate) span: Span,
     /// The oldest first.
     samples: Arc<[SampleCount]>,
     /// When the newest sample began.
@@ -98,13 +90,9 @@ impl Window {
         Self { span, ..self.clone() }
     }
 
-    pub(crate) fn span(&self) -> Span {
-        self.span
-    }
-
     /// The samples that count at `now_ms`, the oldest first.
     pub(crate) fn taken(&self, now_ms: u64) -> &[SampleCount] {
-        let has_gone = |sample: &&SampleCount| self.span.has_passed(sample.last_ms, now_ms);
+        let has_gone = |sample: &&SampleCount| ticks(sample.last_ms, now_ms) >= self.span.length;
         &self.samples[self.samples.iter().take_while(has_gone).count()..]
     }
 
@@ -114,7 +102,7 @@ impl Window {
         let now_ms = self.samples.last().map_or(now_ms, |newest| newest.last_ms.max(now_ms));
         let taken = self.taken(now_ms);
         if sum(taken) >= u64::from(self.span.limit) {
-            return Err(self.until_free(taken, 0, now_ms));
+            return Err(self.wait_ms(0, now_ms));
         }
         let one = SampleCount { last_ms: now_ms, count: 1 };
         match taken.split_last() {
@@ -127,27 +115,17 @@ impl Window {
         }
     }
 
-    /// Milliseconds until one more fits beside `ahead` others: until enough of the oldest samples
-    /// are out.
-    fn until_free(&self, taken: &[SampleCount], ahead: u32, now_ms: u64) -> u64 {
-        let mut left = sum(taken);
-        let frees = |sample: &&SampleCount| {
-            left -= u64::from(sample.count);
-            left + u64::from(ahead) < u64::from(self.span.limit)
-        };
-        // With nobody ahead one fits at the latest when all samples are out, because a limit is at
-        // least 1. With more others than the limit it takes at least a span.
-        let last = taken.iter().find(frees).map_or(now_ms, |sample| sample.last_ms);
-        (self.span.length - ticks(last, now_ms).min(self.span.length)).div_ceil(TICKS_PER_MS).max(1)
-    }
-
     /// Milliseconds until there is a place beyond those for `ahead` others; 0 if there is one now.
     pub(crate) fn wait_ms(&self, ahead: u32, now_ms: u64) -> u64 {
         let taken = self.taken(now_ms);
-        if sum(taken) + u64::from(ahead) < u64::from(self.span.limit) {
-            return 0;
-        }
-        self.until_free(taken, ahead, now_ms)
+        let fits = |&gone: &usize| sum(&taken[gone..]) + u64::from(ahead) < self.span.limit.into();
+        let last_ms = match (0..=taken.len()).find(fits) {
+            Some(0) => return 0,
+            Some(gone) => taken[gone - 1].last_ms,
+            // With more others than the limit, it takes at least a span.
+            None => now_ms,
+        };
+        self.span.length.saturating_sub(ticks(last_ms, now_ms)).div_ceil(TICKS_PER_MS).max(1)
     }
 
     /// Places left at `now_ms`.
@@ -180,7 +158,7 @@ mod tests {
     fn a_burst_of_twenty_admits_twenty() {
         // 0.3 of the 66.7 that come in 40 minutes.
         let capacity = Quota::per_hour(100.0, 0.3).unwrap().capacity(40 * 60_000);
-        assert_eq!(Span::new(100.0, capacity).limit(), 20);
+        assert_eq!(Span::new(100.0, capacity).limit, 20);
     }
 
     #[test]
