@@ -94,7 +94,7 @@ mod real {
 #[inline(always)]
 pub(crate) fn step() {
     #[cfg(all(test, not(tollgate_loom)))]
-    crate::engine::stopped::step();
+    crate::engine::stopped::STEP.with_borrow_mut(|step| step.as_mut().map(|step| step()));
 }
 
 #[cfg(tollgate_loom)]

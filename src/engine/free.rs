@@ -60,19 +60,14 @@ mod tests {
     #[test]
     fn each_slot_is_given_to_one_thread_at_a_time() {
         let (free, held) = (FreeSlots::new(3), [const { AtomicU32::new(0) }; 3]);
-        std::thread::scope(|scope| {
-            for _ in 0..4 {
-                scope.spawn(|| {
-                    for _ in 0..50_000 {
-                        if let Some(slot) = free.pop() {
-                            assert_eq!(held[slot as usize].swap(1, Relaxed), 0);
-                            held[slot as usize].store(0, Relaxed);
-                            free.push(slot);
-                        }
-                    }
-                });
+        let work = || {
+            for slot in (0..50_000).filter_map(|_| free.pop()) {
+                assert_eq!(held[slot as usize].swap(1, Relaxed), 0);
+                held[slot as usize].store(0, Relaxed);
+                free.push(slot);
             }
-        });
+        };
+        std::thread::scope(|scope| (0..4).for_each(|_| _ = scope.spawn(work)));
         let mut slots: Vec<_> = std::iter::from_fn(|| free.pop()).collect();
         slots.sort_unstable();
         assert_eq!(slots, [0, 1, 2]);

@@ -52,14 +52,8 @@ mod tests {
     #[test]
     fn no_count_is_lost_by_threads_that_come_and_go() {
         let counts = KnownCounts::new(2);
-        for _ in 0..20 {
-            std::thread::scope(|scope| {
-                (0..20).for_each(|_| {
-                    scope.spawn(|| (0..500).for_each(|n| counts.add(n % 2)));
-                });
-            });
-        }
-        assert_eq!((counts.of(0), counts.of(1)), (100_000, 100_000));
-        assert_eq!(counts.total(), 200_000);
+        let work = || (0..500).for_each(|n| counts.add(n % 2));
+        (0..20).for_each(|_| std::thread::scope(|scope| (0..20).for_each(|_| _ = scope.spawn(work))));
+        assert_eq!((counts.of(0), counts.of(1), counts.total()), (100_000, 100_000, 200_000));
     }
 }

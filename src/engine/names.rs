@@ -79,15 +79,9 @@ mod tests {
     fn updates_by_racing_threads_all_count() {
         let names = Names::new(4, 7);
         let keys: Vec<Arc<str>> = (0..8).map(|n| format!("name-{n}").into()).collect();
-        std::thread::scope(|scope| {
-            for _ in 0..4 {
-                scope.spawn(|| {
-                    for turn in 0..8_000 {
-                        names.update(&keys[turn % 8], |count| Some(count.unwrap_or(&0) + 1));
-                    }
-                });
-            }
-        });
+        let work =
+            || (0..8_000).for_each(|n| _ = names.update(&keys[n % 8], |count| Some(count.unwrap_or(&0) + 1)));
+        std::thread::scope(|scope| (0..4).for_each(|_| _ = scope.spawn(work)));
         assert!(keys.iter().all(|key| names.get(key, |&count| count) == Some(4_000)));
     }
 }

@@ -1,39 +1,14 @@
 //! Stops a thread at each step of a call, and checks that all other calls still return.
 
 use crate::{Config, Decision, Engine, PrincipalId, Quota};
-use std::cell::RefCell;
 use std::sync::{mpsc, Arc};
-use std::thread;
-use std::time::Duration;
+use std::{cell::RefCell, thread, time::Duration};
 
 const HOUR: u64 = 3_600_000;
 
-/// A thread that is to stop after some steps.
-struct Stop {
-    steps_left: u32,
-    stopped: mpsc::Sender<bool>,
-    go_on: mpsc::Receiver<()>,
-}
-
 thread_local! {
-    static STOP: RefCell<Option<Stop>> = const { RefCell::new(None) };
-}
-
-/// `crate::sync::step` calls this before each step.
-pub(crate) fn step() {
-    let reached = STOP.with_borrow_mut(|stop| {
-        let steps_left = &mut stop.as_mut()?.steps_left;
-        *steps_left = steps_left.wrapping_sub(1);
-        if *steps_left == u32::MAX {
-            stop.take()
-        } else {
-            None
-        }
-    });
-    if let Some(stop) = reached {
-        stop.stopped.send(true).unwrap();
-        stop.go_on.recv().unwrap();
-    }
+    /// What this thread does before each step.
+    pub(crate) static STEP: RefCell<Option<Box<dyn FnMut()>>> = const { RefCell::new(None) };
 }
 
 fn quota(per_hour: f64) -> Option<Quota> {
@@ -51,41 +26,30 @@ fn engine() -> Engine {
     engine
 }
 
-/// What one thread does, and what it was told about the ID 1,000 of each name.
-type Call = fn(&Engine) -> [Option<Decision>; 3];
-
-fn track_all(engine: &Engine, now: u64) -> [Option<Decision>; 3] {
-    ["alice", "bob", "carol"].map(|name| Some(engine.track_from(engine.intern(name, now), 5, 1000, now)))
+/// Brings the ID 1,000 for each name. 1 stands for Admitted.
+fn track_all(engine: &Engine, now: u64) -> [u8; 3] {
+    let track = |name| engine.track_from(engine.intern(name, now), 5, 1000, now);
+    ["alice", "bob", "carol"].map(|name| (track(name) == Decision::Admitted).into())
 }
 
-const CALLS: [(&str, Call); 7] = [
-    ("track", |engine| track_all(engine, 0)),
-    ("track in the next period", |engine| track_all(engine, HOUR / 4)),
-    ("quota", |engine| {
-        engine.set_quota("alice", quota(500.0), 0).unwrap();
-        engine.clear_quota("alice", 0);
-        [None; 3]
-    }),
-    ("default quota", |engine| {
-        engine.set_default_quota(quota(500.0), 0);
-        [None; 3]
-    }),
-    ("sweep", |engine| {
-        engine.sweep(2 * HOUR);
-        [None; 3]
-    }),
-    ("intern", |engine| {
-        assert_ne!(engine.intern("dave", 0), engine.intern("erin", 0));
-        [None; 3]
-    }),
-    ("read", |engine| {
-        let _ = (engine.totals(0), engine.snapshot(0));
-        [None; 3]
-    }),
-];
+fn call(engine: &Engine, name: &str) -> [u8; 3] {
+    match name {
+        "track" => return track_all(engine, 0),
+        "next period" => return track_all(engine, HOUR / 4),
+        "quota" => {
+            engine.set_quota("alice", quota(500.0), 0).unwrap();
+            engine.clear_quota("alice", 0);
+        }
+        "default quota" => engine.set_default_quota(quota(500.0), 0),
+        "sweep" => _ = engine.sweep(2 * HOUR),
+        "intern" => assert_ne!(engine.intern("dave", 0), engine.intern("erin", 0)),
+        _ => _ = (engine.totals(0), engine.snapshot(0)),
+    }
+    [0; 3]
+}
 
 /// All that others may do meanwhile.
-fn all_calls(engine: &Engine) -> [Option<Decision>; 3] {
+fn all_calls(engine: &Engine) -> [u8; 3] {
     let answers = track_all(engine, HOUR / 4);
     for name in ["alice", "bob", "carol", "dave", "erin"] {
         let id = engine.intern(name, HOUR / 4);
@@ -102,39 +66,22 @@ fn all_calls(engine: &Engine) -> [Option<Decision>; 3] {
 
 #[test]
 fn a_thread_that_is_stopped_anywhere_holds_up_nobody() {
-    for (name, call) in CALLS {
-        let mut steps = 0;
-        loop {
-            let engine = Arc::new(engine());
-            let ((stopped, is_stopped), (go, go_on)) = (mpsc::channel(), mpsc::channel());
-            let slow = {
-                let (engine, finished) = (Arc::clone(&engine), stopped.clone());
-                thread::spawn(move || {
-                    STOP.set(Some(Stop { steps_left: steps, stopped, go_on }));
-                    let answers = call(&engine);
-                    STOP.set(None);
-                    let _ = finished.send(false);
-                    answers
-                })
-            };
-            let has_stopped = is_stopped.recv().unwrap();
-            let (done, is_done) = mpsc::channel();
-            let others = Arc::clone(&engine);
-            thread::spawn(move || done.send(all_calls(&others)));
-            let answers = is_done.recv_timeout(Duration::from_secs(1));
-            let answers = answers.unwrap_or_else(|_| panic!("{name}, stopped at step {steps}: others wait"));
-            let _ = go.send(());
-            let slow = slow.join().unwrap();
-            for (slow, fast) in slow.into_iter().zip(answers) {
-                let admitted = [slow, fast].iter().filter(|&&it| it == Some(Decision::Admitted)).count();
-                assert_eq!(admitted, 1, "{name}, stopped at step {steps}: {slow:?}, {fast:?}");
-            }
-            if !has_stopped {
-                break;
-            }
-            steps += 1;
-        }
-        println!("{name}: stopped at {steps} steps");
-        assert!(steps > 3, "{name}");
+    for name in ["track", "next period", "quota", "default quota", "sweep", "intern", "read"] {
+        let stops_at = |&stop: &u32| {
+            let (engine, (answer, answers), mut steps) = (Arc::new(engine()), mpsc::channel(), 0..);
+            let mut shared = Some(Arc::clone(&engine));
+            STEP.set(Some(Box::new(move || {
+                let Some(engine) = shared.take_if(|_| steps.next() == Some(stop)) else { return };
+                let (done, is_done) = mpsc::channel();
+                thread::spawn(move || done.send(all_calls(&engine)));
+                answer.send(is_done.recv_timeout(Duration::from_secs(1))).unwrap();
+            })));
+            let slow = call(&engine, name);
+            STEP.set(None);
+            let Ok(others) = answers.recv() else { return false };
+            assert_eq!(others, Ok(slow.map(|admitted| 1 - admitted)), "{name}, stopped at step {stop}");
+            true
+        };
+        assert!((0..).take_while(stops_at).count() > 3, "{name}");
     }
 }

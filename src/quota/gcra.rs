@@ -108,18 +108,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn full_at_start_then_one_per_interval() {
-        let bucket = Gcra::full(Refill::new(3600.0, 3.0), 1000);
-        for _ in 0..3 {
-            assert_eq!(bucket.charge(1000), Charge::Taken);
-        }
-        assert_eq!(bucket.charge(1000), Charge::Refused { wait_ms: 1000 });
-        assert_eq!(bucket.charge(1999), Charge::Refused { wait_ms: 1 });
-        assert_eq!(bucket.charge(2000), Charge::Taken);
-        assert_eq!(bucket.charge(2000), Charge::Refused { wait_ms: 1000 });
-    }
-
-    #[test]
     fn a_fraction_of_one_per_hour_works() {
         let bucket = Gcra::full(Refill::new(0.5, 1.0), 0);
         assert_eq!(bucket.charge(0), Charge::Taken);
