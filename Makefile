@@ -17,7 +17,7 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none -Dsurefire.failIfNo
 TEST_COMPUTES := lint docs test-rust test-c test-loom
 TEST_WAITS := test-java test-demo
 TEST_ALONE := test-compat
-ALL_COMPUTES := lint docs test-rust test-c-all loom tsan slow fuzz
+ALL_COMPUTES := lint docs test-rust test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-cost test-cluster test-clients test-platforms test-flood test-release
 
@@ -133,6 +133,10 @@ test-loom:
 # Runs 260,000 schedules.
 loom:
 	scripts/loom
+
+# Weakens each memory ordering in turn, and expects its models to fail.
+loom-weakened:
+	python3 loom-tests/weaken.py
 
 test-c: lib
 	scripts/test-c

@@ -60,6 +60,19 @@ fn racers_on_one_new_id() {
     });
 }
 
+/// The value that a thread loads no longer names the ID, so the thread must see its bits.
+#[test]
+fn a_reader_against_the_bits_of_an_earlier_id() {
+    explore(3, || {
+        let model = model(8, 1..4);
+        let decisions = race(
+            &model,
+            [|model| [model.track(7, 0), model.track(8, 0)], |model| [model.track(7, 0), Known]],
+        );
+        assert_eq!(admitted(decisions.as_flattened()), 2, "{decisions:?}");
+    });
+}
+
 /// One racer is still in the old layer period, the other begins the next.
 #[test]
 fn racers_on_one_new_id_across_a_rotation() {
@@ -96,6 +109,8 @@ enum Idle {
 fn an_admission_against_a_sweep() {
     explore(3, || {
         let model = model(4, 0..0);
+        // Otherwise the missing token alone would keep the principal.
+        model.0.set_default_quota(None, 0);
         match race(
             &model,
             [|model| Idle::Called(model.track(7, WINDOW)), |model| Idle::Retired(model.retire(WINDOW))],

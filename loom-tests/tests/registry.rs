@@ -95,12 +95,20 @@ fn two_callers_intern_one_name() {
     });
 }
 
-/// One thread empties a slot and another one fills it.
+/// Sweeps all names away. Then each of the two slots must take exactly one.
+fn both_slots_come_free(engine: &Engine) {
+    engine.sweep(9 * WINDOW);
+    let ids = ["x", "y", "z"].map(|name| engine.intern(name, 9 * WINDOW));
+    assert_eq!(ids.map(|id| engine.name(id)), ["x", "y", ""].map(|name| Some(name.into())));
+}
+
+/// One thread empties a slot and another one fills it. The other slot is in use.
 #[test]
 fn a_slot_goes_from_sweep_to_intern_whole() {
     explore(3, || {
-        let engine = engine(config(1));
+        let engine = engine(config(2));
         engine.intern("alice", 0);
+        let carol = engine.intern("carol", WINDOW);
         let [_, (bob, decision)] = race(
             &engine,
             [
@@ -115,30 +123,49 @@ fn a_slot_goes_from_sweep_to_intern_whole() {
             ],
         );
         assert_eq!(decision, Admitted);
-        assert!(engine.is_live(bob) && engine.contains(bob, 7, WINDOW));
+        assert!(engine.is_live(carol) && engine.contains(bob, 7, WINDOW));
         assert_eq!(engine.intern("bob", WINDOW) == bob, bob != PrincipalId::OVERFLOW);
+        both_slots_come_free(&engine);
     });
 }
 
-/// Time jumps while a name is interned. If a sweep drops the principal, it must remove the name
-/// too.
+/// A thread loses the race for a name, and gives its slot back while the winner needs one.
+#[test]
+fn a_losers_slot_is_empty_before_it_is_free() {
+    explore(3, || {
+        let engine = engine(config(2));
+        let [alice, bob] = race(
+            &engine,
+            [
+                Box::new(|engine| engine.intern("alice", 0)),
+                Box::new(|engine| {
+                    engine.intern("alice", 0);
+                    engine.intern("bob", 0)
+                }),
+            ],
+        );
+        assert!(engine.is_live(alice) && engine.is_live(bob));
+    });
+}
+
+/// Time jumps while two threads intern a name. If a sweep took the loser's principal, both would
+/// free its slot.
 #[test]
 fn no_sweep_comes_before_the_name() {
     explore(3, || {
-        let engine = engine(config(1));
+        let engine = engine(config(2));
         race(
             &engine,
             [
+                Box::new(|engine| _ = engine.intern("alice", 0)),
                 Box::new(|engine| {
                     engine.intern("alice", 0);
-                }),
-                Box::new(|engine| {
                     engine.sweep(WINDOW);
                 }),
             ],
         );
-        let alice = engine.intern("alice", WINDOW);
-        assert_eq!(engine.track(alice, 7, WINDOW), Admitted);
+        assert_eq!(engine.track(engine.intern("alice", WINDOW), 7, WINDOW), Admitted);
+        both_slots_come_free(&engine);
     });
 }
 

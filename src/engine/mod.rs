@@ -2,7 +2,7 @@
 //!
 //! Each call first turns the host's time into the engine's own (time.rs). Then it finds the
 //! principal's slot by its handle (registry.rs), and decides (decide.rs). Each memory ordering has
-//! its reason beside it, and loom-tests/README.md names the model that fails without it.
+//! its reason beside it, and loom-tests/weaken.py names the model that fails without it.
 
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
 use crate::decision::{Decision, Touch};

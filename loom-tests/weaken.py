@@ -1,0 +1,133 @@
+"""Weakens each ordering in a copy of the engine, and checks that its models then fail.
+
+Arguments select the rows whose description contains one of them.
+"""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+COPY = ROOT / "target/weakened"
+TESTS = ["orderings", "registry", "rates"]
+
+# What is weakened, the file under src/, a pattern, its replacement, and the models that must fail.
+ROWS: list[tuple[str, str, str, str, str]] = [
+    ("a cell is loaded relaxed", "sync/modelled.rs",
+     r"load\(Acquire\)", "load(Ordering::Relaxed)",
+     "a_reader_against_the_bits_of_an_earlier_id two_callers_intern_one_name"),
+    ("a cell is swapped relaxed", "sync/modelled.rs",
+     r"next, AcqRel, Acquire", "next, Acquire, Acquire",
+     "a_reader_against_the_bits_of_an_earlier_id two_callers_intern_one_name"),
+    ("a value is stored, whatever came in between", "engine/slot.rs",
+     r"self.principal.replace\(held, next\)", "self.principal.store(next); true",
+     "racers_on_one_new_id_across_a_rotation re_record_against_rotation a_known_id_against_a_sweep "
+     "a_quota_set_while_the_default_is_followed_holds"),
+    ("the pending ID is not settled before a swap", "engine/slot.rs",
+     r"old.ids.settle\(\)", "()",
+     "racers_on_one_new_id"),
+    ("a sweep reads the time of the last call before the value", "engine/slot.rs",
+     r"(let held = .*)\s+(let is_idle = .*)", r"\2 \1",
+     "an_admission_against_a_sweep a_re_record_against_a_sweep"),
+    ("a sweep takes a new principal", "engine/slot.rs",
+     r"it.is_listed\(\)", "it.id != super::PrincipalId::OVERFLOW",
+     "no_sweep_comes_before_the_name"),
+    ("a handle is not compared again after a failed swap", "engine/decide.rs",
+     r"(while let .*)held.id == id", r"\1true",
+     "a_stale_handle_never_reaches_the_slots_next_tenant"),
+    ("a slot is pushed before it is emptied", "engine/registry.rs",
+     r"(slot.store\(None, 0\);)\s+(self.free.push.*)", r"\2 \1",
+     "a_losers_slot_is_empty_before_it_is_free"),
+    ("free slots are pushed and popped relaxed", "engine/free.rs",
+     r"\(AcqRel, Acquire,", "(Relaxed, Relaxed,",
+     "a_slot_goes_from_sweep_to_intern_whole"),
+    ("the counts of a dropped principal are added relaxed", "engine/mod.rs",
+     r"last, Release", "last, Relaxed",
+     "totals_stay_while_a_principal_is_dropped"),
+    ("the counts of dropped principals are read relaxed", "engine/mod.rs",
+     r"load\(Acquire\)", "load(Relaxed)",
+     "totals_stay_while_a_principal_is_dropped"),
+    ("who finds a new principal does not apply its quota", "engine/mod.rs",
+     r"Some\(false\)\)\) =>", "Some(_))) =>",
+     "two_callers_intern_one_name"),
+    ("no fence before a name and its quota are read", "engine/quotas.rs",
+     r"fence.*before the name.*", "",
+     "a_quota_set_while_its_name_is_interned_holds a_quota_set_before_a_name_is_found_holds "
+     "a_quota_cleared_while_its_name_is_interned_is_gone"),
+    ("no fence after the default is stored", "engine/quotas.rs",
+     r"fence.*before the slots.*", "",
+     "a_default_set_while_a_name_is_interned_holds"),
+    ("a principal that has the quota is not swapped", "engine/quotas.rs",
+     r"with_quota\(old\) }\)", r"\g<0>.filter(|it| old.is_new || it.gate.quota != old.gate.quota)",
+     "of_two_quotas_set_at_once_the_stored_one_holds"),
+    ("an event's time is written relaxed", "rate/windowed.rs",
+     r"now, Release", "now, Relaxed",
+     "reader_against_a_late_event"),
+    ("an event's time is read relaxed", "rate/windowed.rs",
+     r"last.load\(Acquire\)", "last.load(Relaxed)",
+     "reader_against_a_late_event"),
+    ("a reading takes the count of another sample", "rate/windowed.rs",
+     r" && is_tagged\(word, began\)", "",
+     "reader_against_a_recycled_slot"),
+    ("a sample's start is moved relaxed", "rate/windowed.rs",
+     r"current, AcqRel", "current, Relaxed",
+     "a_sleeper_records_into_no_recycled_sample"),
+    ("a count is stored, whatever came in between", "rate/windowed.rs",
+     r"slot.word.compare_exchange_weak\(word, next, .*\)", "Ok(slot.word.swap(next, Relaxed))",
+     "record_against_roll_over two_begin_the_same_sample two_record_and_one_rolls_over"),
+]
+
+
+def cargo_test(test: str, *arguments: str) -> "subprocess.CompletedProcess[str]":
+    command = ["cargo", "test", "-p", "tollgate-loom-tests", "--test", test, *arguments]
+    flags = {"RUSTFLAGS": "--cfg tollgate_loom -A warnings", "RUST_BACKTRACE": "0"}
+    # Most time goes into compiling, because a model ends at its first failure.
+    quick = {"CARGO_PROFILE_TEST_OPT_LEVEL": "1", "CARGO_PROFILE_TEST_DEBUG": "0"}
+    environment = {**os.environ, **flags, **quick}
+    return subprocess.run(command, cwd=COPY, env=environment, capture_output=True, text=True, check=False)
+
+
+def fails(test: str, model: str) -> bool:
+    run = cargo_test(test, "--", "--exact", model)
+    if "running 1 test" not in run.stdout:
+        sys.exit(f"{model} did not run:\n{run.stderr}")
+    return run.returncode != 0
+
+
+def main() -> None:
+    tests = {
+        model: test
+        for test in TESTS
+        for model in re.findall(r"#\[test]\nfn (\w+)", (ROOT / f"loom-tests/tests/{test}.rs").read_text())
+    }
+    unmatched = set(tests) ^ {model for row in ROWS for model in row[-1].split()}
+    if unmatched:
+        sys.exit(f"each model needs a row, and each row its models: {sorted(unmatched)}")
+    for folder in ["src", "loom-tests", "benches", "cli", "reports"]:
+        shutil.rmtree(COPY / folder, ignore_errors=True)
+        shutil.copytree(ROOT / folder, COPY / folder, copy_function=shutil.copy)
+    for file in ["Cargo.toml", "Cargo.lock"]:
+        shutil.copy(ROOT / file, COPY)
+    caught: list[bool] = []
+    for what, file, pattern, replacement, models in ROWS:
+        if not any(word in what for word in sys.argv[1:] or [""]):
+            continue
+        path = COPY / "src" / file
+        code = path.read_text()
+        weakened, places = re.subn(pattern, replacement, code)
+        if places != 1:
+            sys.exit(f"{what}: the pattern matches {places} places in src/{file}, not one")
+        path.write_text(weakened)
+        for model in models.split():
+            caught.append(fails(tests[model], model))
+            print(f"{what}: {model} {'fails' if caught[-1] else 'STILL PASSES'}", flush=True)
+        path.write_text(code)
+    print(f"weakened: {caught.count(True)} passed, {caught.count(False)} failed")
+    sys.exit(not all(caught))
+
+
+if __name__ == "__main__":
+    main()
