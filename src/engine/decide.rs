@@ -39,7 +39,10 @@ impl Engine {
         slot.note_call(now_ms);
         let decision = match principal.ids.recent_layer(window) {
             Some(newest) if newest.contains(hash) => Decision::Known,
-            _ => self.decide(slot, held, id, Lookup { pid, hash, window }, ask),
+            None if principal.ids.small.recorded_ms(pid).is_some_and(|ms| window.is_recent(ms)) => {
+                Decision::Known
+            }
+            _ => self.decide(slot, held, id, &Lookup { pid, hash, window }, ask),
         };
         if decision == Decision::Known && ask != Ask::Record {
             self.registry.known.add(number);
@@ -48,7 +51,7 @@ impl Engine {
     }
 
     #[inline(never)]
-    fn decide(&self, slot: &Slot, mut held: Loaded, id: PrincipalId, lookup: Lookup, ask: Ask) -> Decision {
+    fn decide(&self, slot: &Slot, mut held: Loaded, id: PrincipalId, &lookup: &Lookup, ask: Ask) -> Decision {
         let (window, mut growth) = (lookup.window, Growth::default());
         let mut needs_sources = matches!(ask, Ask::Charge { source: Some(_) });
         while let Some(old) = held.as_deref().filter(|held| held.id == id) {

@@ -99,6 +99,7 @@ impl Principal {
     }
 
     /// The principal after it has paid for a new ID.
+    #[inline(always)]
     pub(crate) fn charged(&self, source: Option<u64>, lookup: Lookup) -> Result<Self, Refused> {
         let Window { now_ms, window_ms, .. } = lookup.window;
         let gate = self.gate.charge(source.map(|source| self.count_of(source, lookup.window)), now_ms)?;

@@ -29,7 +29,7 @@ use crate::sync::{Arc, Ordering::Relaxed};
 pub(crate) struct Ids {
     /// The newest first.
     pub(crate) layers: Arc<[Layer]>,
-    small: Arc<SmallSet>,
+    pub(crate) small: Arc<SmallSet>,
     /// An ID of the newest layer whose bits may not be set yet.
     pub(crate) pending: Option<PidHash>,
 }
@@ -88,7 +88,7 @@ impl Ids {
         })
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn find(&self, Lookup { pid, hash, window }: Lookup) -> Found<'_> {
         let mut live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms));
         let layer = live.find(|layer| self.pending == Some(hash) || layer.contains(hash));

@@ -8,11 +8,9 @@ use super::window::Window;
 /// Two under a model checker, so that a set grows into a filter within the steps it can explore.
 pub(crate) const SMALL_CAPACITY: usize = if cfg!(tollgate_loom) { 2 } else { 64 };
 
-/// A lookup compares this many entries with one branch.
-const GROUP: usize = if SMALL_CAPACITY < 8 { SMALL_CAPACITY } else { 8 };
-const _: () = assert!(SMALL_CAPACITY.is_multiple_of(GROUP));
-
+/// `used` and the first IDs share a cache line.
 #[derive(Clone)]
+#[repr(C)]
 pub(crate) struct SmallSet {
     /// The entries that hold an ID are the first ones. No ID has two.
     used: usize,
@@ -27,15 +25,13 @@ impl SmallSet {
     pub(crate) const EMPTY: Self =
         Self { used: 0, pids: [0; SMALL_CAPACITY], recorded_ms: [0; SMALL_CAPACITY] };
 
+    #[inline]
     fn index_of(&self, pid: u64) -> Option<usize> {
-        let groups = &self.pids.as_chunks::<GROUP>().0[..self.used.div_ceil(GROUP)];
-        // One branch for several entries, because nearly all of them hold other IDs.
-        let holds = |group: &[u64; GROUP]| group.iter().filter(|&&held| held == pid).count() > 0;
-        let group = groups.iter().position(holds)? * GROUP;
-        (group..self.used.min(group + GROUP)).find(|&index| self.pids[index] == pid)
+        self.pids[..self.used].iter().position(|&held| held == pid)
     }
 
     /// When an ID was last recorded, however long ago.
+    #[inline]
     pub(crate) fn recorded_ms(&self, pid: u64) -> Option<u64> {
         self.index_of(pid).map(|index| self.recorded_ms[index])
     }
