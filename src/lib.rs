@@ -16,10 +16,10 @@
 //! - *Ghost*: a new ID that was forgotten less than a layer period ago.
 //!
 //! # Where things are
-//! `engine` has the public calls. It finds a principal by its handle and decides. `filter`
-//! knows whether an ID is new, `quota` whether a new one may pass. The types in [`rate`] also work
-//! without an engine. docs/architecture.md lists the rules that the engine keeps, and the file that
-//! keeps each.
+//! `engine` has the public calls. It finds a principal by its handle and decides. `filter` knows
+//! whether an ID is new, `quota` whether a new one may pass. The types in [`rate`] also work without
+//! an engine. docs/architecture.md lists the rules that the engine keeps, and the file that keeps
+//! each.
 //!
 //! # Progress
 //!
