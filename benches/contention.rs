@@ -10,6 +10,7 @@ mod common;
 
 use common::{fastbloom, median, publish, quick, roomy, shuffled, Gate, Round, LAYERS, RATE};
 use std::hint::black_box;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::Barrier;
 use std::time::Instant;
 use tollgate::Decision;
@@ -124,6 +125,20 @@ fn admitted_beside(sleepers: usize, calls: u64, values: &mut Vec<(String, f64)>)
     });
 }
 
+/// Known IDs while another thread floods their principal, which has no quota. Each new ID replaces
+/// the value that the known ones read.
+fn known_beside_a_flood(calls: u64, values: &mut Vec<(String, f64)>) {
+    let (gate, is_over) = (Gate::new(roomy()), AtomicBool::new(false));
+    gate.remember(0..1_000);
+    let known = || measure(1, |_| (0..calls).for_each(|n| gate.known(black_box(n % 1_000)))) / calls as f64;
+    std::thread::scope(|scope| {
+        scope.spawn(|| (1_000..).take_while(|_| !is_over.load(Relaxed)).for_each(|pid| _ = gate.track(pid)));
+        values.push(("known_during_flood_ns".to_owned(), known()));
+        is_over.store(true, Relaxed);
+    });
+    values.push(("known_after_flood_ns".to_owned(), known()));
+}
+
 fn main() {
     // Many short rounds, so that a neighbour who takes the second processor for seconds does not
     // decide the median.
@@ -133,6 +148,7 @@ fn main() {
         known(per_layer, rounds, calls, &mut values);
     }
     admitted(rounds.min(21), 250_000, &mut values);
+    known_beside_a_flood(calls, &mut values);
     for sleepers in [0, 100] {
         admitted_beside(sleepers, calls / 4, &mut values);
     }

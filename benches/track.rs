@@ -59,6 +59,17 @@ fn known(c: &mut Criterion) {
     }
 }
 
+/// What each call pays before it looks at a layer: it loads its principal, and hashes the ID.
+fn floor(c: &mut Criterion) {
+    let cell = arc_swap::ArcSwapOption::from_pointee(42_u64);
+    let load = || cell.load().as_deref().copied();
+    let hash = || xxhash_rust::xxh3::xxh3_128_with_seed(&black_box(7_u64).to_le_bytes(), black_box(42));
+    let mut benches = group(c, "floor");
+    benches.bench_function("load", |b| b.iter(load));
+    benches.bench_function("load_and_hash", |b| b.iter(|| (hash(), load())));
+    benches.finish();
+}
+
 /// A flood: new IDs with a spent quota.
 fn throttled(c: &mut Criterion) {
     let per_layer = 250_000;
@@ -201,5 +212,5 @@ fn long_lived(c: &mut Criterion) {
     benches.finish();
 }
 
-criterion_group!(benches, known, throttled, admitted, many_principals, small, long_lived);
+criterion_group!(benches, known, floor, throttled, admitted, many_principals, small, long_lived);
 criterion_main!(benches);

@@ -34,9 +34,7 @@ means 250,000 IDs in each live layer. These are the peers:
   creates a filter of full size in each call. In the further measurements it gets hashes that were computed in advance, or is asked
   layer by layer, which is the practical way.
 
-The engine is built without special flags, as users build it, and does not choose code by processor at run time. With
-`-C target-cpu=native`, Known was no faster (21.4, 19.5 and 82 ns against 17.0, 19.7 and 77 at the three sizes, on the machine
-below). Neither was a 64-bit hash instead of the 128-bit one.
+The engine is built without special flags, as users build it, and does not choose code by processor at run time.
 ";
 
 /// A row with its numbers.

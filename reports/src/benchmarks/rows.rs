@@ -91,6 +91,9 @@ pub const TARGETS: &[Row] = &[
 /// Rows without a target.
 #[rustfmt::skip]
 pub const FURTHER: &[Row] = &[
+    beside("Known, newest of 4 x 1,000", Criterion("newest/tollgate/1000"), "a load from arc-swap", Criterion("floor/load")),
+    beside("Known, newest of 4 x 1,000", Criterion("newest/tollgate/1000"), "that load and the hash", Criterion("floor/load_and_hash")),
+    beside("Known, during a flood without a quota", Ours("contention", "known_during_flood_ns"), "after it", Ours("contention", "known_after_flood_ns")),
     beside("Known, newest of 4 x 4,000,000", Criterion("newest/tollgate/4000000"), "fastbloom with XXH3", Criterion("newest/fastbloom_xxh3/4000000")),
     beside("Known, newest of 4 x 1,000", Criterion("newest/tollgate/1000"), CHASE, Criterion("newest/pointer_chase/1000")),
     beside("Known, newest of 4 x 250,000", Criterion("newest/tollgate/250000"), CHASE, Criterion("newest/pointer_chase/250000")),
@@ -130,7 +133,7 @@ pub const FURTHER: &[Row] = &[
 
 const HOST: &str = "the host lends its second processor to others at times. When it does not, both reach 1.9 to 2.0. So compare with fastbloom in the same rounds, whose lookups write nothing";
 
-const LOAD: &str = "a call also loads the principal's layers from an arc-swap cell, with two locked instructions. Such a load alone takes 11.5 ns, half of the call. arc-swap's cache for each thread takes 1.2 ns, but keeps expired layers in memory for as long as the thread sleeps";
+const LOAD: &str = "a call also loads its principal from an arc-swap cell, with two locked instructions. The further measurements have that load alone. perf shows three tenths of a call there, a fifth in the eight words of the block, and an eighth in the hash. A branch for each word was no faster than the eight shifts. arc-swap's cache for each thread would avoid the load, but keeps expired layers in memory for as long as the thread sleeps";
 
 const RATES: &str = "others use the host too. When it was quiet, an event took 3.4 ns, and Kafka's 20.0";
 
