@@ -41,11 +41,7 @@ fn read<S: Source>(source: S, name: &str, check_crc: bool) -> Vec<u64> {
         match item {
             Item::Batch { position, header } => {
                 assert!(position >= reached && header.bytes >= HEADER_BYTES as u64);
-                assert!(
-                    header.producer_id >= -1
-                        && header.records >= 0
-                        && header.last_offset() >= header.base_offset
-                );
+                assert!(header.records >= 0 && header.last_offset() >= header.base_offset);
                 reached = position + header.bytes;
                 positions.push(position);
             }

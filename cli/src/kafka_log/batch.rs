@@ -28,7 +28,7 @@ pub struct BatchHeader {
     pub last_offset_delta: i32,
     /// Milliseconds since 1970, -1 for none.
     pub max_timestamp_ms: i64,
-    /// -1 for none.
+    /// Negative for none.
     pub producer_id: i64,
     pub producer_epoch: i16,
     /// Sequence number of the first record, -1 for none.
@@ -62,16 +62,20 @@ impl BatchHeader {
         let offsets = i64::from(parsed.last_offset_delta) + 1;
         let is_possible = header[MAGIC_AT] == 2
             && parsed.bytes >= HEADER_BYTES as u64
-            && parsed.attributes & !KNOWN == 0
             && parsed.attributes & CODEC < CODECS
             && parsed.base_offset >= 0
             && parsed.last_offset_delta >= 0
             && parsed.base_offset.checked_add(offsets).is_some()
-            && parsed.producer_id >= -1
-            && parsed.producer_epoch >= -1
-            && parsed.base_sequence >= -1
             && (0..=offsets).contains(&i64::from(parsed.records));
         is_possible.then_some(parsed)
+    }
+
+    /// A broker stores such a header if a client sends it. But more often, it is damaged.
+    pub(super) fn is_unusual(&self) -> bool {
+        self.attributes & !KNOWN != 0
+            || self.producer_id < -1
+            || self.producer_epoch < -1
+            || self.base_sequence < -1
     }
 
     /// Part of a transaction, or the marker that ends one.
@@ -133,11 +137,7 @@ mod tests {
             (8, &[0xff; 4]),
             (16, &[3]),
             (21, &[0, 5]),
-            (21, &[0, 0x80]),
             (23, &[0xff; 4]),
-            (43, &[0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe]),
-            (51, &[0xff, 0xfe]),
-            (53, &[0xff, 0xff, 0xff, 0xfe]),
             (57, &[0, 0, 0, 2]),
             (57, &[0xff; 4]),
         ] {

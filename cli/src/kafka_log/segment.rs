@@ -207,13 +207,14 @@ impl<S: Source> Segment<S> {
 
     fn batch(&mut self, header: BatchHeader) -> io::Result<Option<Item>> {
         let position = self.position;
-        if self.check_crc && !self.has_right_crc(position, &header)? {
+        let is_checked = self.check_crc || header.is_unusual();
+        if is_checked && !self.has_right_crc(position, &header)? {
             self.fault(FindingKind::DamagedBatch, "A batch is damaged: its checksum is wrong")?;
             return Ok(None);
         }
         let last_offset = self.held.map_or(self.last_offset, |held| held.header.last_offset());
         if header.base_offset > last_offset {
-            return Ok(self.hold(WaitingBatch { position, header, is_checked: self.check_crc }));
+            return Ok(self.hold(WaitingBatch { position, header, is_checked }));
         }
         // Offsets must rise, so one of the two is wrong. It is probably the held one if that
         // skipped offsets, and this one fits into the gap.

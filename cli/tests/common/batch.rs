@@ -5,6 +5,7 @@
 pub struct Batch {
     pub base_offset: i64,
     pub producer_id: i64,
+    pub epoch: i16,
     pub sequence: i32,
     /// Milliseconds since 1970.
     pub time_ms: i64,
@@ -21,6 +22,7 @@ impl Batch {
         Batch {
             base_offset,
             producer_id: 7,
+            epoch: 0,
             sequence: 0,
             time_ms: 1_796_050_800_000,
             attributes: 0,
@@ -37,7 +39,7 @@ impl Batch {
         checked.extend(self.time_ms.to_be_bytes());
         checked.extend(self.time_ms.to_be_bytes());
         checked.extend(self.producer_id.to_be_bytes());
-        checked.extend(0i16.to_be_bytes());
+        checked.extend(self.epoch.to_be_bytes());
         checked.extend(self.sequence.to_be_bytes());
         checked.extend(self.records.to_be_bytes());
         checked.extend(&self.body);

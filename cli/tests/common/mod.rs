@@ -9,7 +9,14 @@ pub mod seen;
 
 use std::process::Command;
 
+use proptest::test_runner::{Config, RngSeed};
+
 pub use directory::directory;
+
+/// For a property test that tries the same cases in each run.
+pub fn seeded(cases: u32) -> Config {
+    Config { cases, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() }
+}
 
 pub fn assert_loads_nothing_from_anywhere(page: &str) {
     let page = page.replace("xmlns=\"http://www.w3.org/2000/svg\"", "");
