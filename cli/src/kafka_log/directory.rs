@@ -1,6 +1,6 @@
 //! Lists the partitions in a log directory (`log.dirs`) and their files.
 
-use super::{Finding, FindingKind};
+use super::{swap, Finding, FindingKind};
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -26,7 +26,7 @@ pub struct PartitionFiles {
     pub topic: String,
     pub partition: u32,
     pub path: PathBuf,
-    /// `*.log`, sorted by offset.
+    /// `*.log` and complete `*.log.swap`, sorted by offset.
     pub segments: Vec<File>,
     /// `*.snapshot`, sorted by offset.
     pub snapshots: Vec<File>,
@@ -77,7 +77,7 @@ impl LogDirectory {
     }
 }
 
-fn note(path: &Path, kind: FindingKind, text: &str) -> Finding {
+pub(super) fn note(path: &Path, kind: FindingKind, text: &str) -> Finding {
     Finding { path: path.to_owned(), offset: None, kind, skipped_bytes: 0, text: text.to_owned() }
 }
 
@@ -103,12 +103,15 @@ fn list(topic: &str, partition: u32, path: &Path, findings: &mut Vec<Finding>) -
         findings.push(note(path, FindingKind::Unreadable, &format!("The partition can't be read: {e}.")));
         Vec::new()
     });
-    let (mut segments, mut snapshots) = (Vec::new(), Vec::new());
+    let cleaned = files.iter().filter_map(|(name, _)| offset(name.strip_suffix(".cleaned")?.get(..20)?, ""));
+    let cleaned_from = cleaned.min().unwrap_or(u64::MAX);
+    let (mut segments, mut swaps, mut snapshots) = (Vec::new(), Vec::new(), Vec::new());
     for (name, path) in files {
-        let (files, offset) = match (offset(&name, ".log"), offset(&name, ".snapshot")) {
-            (Some(offset), _) => (&mut segments, offset),
-            (None, Some(offset)) => (&mut snapshots, offset),
-            (None, None) => {
+        let (files, offset) = match [".log", ".log.swap", ".snapshot"].map(|suffix| offset(&name, suffix)) {
+            [Some(offset), ..] => (&mut segments, offset),
+            [_, Some(offset), _] => (&mut swaps, offset),
+            [.., Some(offset)] => (&mut snapshots, offset),
+            _ => {
                 findings.extend(unused_file(&name).map(|text| note(&path, FindingKind::Leftover, text)));
                 continue;
             }
@@ -123,6 +126,7 @@ fn list(topic: &str, partition: u32, path: &Path, findings: &mut Vec<Finding>) -
             }
         }
     }
+    swap::complete(&mut segments, swaps, cleaned_from, findings);
     segments.sort();
     snapshots.sort();
     Some(PartitionFiles { topic: topic.to_owned(), partition, path: path.to_owned(), segments, snapshots })
@@ -195,7 +199,7 @@ fn offset(name: &str, suffix: &str) -> Option<u64> {
 /// The first offset of a segment, or 0 if its name has none.
 pub(super) fn base_offset(path: &Path) -> i64 {
     let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-    offset(name, ".log").map_or(0, u64::cast_signed)
+    offset(name.trim_end_matches(".swap"), ".log").map_or(0, u64::cast_signed)
 }
 
 /// Topic and number from the name of a directory, such as `orders-0`.
@@ -226,9 +230,7 @@ fn unused_file(name: &str) -> Option<&'static str> {
     let (stem, extension) = name.rsplit_once('.')?;
     match extension {
         "deleted" if is_data(stem) => Some("The broker is about to delete this file."),
-        "cleaned" | "swap" if is_data(stem) => {
-            Some("The log cleaner is writing this file. The one that it replaces is read.")
-        }
+        "cleaned" | "swap" if is_data(stem) => Some(swap::UNFINISHED),
         _ if is_data(name) => Some("The name is not an offset of 20 digits."),
         _ => None,
     }

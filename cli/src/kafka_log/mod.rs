@@ -14,6 +14,7 @@ mod old_format;
 mod segment;
 pub mod snapshot;
 mod source;
+mod swap;
 
 pub use batch::{BatchHeader, HEADER_BYTES};
 pub use directory::{File, LogDirectory, PartitionFiles};

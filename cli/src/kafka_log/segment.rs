@@ -88,7 +88,11 @@ impl Segment {
     pub fn open(path: &Path, check_crc: bool) -> Result<Option<Segment>, Finding> {
         match fs::File::open(path).and_then(|file| Segment::new(file, path, check_crc)) {
             Ok(segment) => Ok(Some(segment)),
-            Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(e) if e.kind() == io::ErrorKind::NotFound => match path.extension() {
+                // The broker has completed the swap meanwhile.
+                Some(extension) if extension == "swap" => Segment::open(&path.with_extension(""), check_crc),
+                _ => Ok(None),
+            },
             Err(e) => Err(Finding {
                 path: path.to_owned(),
                 offset: None,
