@@ -131,6 +131,21 @@ fn tiered_storage_is_reported_with_its_offsets() {
 }
 
 #[test]
+fn tiered_storage_is_recognised_in_any_directory_but_an_old_checkpoint_is_not_taken_for_it() {
+    let root = common::directory("tiered-second");
+    for (partition, start) in [("tiered-0", 20), ("purged-0", 700)] {
+        write(root.join(partition).join("00000000000000000700.log"), "");
+        write(root.join(partition).join("leader-epoch-checkpoint"), &format!("0\n2\n3 {start}\n4 800\n"));
+    }
+    write(root.join("log-start-offset-checkpoint"), "0\n2\ntiered 0 20\npurged 0 20\n");
+    let text = "The offsets 20 to 699 are in remote storage, and are not read.".to_owned();
+    assert_eq!(
+        findings(&LogDirectory::read(&root).unwrap()),
+        [(FindingKind::TieredStorage, "tiered-0".to_owned(), text)]
+    );
+}
+
+#[test]
 fn properties_of_an_older_broker_and_damaged_ones_do_no_harm() {
     let root = common::directory("properties");
     write(root.join("orders-0/00000000000000000000.log"), "");

@@ -5,9 +5,7 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-/// Kafka's own topic with the places of remote segments (KIP-405).
-const REMOTE_METADATA: &str = "__remote_log_metadata";
-/// A broker with tiered storage has this directory beside the partitions.
+/// A broker with tiered storage (KIP-405) has this directory in the first of its `log.dirs`.
 const REMOTE_INDEX_CACHE: &str = "remote-log-index-cache";
 
 #[derive(Debug, PartialEq, Eq)]
@@ -45,13 +43,11 @@ impl LogDirectory {
     /// Lists a directory. Files that the broker deletes meanwhile are left out.
     pub fn read(path: &Path) -> Result<LogDirectory, String> {
         let entries = entries(path).map_err(|e| format!("can't read {}: {e}", path.display()))?;
-        let (mut partitions, mut findings, mut is_tiered) = (Vec::new(), Vec::new(), false);
+        let (mut partitions, mut findings) = (Vec::new(), Vec::new());
         for (name, path) in &entries {
             if let Some((topic, number)) = partition(name) {
                 partitions.extend(list(topic, number, path, &mut findings));
-                is_tiered |= topic == REMOTE_METADATA;
             } else if name == REMOTE_INDEX_CACHE {
-                is_tiered = true;
                 let text = "The broker has tiered storage. Segments in remote storage are not read.";
                 findings.push(note(path, FindingKind::TieredStorage, text));
             } else if let Some(text) = unused_directory(name) {
@@ -67,9 +63,7 @@ impl LogDirectory {
         if !is_brokers {
             return Err(no_log_directory(path, &entries));
         }
-        if is_tiered {
-            findings.extend(remote(&partitions, &small_text(&path.join("log-start-offset-checkpoint"))));
-        }
+        findings.extend(remote(&partitions, &small_text(&path.join("log-start-offset-checkpoint"))));
         partitions.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
         findings.sort_by(|a, b| a.path.cmp(&b.path));
         let broker = broker(&small_text(&path.join("meta.properties")));
@@ -144,12 +138,17 @@ fn remote(partitions: &[PartitionFiles], checkpoint: &str) -> Vec<Finding> {
         .collect();
     let finding = |partition: &PartitionFiles| {
         let start = starts.get(&(partition.topic.as_str(), partition.partition))?;
+        // The checkpoint may be a minute old, and the broker may have deleted segments since. The
+        // first leader epoch follows the start of the log at once. Its line is `EPOCH OFFSET`.
+        let epochs = small_text(&partition.path.join("leader-epoch-checkpoint"));
+        let first_epoch = epochs.lines().nth(2).and_then(|line| line.split_once(' ')?.1.parse().ok());
+        let start = first_epoch.unwrap_or(0).max(*start);
         let first = partition.segments.first()?.offset;
         let text = format!(
             "The offsets {start} to {} are in remote storage, and are not read.",
             first.checked_sub(1)?
         );
-        (*start < first).then(|| note(&partition.path, FindingKind::TieredStorage, &text))
+        (start < first).then(|| note(&partition.path, FindingKind::TieredStorage, &text))
     };
     partitions.iter().filter_map(finding).collect()
 }
