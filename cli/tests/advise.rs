@@ -50,7 +50,7 @@ fn two_topics(test: &str) -> LogDir {
     log.write(
         "orders-1",
         "00000000000000000010.snapshot",
-        &snapshot(1, &[(3, START), (99, START - 100 * HOUR)]),
+        &snapshot(1, &[(1, START + 60_000), (3, START), (99, START - 100 * HOUR)]),
     );
     let clicks: Vec<Batch> = (0..300).map(|i| batch(1_000 + i, 0, START + i * 20_000)).collect();
     log.segment("clicks-0", 0, &clicks);

@@ -14,6 +14,7 @@ use super::producers::Producer;
 use super::recommend::{is_wasteful, Evidence, Recommendation};
 use super::restart::Restart;
 use super::scan::{Batches, Scan};
+use super::times::OddTimes;
 use super::Arguments;
 use crate::chart::Chart;
 use crate::kafka_log::FindingKind;
@@ -43,6 +44,7 @@ pub struct Answer {
     principals: Vec<PrincipalRow>,
     new_by_hour: NewByHour,
     return_histogram: Vec<Pauses>,
+    odd_times: OddTimes,
     findings: Vec<Found>,
     findings_by_kind: BTreeMap<FindingKind, u64>,
     /// Findings that mean that something was not read.
@@ -123,15 +125,8 @@ impl Answer {
         started: Instant,
     ) -> Result<Self, String> {
         let (log_s, one_in) = (scan.batches.period_s(), scan.producers.one_in());
-        // Without batches, the snapshots tell when IDs were last used.
-        let last_use = || scan.producers.iter().map(Producer::last_s).max().unwrap_or(0);
-        let newest_ms = scan.batches.last_ms.unwrap_or_else(|| i64::from(last_use()) * 1_000);
-        let at = arguments.at.map(Timestamp::try_from).transpose().map_err(|e| format!("--at: {e}"))?;
-        let as_of_ms = at.map_or(newest_ms, Timestamp::as_millisecond);
-        if as_of_ms < newest_ms {
-            return Err(format!("--at: must not be before the newest batch, {} UTC", time(newest_ms)));
-        }
-        let alive_after_s = (as_of_ms - arguments.expiration as i64).div_euclid(1_000);
+        let as_of_ms = as_of_ms(arguments, &scan)?;
+        let alive_after_s = as_of_ms.saturating_sub_unsigned(arguments.expiration).div_euclid(1_000);
         let summary =
             |producers: &[&Producer]| Summary::new(producers.iter().copied(), log_s, one_in, alive_after_s);
         let producers: Vec<&Producer> = scan.producers.iter().collect();
@@ -197,6 +192,7 @@ impl Answer {
             skipped: scan.skipped(),
             findings: scan
                 .findings
+                .listed
                 .into_iter()
                 .map(|finding| Found {
                     file: finding.path.display().to_string(),
@@ -206,7 +202,8 @@ impl Answer {
                     text: finding.text,
                 })
                 .collect(),
-            findings_by_kind: scan.findings_by_kind,
+            findings_by_kind: scan.findings.by_kind,
+            odd_times: scan.odd_times,
             total: Measured { batches: scan.batches, counts: all.counts, entries, heap_bytes },
             partitions,
             candidates,
@@ -214,6 +211,18 @@ impl Answer {
             restart: Restart::new(scan.on_disk, arguments.heap),
             charts,
         })
+    }
+}
+
+/// The time of the newest batch, so that a copy of the log gives the same report on any day.
+fn as_of_ms(arguments: &Arguments, scan: &Scan) -> Result<i64, String> {
+    let now_ms = Timestamp::now().as_millisecond();
+    let newest_ms = scan.batches.newest_given_ms.or(scan.newest_in_snapshots_ms).map(|ms| ms.min(now_ms));
+    match (arguments.at_ms()?, newest_ms) {
+        (Some(at_ms), Some(newest_ms)) if at_ms < newest_ms => {
+            Err(format!("--at: must not be before the newest batch, {} UTC", time(newest_ms)))
+        }
+        (at_ms, _) => Ok(at_ms.or(newest_ms).unwrap_or(now_ms)),
     }
 }
 
@@ -266,10 +275,15 @@ impl Answer {
         }
         if self.total.batches.batches_without_time > 0 {
             report.paragraph(format!(
-                "{} of {} batches have no timestamp, or a wrong one. They get the time of the batch before them.",
+                "{} of {} batches have no timestamp, or a wrong one. Their times are estimated.",
                 thousands(self.total.batches.batches_without_time),
                 thousands(self.total.batches.batches)
             ));
+        }
+        let warnings = self.odd_times.warnings();
+        if !warnings.is_empty() {
+            report.heading("Odd timestamps of producers");
+            report.list(warnings);
         }
         self.totals(&mut report);
         self.tables(&mut report);

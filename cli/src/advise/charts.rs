@@ -47,7 +47,11 @@ pub fn charts<'a>(
     let mut changes = vec![0; len + 1];
     for producer in all {
         let mut free_from_s = 0;
-        for &(from_s, to_s) in &producer.periods {
+        // Only a snapshot knows an ID without periods.
+        let in_snapshot = producer.entry.filter(|_| producer.periods.is_empty()).map(|_| (0, 0));
+        for (from_s, to_s) in producer.periods.iter().copied().chain(in_snapshot) {
+            // At the end, the timestamp counts as the client sent it.
+            let to_s = producer.idle_since_s().filter(|_| to_s == producer.last_s()).unwrap_or(to_s);
             // The broker keeps an ID until it expires. If the ID comes back before, it is kept for
             // longer.
             let (from, to) =

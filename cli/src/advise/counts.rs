@@ -1,6 +1,7 @@
 //! Counts the producers of a partition, of a principal, or of the whole broker.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use serde::Serialize;
 
@@ -59,7 +60,7 @@ pub struct Summary {
     /// In seconds, sorted.
     pub pauses: Vec<u32>,
     pub transactional_pauses: Vec<u32>,
-    /// IDs that are alive and not short-lived. A restart of all of them brings as many new ones.
+    /// IDs that are in use and not short-lived. A restart of all of them brings as many new ones.
     pub long_lived: u64,
 }
 
@@ -84,7 +85,7 @@ impl Summary {
         let young_after_s = log_s.1 - (log_s.1.saturating_sub(log_s.0) / 10).min(PAUSE_S);
         for producer in producers {
             let counts = &mut summary.counts;
-            let is_alive = i64::from(producer.last_s()) > alive_after_s;
+            let is_alive = producer.idle_since_s().is_some_and(|since_s| i64::from(since_s) > alive_after_s);
             counts.alive += one_in * u64::from(is_alive);
             let (Some(first), Some(last)) = (producer.periods.first(), producer.periods.last()) else {
                 continue;
@@ -98,7 +99,8 @@ impl Summary {
             let is_young = producer.last_s() > young_after_s;
             counts.short_lived += one_in * u64::from(is_short_lived && !is_young);
             counts.too_young += one_in * u64::from(is_short_lived && is_young);
-            summary.long_lived += one_in * u64::from(is_alive && producer.batches > 0 && !is_short_lived);
+            let is_in_use = i64::from(producer.last_s()) > alive_after_s;
+            summary.long_lived += one_in * u64::from(is_in_use && producer.batches > 0 && !is_short_lived);
             if producer.is_new() {
                 counts.new += one_in;
                 arrivals.push(producer.first_data_s);
@@ -140,16 +142,20 @@ pub struct LastUses {
 }
 
 impl LastUses {
+    /// Entries from before `undecided_s` have surely expired, and those from after it surely not.
     pub fn new<'a>(
-        producers: impl Iterator<Item = &'a Producer> + Clone,
+        producers: impl Iterator<Item = &'a Producer>,
         one_in: u64,
-        expiration_ms: u64,
+        undecided_s: RangeInclusive<u32>,
     ) -> Self {
         let mut uses = Self { step_s: 1, steps: BTreeMap::new() };
-        let newest_s = producers.clone().map(Producer::last_s).max().unwrap_or(0);
-        let expired_s = u64::from(newest_s).saturating_sub(expiration_ms.div_ceil(1_000));
-        for producer in producers.filter(|producer| u64::from(producer.last_s()) >= expired_s) {
-            uses.add(producer.last_s(), (one_in, one_in as f64 * entry_bytes(producer.batches)));
+        for producer in producers {
+            let Some(since_s) = producer.idle_since_s().filter(|since_s| since_s >= undecided_s.start())
+            else {
+                continue;
+            };
+            let since_s = if undecided_s.contains(&since_s) { since_s } else { u32::MAX };
+            uses.add(since_s, (one_in, one_in as f64 * entry_bytes(producer.batches)));
             if uses.steps.len() > MOST_STEPS {
                 uses.step_s *= 2;
                 for (at_s, entries) in std::mem::take(&mut uses.steps) {
@@ -225,9 +231,9 @@ mod tests {
     #[test]
     fn last_uses_count_live_ids_in_limited_memory() {
         let producers: Vec<_> = (0..50_000).map(|at_s| producer(0, &[(at_s, 0)])).collect();
-        let few = LastUses::new(producers[..102].iter(), 1, 86_400_000);
+        let few = LastUses::new(producers[..102].iter(), 1, 0..=50_000);
         assert_eq!((few.after(99), few.after(101)), ((2, 552.0), (0, 0.0)));
-        let many = LastUses::new(producers.iter(), 1, 10_000_000);
+        let many = LastUses::new(producers.iter(), 1, 39_999..=50_000);
         assert!(many.steps.len() <= MOST_STEPS && many.after(40_000).0.abs_diff(10_000) <= 64);
     }
 }

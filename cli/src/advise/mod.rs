@@ -6,15 +6,18 @@
 //! as a report.
 
 mod answer;
+mod arrival;
 mod charts;
 mod counts;
 mod entry;
 mod impact;
 mod principals;
 mod producers;
+mod reading;
 mod recommend;
 mod restart;
 mod scan;
+mod times;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -85,6 +88,13 @@ pub struct Arguments {
     memory: u64,
 }
 
+impl Arguments {
+    fn at_ms(&self) -> Result<Option<i64>, String> {
+        let at = self.at.map(Timestamp::try_from).transpose().map_err(|e| format!("--at: {e}"))?;
+        Ok(at.map(Timestamp::as_millisecond))
+    }
+}
+
 pub fn run(arguments: &Arguments) -> Result<Success, String> {
     let started = Instant::now();
     let principals = match &arguments.principals {
@@ -101,7 +111,6 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
         output::check_writable(output)?;
     }
 
-    let at = arguments.at.map(Timestamp::try_from).transpose().map_err(|e| format!("--at: {e}"))?;
     let partitions = directories.iter().flat_map(|directory| &directory.partitions);
     let bytes = partitions.flat_map(|partition| &partition.segments).map(|segment| segment.bytes).sum();
     let bar = output::progress(Some(bytes), "");
@@ -111,8 +120,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
         &Options {
             threads: arguments.threads.map_or_else(processors, |threads| threads as usize),
             check_crc: arguments.check_crc,
-            now_ms: Timestamp::now().as_millisecond(),
-            start_ms: at.unwrap_or_else(Timestamp::now).as_millisecond(),
+            start_ms: arguments.at_ms()?.unwrap_or_else(|| Timestamp::now().as_millisecond()),
             memory_bytes: (arguments.memory as usize) << 20,
             expiration_ms: arguments.expiration,
             progress: &bar,

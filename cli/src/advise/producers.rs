@@ -8,6 +8,7 @@ use std::sync::Arc;
 use hashbrown::HashMap;
 
 use super::entry::Entry;
+use super::scan::seconds;
 use crate::kafka_log::BatchHeader;
 use crate::trace::Event;
 
@@ -33,8 +34,6 @@ pub struct Producer {
     /// The topic that the first data of the ID went to. It tells which principal owns the ID.
     pub topic: u32,
     topic_since_s: u32,
-    /// The last use according to the newest snapshot.
-    snapshot_s: u32,
     /// Of several partitions, the entry that stays longest. `None` if the broker has dropped all.
     pub entry: Option<Entry>,
 }
@@ -57,10 +56,6 @@ impl Producer {
         self.batches = self.batches.saturating_add(1);
         self.first_data_s = self.first_data_s.min(at_s);
         self.topic_since_s = self.first_data_s;
-    }
-
-    pub fn in_snapshot(&mut self, at_s: u32) {
-        self.snapshot_s = at_s;
     }
 
     fn used(&mut self, from_s: u32, to_s: u32) {
@@ -90,7 +85,6 @@ impl Producer {
         }
         self.batches = self.batches.saturating_add(other.batches);
         self.is_transactional |= other.is_transactional;
-        self.snapshot_s = self.snapshot_s.max(other.snapshot_s);
         self.entry = self.entry.max(other.entry);
         other.periods.iter().for_each(|&(from_s, to_s)| self.used(from_s, to_s));
     }
@@ -106,7 +100,12 @@ impl Producer {
     }
 
     pub fn last_s(&self) -> u32 {
-        self.periods.last().map_or(0, |period| period.1).max(self.snapshot_s)
+        self.periods.last().map_or(0, |period| period.1)
+    }
+
+    /// The second from which the broker counts the expiration.
+    pub fn idle_since_s(&self) -> Option<u32> {
+        self.entry.map(|entry| seconds(entry.idle_since_ms))
     }
 
     pub fn pauses(&self) -> impl Iterator<Item = u32> + '_ {
@@ -250,6 +249,7 @@ pub mod tests {
         let header = BatchHeader::parse(marker.first_chunk().unwrap()).unwrap();
         for &(at_s, base_sequence) in batches {
             producer.batch(&BatchHeader { base_sequence, ..header }, at_s, true);
+            producer.entry = Some(Entry { idle_since_ms: i64::from(at_s) * 1_000 });
         }
         producer
     }

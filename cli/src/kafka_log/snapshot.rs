@@ -4,28 +4,48 @@
 //! ID.
 
 use super::batch::field;
+use super::source::{Buffered, Source};
 use super::{Finding, FindingKind};
 use std::path::Path;
 use std::{fs, io};
 
 const HEAD_BYTES: usize = 10;
-const CHECKED_FROM: usize = 6;
+const CHECKED_FROM: u64 = 6;
 const ENTRY_BYTES: usize = 46;
 const VERSION: i16 = 1;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ProducerEntry {
     pub producer_id: i64,
+    pub last_offset: i64,
     /// Time of its last batch, milliseconds since 1970.
     pub timestamp_ms: i64,
     pub is_in_transaction: bool,
 }
 
-/// The entries of a snapshot, or what is wrong with it and where.
-pub fn parse(bytes: &[u8]) -> Result<Vec<ProducerEntry>, (FindingKind, u64, String)> {
+/// What is wrong with a snapshot, and where.
+type Fault = (FindingKind, u64, String);
+
+fn unreadable(error: &io::Error) -> Fault {
+    (FindingKind::Unreadable, 0, format!("The snapshot can't be read: {error}."))
+}
+
+/// The entries of a snapshot in memory.
+pub fn parse(bytes: &[u8]) -> Result<Vec<ProducerEntry>, Fault> {
+    let mut entries = Vec::new();
+    walk(bytes, |entry| entries.push(entry))?;
+    Ok(entries)
+}
+
+/// Checks the whole snapshot, and then reads it again for its entries. After a flood it may have
+/// hundreds of megabytes.
+fn walk(source: impl Source, mut each: impl FnMut(ProducerEntry)) -> Result<(), Fault> {
     let damaged = |at, text| Err((FindingKind::DamagedSnapshot, at, text));
-    let Some((head, entries)) = bytes.split_at_checked(HEAD_BYTES) else {
-        return damaged(0, format!("The snapshot has only {} bytes.", bytes.len()));
+    let mut file = Buffered::new(source).map_err(|e| unreadable(&e))?;
+    let head: &[u8; HEAD_BYTES] = &field(file.at(0, HEAD_BYTES).map_err(|e| unreadable(&e))?, 0);
+    let end = file.end;
+    let Some(entries_bytes) = end.checked_sub(HEAD_BYTES as u64) else {
+        return damaged(0, format!("The snapshot has only {end} bytes."));
     };
     let version = i16::from_be_bytes(field(head, 0));
     if version != VERSION {
@@ -33,44 +53,44 @@ pub fn parse(bytes: &[u8]) -> Result<Vec<ProducerEntry>, (FindingKind, u64, Stri
         return Err((FindingKind::UnknownSnapshotVersion, 0, text));
     }
     let count = i32::from_be_bytes(field(head, 6));
-    if i64::from(count) * ENTRY_BYTES as i64 != entries.len() as i64 {
+    if i64::from(count) * ENTRY_BYTES as i64 != entries_bytes as i64 {
         let text =
-            format!("The snapshot should have {count} entries, but has {} bytes for them.", entries.len());
-        return damaged(CHECKED_FROM as u64, text);
+            format!("The snapshot should have {count} entries, but has {entries_bytes} bytes for them.");
+        return damaged(CHECKED_FROM, text);
     }
-    if crc32c::crc32c(&bytes[CHECKED_FROM..]) != u32::from_be_bytes(field(head, 2)) {
+    let crc = file.crc(CHECKED_FROM, end - CHECKED_FROM).map_err(|e| unreadable(&e))?;
+    if crc != Some(u32::from_be_bytes(field(head, 2))) {
         return damaged(2, "The checksum of the snapshot is wrong.".to_owned());
     }
-    let entry = |entry: &[u8]| ProducerEntry {
-        producer_id: i64::from_be_bytes(field(entry, 0)),
-        timestamp_ms: i64::from_be_bytes(field(entry, 26)),
-        is_in_transaction: i64::from_be_bytes(field(entry, 38)) >= 0,
-    };
-    Ok(entries.chunks_exact(ENTRY_BYTES).map(entry).collect())
+    for position in (HEAD_BYTES as u64..end).step_by(ENTRY_BYTES) {
+        let entry = file.at(position, ENTRY_BYTES).map_err(|e| unreadable(&e))?;
+        if entry.len() < ENTRY_BYTES {
+            return damaged(position, "The snapshot was cut while it was read.".to_owned());
+        }
+        each(ProducerEntry {
+            producer_id: i64::from_be_bytes(field(entry, 0)),
+            last_offset: i64::from_be_bytes(field(entry, 14)),
+            timestamp_ms: i64::from_be_bytes(field(entry, 26)),
+            is_in_transaction: i64::from_be_bytes(field(entry, 38)) >= 0,
+        });
+    }
+    Ok(())
 }
 
-/// Reads a snapshot; `None` if the broker has deleted it meanwhile.
-pub fn read(path: &Path) -> Result<Option<Vec<ProducerEntry>>, Finding> {
-    let finding = |kind, offset, skipped_bytes, text| Finding {
+/// Calls `each` for the entries of a snapshot. Returns `false` if the broker has deleted it.
+pub fn read(path: &Path, each: impl FnMut(ProducerEntry)) -> Result<bool, Finding> {
+    let read = match fs::File::open(path) {
+        Ok(file) => walk(file, each).map(|()| true),
+        Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(false),
+        Err(e) => Err(unreadable(&e)),
+    };
+    read.map_err(|(kind, at, text)| Finding {
         path: path.to_owned(),
-        offset,
+        offset: (kind != FindingKind::Unreadable).then_some(at),
         kind,
-        skipped_bytes,
+        skipped_bytes: fs::metadata(path).map_or(0, |file| file.len()),
         text,
-    };
-    let bytes = match fs::read(path) {
-        Ok(bytes) => bytes,
-        Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
-        Err(e) => {
-            return Err(finding(
-                FindingKind::Unreadable,
-                None,
-                0,
-                format!("The snapshot can't be read: {e}."),
-            ))
-        }
-    };
-    parse(&bytes).map(Some).map_err(|(kind, at, text)| finding(kind, Some(at), bytes.len() as u64, text))
+    })
 }
 
 #[cfg(test)]
@@ -82,9 +102,10 @@ mod tests {
 
     #[test]
     fn every_entry_is_what_kafkas_own_tool_says() {
-        let entries = [(0, 1_796_054_400_001), (1, 1_796_063_920_498), (2, 1_796_051_040_000)];
-        let entries = entries.map(|(producer_id, timestamp_ms)| ProducerEntry {
+        let entries = [(0, 15, 1_796_054_400_001), (1, -1, 1_796_063_920_498), (2, 13, 1_796_051_040_000)];
+        let entries = entries.map(|(producer_id, last_offset, timestamp_ms)| ProducerEntry {
             producer_id,
+            last_offset,
             timestamp_ms,
             is_in_transaction: false,
         });
