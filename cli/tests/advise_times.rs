@@ -83,6 +83,23 @@ fn a_clock_that_is_ahead_does_not_expire_other_producers() {
     assert!(text(&log, &["--expiration", "30m"]).contains(" 2 in 2 entries"));
 }
 
+#[test]
+fn producers_of_years_ago_change_neither_the_usual_hour_nor_the_quota() {
+    let log = LogDir::new(directory("times_old"), 1);
+    log.segment("a-0", 0, &(0..2_000).map(|id| batch(id, 0, END + id * HOUR / 20)).collect::<Vec<_>>());
+    log.segment(
+        "a-1",
+        0,
+        &(0..60).map(|n| batch(5_000 + n, 0, END - (1_100 - 10 * n) * DAY)).collect::<Vec<_>>(),
+    );
+    let answer = advise(&log);
+    assert_eq!(answer["total"]["new_per_hour"], json!({"hours": 160, "median": 20, "p95": 20, "most": 20}));
+    assert_eq!(
+        [&answer["candidates"][0]["rate_per_hour"], &answer["candidates"][0]["throttled_share"]],
+        [50.0, 0.0]
+    );
+}
+
 proptest! {
     #![proptest_config(common::seeded(40))]
 

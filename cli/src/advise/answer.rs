@@ -97,7 +97,7 @@ struct PrincipalRow {
 #[derive(Serialize)]
 struct NewByHour {
     first_hour_ms: u64,
-    new: Vec<u32>,
+    new: Vec<u64>,
 }
 
 /// The number of pauses up to a length, without those in the rows before.
@@ -144,7 +144,7 @@ impl Answer {
         let recommendation = Recommendation::new(&Evidence {
             principals: names.iter().map(String::as_str).zip(&summaries).collect(),
             all: &all,
-            log_s: log_s.1 - log_s.0,
+            log_s: (log_s.1 - log_s.0).saturating_sub(all.hours.missing() * HOUR_S),
             skipped: scan.skipped(),
             one_in,
         });
@@ -169,6 +169,7 @@ impl Answer {
             name: names[*index].clone(),
             counts: summaries[*index].counts.clone(),
         });
+        let (first_hour, new) = all.hours.series();
         Ok(Self {
             as_of_ms,
             from_ms: scan.batches.first_ms,
@@ -185,10 +186,7 @@ impl Answer {
             // Leaves out principals without producers, such as most of Kafka's own topics.
             principals: principals.filter(|it| it.counts.producer_ids + it.counts.alive > 0).collect(),
             return_histogram: pauses(&all.pauses, one_in),
-            new_by_hour: NewByHour {
-                first_hour_ms: u64::from(all.first_hour * HOUR_S) * 1_000,
-                new: all.new_by_hour,
-            },
+            new_by_hour: NewByHour { first_hour_ms: u64::from(first_hour * HOUR_S) * 1_000, new },
             skipped: scan.skipped(),
             findings: scan
                 .findings

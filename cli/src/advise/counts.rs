@@ -5,12 +5,11 @@ use std::ops::RangeInclusive;
 
 use serde::Serialize;
 
+use super::hours::Hours;
 use super::producers::{Producer, PAUSE_S};
 use crate::size::entry_bytes;
 
 pub const HOUR_S: u32 = 3_600;
-/// More than a year. A wrong clock could make half a million hours since 1970.
-const MOST_HOURS: u32 = 10_000;
 const MOST_STEPS: usize = 256;
 
 /// The fields of the JSON output.
@@ -55,8 +54,7 @@ pub struct Returns {
 #[derive(Default)]
 pub struct Summary {
     pub counts: Counts,
-    pub first_hour: u32,
-    pub new_by_hour: Vec<u32>,
+    pub hours: Hours,
     /// In seconds, sorted.
     pub pauses: Vec<u32>,
     pub transactional_pauses: Vec<u32>,
@@ -80,7 +78,6 @@ impl Summary {
         alive_after_s: i64,
     ) -> Self {
         let mut summary = Self::default();
-        let (mut arrivals, mut first_s, mut last_s) = (Vec::new(), u32::MAX, 0);
         // A minute before the end, or a tenth of a short log.
         let young_after_s = log_s.1 - (log_s.1.saturating_sub(log_s.0) / 10).min(PAUSE_S);
         for producer in producers {
@@ -90,7 +87,7 @@ impl Summary {
             let (Some(first), Some(last)) = (producer.periods.first(), producer.periods.last()) else {
                 continue;
             };
-            (first_s, last_s) = (first_s.min(first.0), last_s.max(last.1));
+            summary.hours.add_life(first.0, last.1);
             counts.producer_ids += one_in;
             counts.transactional += one_in * u64::from(producer.is_transactional);
             counts.seen_once += one_in * u64::from(producer.batches == 1);
@@ -103,27 +100,14 @@ impl Summary {
             summary.long_lived += one_in * u64::from(is_in_use && producer.batches > 0 && !is_short_lived);
             if producer.is_new() {
                 counts.new += one_in;
-                arrivals.push(producer.first_data_s);
+                summary.hours.add_new(producer.first_data_s, one_in);
             }
             summary.pauses.extend(producer.pauses());
             if producer.is_transactional {
                 summary.transactional_pauses.extend(producer.pauses());
             }
         }
-        if first_s <= last_s {
-            let last_hour = last_s / HOUR_S;
-            summary.first_hour = (first_s / HOUR_S).max(last_hour.saturating_sub(MOST_HOURS));
-            summary.new_by_hour = vec![0; (last_hour - summary.first_hour + 1) as usize];
-            for at_s in arrivals {
-                let hour = (at_s / HOUR_S).max(summary.first_hour) - summary.first_hour;
-                let new = &mut summary.new_by_hour[hour as usize];
-                *new = new.saturating_add(one_in as u32);
-            }
-        }
-        let mut sorted = summary.new_by_hour.clone();
-        sorted.sort_unstable();
-        let [median, p95, most] = [0.5, 0.95, 1.0].map(|share| quantile(&sorted, share).into());
-        summary.counts.new_per_hour = PerHour { hours: sorted.len() as u64, median, p95, most };
+        summary.counts.new_per_hour = summary.hours.per_hour();
         summary.pauses.sort_unstable();
         summary.transactional_pauses.sort_unstable();
         let [median_s, p95_s, most_s] = [0.5, 0.95, 1.0].map(|share| quantile(&summary.pauses, share));
@@ -195,9 +179,9 @@ mod tests {
         let second = producer(0, &[(10 * HOUR_S + 9, 0), (10 * HOUR_S + 99, 1)]);
         let older = producer(0, &[(12 * HOUR_S, 3), (14 * HOUR_S, 4)]);
         for one_in in [1, 4] {
-            let Summary { counts, first_hour, new_by_hour, pauses, .. } =
+            let Summary { counts, hours, pauses, .. } =
                 summary(&[first.clone(), second.clone(), older.clone()], one_in);
-            assert_eq!((first_hour, new_by_hour), (10, vec![2 * one_in as u32, 0, 0, 0, 0]));
+            assert_eq!(hours.series(), (10, vec![2 * one_in, 0, 0, 0, 0]));
             assert_eq!(
                 counts.new_per_hour,
                 PerHour { hours: 5, median: 0, p95: 2 * one_in, most: 2 * one_in }

@@ -10,6 +10,7 @@ mod arrival;
 mod charts;
 mod counts;
 mod entry;
+mod hours;
 mod impact;
 mod principals;
 mod producers;
