@@ -18,6 +18,7 @@ mod replay;
 pub mod report;
 pub mod simulation;
 mod size;
+mod table;
 pub mod text;
 pub mod trace;
 

@@ -29,8 +29,8 @@ const MOST_PRINCIPALS: u32 = 50_000;
 
 To compare settings, repeat --rate, --window, --layers or --burst. One run tries all combinations.")]
 pub struct Arguments {
-    /// Trace, sorted by time: CSV with the columns time_ms, principal and producer_id, or a JSON
-    /// object with these fields on each line; - is standard input
+    /// Trace, sorted by time: CSV with the columns time_ms, principal and producer_id, or JSON
+    /// objects with these fields; - is standard input
     trace: PathBuf,
     /// Quota: new producer IDs per hour and principal; with none nobody is throttled
     #[arg(long, default_value = "none", value_parser = rate_or_none)]
@@ -159,7 +159,7 @@ fn read(arguments: &Arguments, mut simulation: Simulation) -> Result<Answer, Str
             Ok(event) => {
                 events += 1;
                 times = Some((times.map_or(event.time_ms, |(from_ms, _)| from_ms), event.time_ms));
-                simulation.event(&event, &trace.principals[event.principal as usize]);
+                simulation.event(&event, &trace.principals()[event.principal as usize]);
             }
             Err(TraceError::BadLine(message)) if arguments.skip_bad_lines => {
                 skipped_lines += 1;
@@ -173,19 +173,19 @@ fn read(arguments: &Arguments, mut simulation: Simulation) -> Result<Answer, Str
             Err(TraceError::Unreadable(message)) => return Err(message),
         }
         if (events + skipped_lines) % PROGRESS_STEP == 0 {
-            bar.set_position(trace.total_bytes.map_or(events, |_| trace.bytes_read));
+            bar.set_position(trace.total_bytes.map_or(events, |_| trace.bytes_read()));
         }
     }
     bar.finish_and_clear();
     let (from_ms, to_ms) = times.ok_or_else(|| format!("{} has no events", arguments.trace.display()))?;
-    let mut notes = Vec::new();
+    let mut notes = trace.notes();
     if (from_ms as i64) < EARLIEST_PLAUSIBLE_MS {
         notes.push(format!(
             "The trace begins at {}. Times must be in milliseconds: are these seconds?",
             time(from_ms as i64)
         ));
     }
-    if trace.principals.len() > MOST_PRINCIPALS as usize {
+    if trace.principals().len() > MOST_PRINCIPALS as usize {
         notes.push(format!(
             "Only {} principals had a quota of their own. The others shared one.",
             thousands(MOST_PRINCIPALS.into())
@@ -195,10 +195,10 @@ fn read(arguments: &Arguments, mut simulation: Simulation) -> Result<Answer, Str
         trace: arguments.trace.display().to_string(),
         events,
         skipped_lines,
-        principals: trace.principals.len() as u64,
+        principals: trace.principals().len() as u64,
         from_ms,
         to_ms,
-        outcomes: simulation.finish(&trace.principals),
+        outcomes: simulation.finish(trace.principals()),
         notes,
     })
 }

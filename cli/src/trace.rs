@@ -14,20 +14,25 @@
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
-use std::io::{self, BufRead, BufReader, BufWriter, Write};
+use std::io::{self, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
 
 use atomic_write_file::AtomicWriteFile;
-use csv_core::ReadRecordResult;
-use hashbrown::HashMap;
-use jiff::Timestamp;
-use serde_json::{json, Map, Value};
+use serde_json::json;
 
 use crate::output;
+use crate::table::value::{self, quoted};
+pub use crate::table::TableError as TraceError;
+use crate::table::{Names, Shape, TableReader};
 
-/// Longer lines are refused, so that a damaged trace cannot fill the memory.
-const MOST_LINE_BYTES: usize = 64 << 10;
-const MOST_FIELDS: usize = 64;
+const SHAPE: Shape = Shape {
+    columns: &[&["time_ms", "time", "timestamp"], &["principal", "user"], &["producer_id"], &["held"]],
+    needed: 3,
+    is_handwritten: false,
+    rule: "must name the columns time_ms, principal and producer_id, or the trace must be JSON such as \
+           {\"time_ms\":0,\"principal\":\"alice\",\"producer_id\":7}",
+    piped: "tollgate replay -",
+};
 
 /// One use of a producer ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,37 +46,11 @@ pub struct Event {
     pub is_held: bool,
 }
 
-#[derive(Debug, PartialEq, Eq)]
-pub enum TraceError {
-    /// One line is wrong; the next one may be right.
-    BadLine(String),
-    /// Nothing more can be read.
-    Unreadable(String),
-}
-
-/// The position of each field in a line of CSV, and the number of all fields.
-struct Columns {
-    all: usize,
-    time_ms: usize,
-    principal: usize,
-    producer_id: usize,
-    held: Option<usize>,
-}
-
 pub struct TraceReader {
-    input: Box<dyn BufRead>,
-    /// For messages.
-    name: String,
-    line: Vec<u8>,
-    line_number: u64,
-    pub bytes_read: u64,
+    table: TableReader,
     /// `None` for a pipe.
     pub total_bytes: Option<u64>,
-    parser: csv_core::Reader,
-    /// `None` for JSON lines.
-    columns: Option<Columns>,
-    pub principals: Vec<String>,
-    numbers: HashMap<String, u32>,
+    names: Names,
     latest_ms: u64,
 }
 
@@ -79,134 +58,44 @@ impl TraceReader {
     /// Opens a file, or standard input for `-`.
     pub fn open(path: &Path) -> Result<Self, String> {
         if path.as_os_str() == "-" {
-            return Self::new(Box::new(BufReader::new(io::stdin())), "standard input", None);
+            return Self::new(Box::new(io::stdin()), "standard input", None);
         }
         let refused = |e: io::Error| format!("can't read {}: {e}", path.display());
         let metadata = fs::metadata(path).map_err(refused)?;
-        let file = BufReader::with_capacity(MOST_LINE_BYTES, File::open(path).map_err(refused)?);
+        let file = File::open(path).map_err(refused)?;
         let total = metadata.is_file().then_some(metadata.len());
         Self::new(Box::new(file), &path.display().to_string(), total)
     }
 
-    pub fn new(input: Box<dyn BufRead>, name: &str, total_bytes: Option<u64>) -> Result<Self, String> {
-        let mut reader = Self {
-            input,
-            name: name.to_owned(),
-            line: Vec::new(),
-            line_number: 0,
-            bytes_read: 0,
+    pub fn new(input: Box<dyn Read>, name: &str, total_bytes: Option<u64>) -> Result<Self, String> {
+        Ok(Self {
+            table: TableReader::new(input, name, &SHAPE)?,
             total_bytes,
-            parser: csv_core::Reader::new(),
-            columns: None,
-            principals: Vec::new(),
-            numbers: HashMap::new(),
+            names: Names::default(),
             latest_ms: 0,
-        };
-        let start = reader.input.fill_buf().map_err(|e| format!("can't read {name}: {e}"))?;
-        for (magic, command) in
-            [(&b"\x1f\x8b"[..], "gzip"), (b"\x28\xb5\x2f\xfd", "zstd"), (b"\xfd7zXZ", "xz")]
-        {
-            if start.starts_with(magic) {
-                return Err(format!("{name} is compressed: use {command} -dc FILE | tollgate replay -"));
-            }
-        }
-        let is_json = start.trim_ascii_start().first() == Some(&b'{');
-        if !is_json && reader.read_line()? {
-            reader.columns = Some(reader.header().map_err(|e| format!("{name}: {e}"))?);
-        }
-        Ok(reader)
+        })
     }
 
-    /// Reads the next line that is not empty; false at the end. A line that is too long is cut.
-    fn read_line(&mut self) -> Result<bool, String> {
-        let refused = |e: io::Error| format!("can't read {}: {e}", self.name);
-        loop {
-            self.line.clear();
-            let most = MOST_LINE_BYTES as u64;
-            let mut read =
-                io::Read::take(&mut self.input, most).read_until(b'\n', &mut self.line).map_err(refused)?;
-            if read == MOST_LINE_BYTES && !self.line.ends_with(b"\n") {
-                read += self.input.skip_until(b'\n').map_err(refused)?;
-            }
-            self.bytes_read += read as u64;
-            self.line_number += 1;
-            if read == 0 || !self.line.trim_ascii().is_empty() {
-                return Ok(read > 0);
-            }
-        }
+    /// The principals of the events so far.
+    pub fn principals(&self) -> &[String] {
+        &self.names.all
     }
 
-    fn header(&mut self) -> Result<Columns, String> {
-        let fields = fields(&mut self.parser, &self.line)?;
-        let find = |names: &[&str]| {
-            fields.iter().position(|field| names.contains(&field.trim_start_matches('\u{feff}').trim()))
-        };
-        let found = (find(&["time_ms", "time"]), find(&["principal"]), find(&["producer_id"]));
-        let (Some(time_ms), Some(principal), Some(producer_id)) = found else {
-            let header = String::from_utf8_lossy(&self.line);
-            return Err(format!(
-                "the first line is '{:.60}': must name the columns time_ms, principal and producer_id, or be JSON \
-                 such as {{\"time_ms\":0,\"principal\":\"alice\",\"producer_id\":7}}",
-                header.trim_end().escape_debug()
-            ));
-        };
-        Ok(Columns { all: fields.len(), time_ms, principal, producer_id, held: find(&["held"]) })
+    pub fn bytes_read(&self) -> u64 {
+        self.table.bytes_read()
     }
 
-    fn event(&mut self) -> Result<Event, String> {
-        if self.line.len() >= MOST_LINE_BYTES {
-            return Err(format!("is longer than {MOST_LINE_BYTES} bytes"));
-        }
-        let [time, principal, producer_id, held] = match &self.columns {
-            Some(columns) => {
-                let mut fields = fields(&mut self.parser, &self.line)?;
-                if fields.len() != columns.all {
-                    return Err(format!(
-                        "has {} fields, the header has {}: a principal with a comma needs quotes",
-                        fields.len(),
-                        columns.all
-                    ));
-                }
-                let held = columns.held.map(|held| fields[held].clone()).unwrap_or_default();
-                let mut take = |column: usize| std::mem::take(&mut fields[column]);
-                [take(columns.time_ms), take(columns.principal), take(columns.producer_id), held]
-            }
-            None => json_fields(&self.line)?,
-        };
-        let wrong = |field: &str, value: &str, must_be: &str| {
-            format!("{field} = '{:.60}': must be {must_be}", value.escape_debug())
-        };
-        // A number after the year 9999 is in a smaller unit, and jiff refuses it.
-        let number = time.trim().parse().ok();
-        let time_ms = number.map_or_else(|| time.trim().parse(), Timestamp::from_millisecond);
-        let time_ms =
-            time_ms.ok().and_then(|time| u64::try_from(time.as_millisecond()).ok()).ok_or_else(|| {
-                wrong("time_ms", &time, "milliseconds since 1970, or a time such as 2026-11-30T18:25:00Z")
-            })?;
-        let producer_id =
-            producer_id.trim().parse().map_err(|_| wrong("producer_id", &producer_id, "a whole number"))?;
-        let is_held = match held.trim() {
-            "" | "0" | "false" => false,
-            "1" | "true" => true,
-            _ => return Err(wrong("held", &held, "0 or 1")),
-        };
-        if principal.is_empty() {
-            return Err(wrong("principal", "", "a name"));
-        }
-        if time_ms < self.latest_ms {
-            return Err(format!(
-                "time_ms = {time_ms}: is earlier than {} in the line before: sort the trace by time",
-                self.latest_ms
-            ));
-        }
-        self.latest_ms = time_ms;
-        let principal = self.numbers.get(&principal).copied().unwrap_or_else(|| {
-            let number = self.principals.len() as u32;
-            self.principals.push(principal.clone());
-            self.numbers.insert(principal, number);
-            number
-        });
-        Ok(Event { time_ms, principal, producer_id, is_held })
+    /// What may have been misunderstood.
+    pub fn notes(&self) -> Vec<String> {
+        self.table.note().into_iter().chain(self.names.note()).collect()
+    }
+
+    fn event(&mut self) -> Result<Option<Event>, TraceError> {
+        let Some(event) = self.table.read(|cells| parse(cells, self.latest_ms))? else { return Ok(None) };
+        self.latest_ms = event.time_ms;
+        let principal = self.names.number(&self.table.row.cells[1], self.table.row.line);
+        let principal = principal.map_err(|why| TraceError::Unreadable(self.table.at_row(&why)))?;
+        Ok(Some(Event { principal, ..event }))
     }
 }
 
@@ -214,47 +103,27 @@ impl Iterator for TraceReader {
     type Item = Result<Event, TraceError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        match self.read_line() {
-            Ok(false) => None,
-            Ok(true) => Some(self.event().map_err(|wrong| {
-                TraceError::BadLine(format!("{}, line {}: {wrong}", self.name, self.line_number))
-            })),
-            Err(message) => {
-                // The next call finds the end of the trace.
-                self.input = Box::new(io::empty());
-                Some(Err(TraceError::Unreadable(message)))
-            }
-        }
+        self.event().transpose()
     }
 }
 
-/// The fields of a line of CSV. A quote that is never closed spoils only this line.
-fn fields(reader: &mut csv_core::Reader, line: &[u8]) -> Result<Vec<String>, String> {
-    let (mut text, mut ends) = (vec![0; line.len()], [0; MOST_FIELDS]);
-    reader.reset();
-    let (mut result, read, written, mut count) = reader.read_record(line, &mut text, &mut ends);
-    if result == ReadRecordResult::InputEmpty && !line.ends_with(b"\n") {
-        // The last line of a file may have no line break.
-        let end = reader.read_record(&line[read..], &mut text[written..], &mut ends[count..]);
-        (result, count) = (end.0, count + end.3);
+/// The event of a row. Its principal is not numbered yet.
+fn parse(cells: &[String], latest_ms: u64) -> Result<Event, String> {
+    let wrong = |column: usize, must_be: &str| {
+        format!("{} = {}: must be {must_be}", SHAPE.columns[column][0], quoted(&cells[column]))
+    };
+    let time_ms = value::time_ms(&cells[0]).map_err(|must_be| wrong(0, must_be))?;
+    if cells[1].is_empty() {
+        return Err(wrong(1, "a name"));
     }
-    if result != ReadRecordResult::Record {
-        return Err(format!("has an open quote, or more than {MOST_FIELDS} fields"));
+    let producer_id = value::whole(&cells[2]).map_err(|must_be| wrong(2, must_be))?;
+    let is_held = value::flag(&cells[3]).map_err(|must_be| wrong(3, must_be))?;
+    if time_ms < latest_ms {
+        return Err(format!(
+            "time_ms = {time_ms}: is earlier than {latest_ms} in the line before: sort the trace by time"
+        ));
     }
-    let starts = [0].into_iter().chain(ends);
-    let field = |(from, to): (usize, &usize)| String::from_utf8(text[from..*to].to_vec());
-    let fields: Result<_, _> = starts.zip(&ends[..count]).map(field).collect();
-    fields.map_err(|_| "is not UTF-8".to_owned())
-}
-
-fn json_fields(line: &[u8]) -> Result<[String; 4], String> {
-    let fields: Map<String, Value> =
-        serde_json::from_slice(line).map_err(|e| format!("is not a JSON object: {e}"))?;
-    let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let field = |name: &str| fields.get(name).map(text);
-    let needed = |name: &str| field(name).ok_or_else(|| format!("has no {name}"));
-    let time = field("time").map_or_else(|| needed("time_ms"), Ok)?;
-    Ok([time, needed("principal")?, needed("producer_id")?, field("held").unwrap_or_default()])
+    Ok(Event { time_ms, principal: 0, producer_id, is_held })
 }
 
 enum Rows {
@@ -323,13 +192,13 @@ mod tests {
             rows.push(match event {
                 Ok(event) => Ok((
                     event.time_ms,
-                    reader.principals[event.principal as usize].clone(),
+                    reader.principals()[event.principal as usize].clone(),
                     event.producer_id,
                 )),
                 Err(TraceError::BadLine(message) | TraceError::Unreadable(message)) => Err(message),
             });
         }
-        assert_eq!(reader.bytes_read, text.len() as u64);
+        assert_eq!(reader.bytes_read(), text.len() as u64);
         rows
     }
 

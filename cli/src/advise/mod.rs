@@ -34,7 +34,7 @@ use principals::Principals;
 use scan::{Options, Scan};
 
 use crate::kafka_log::LogDirectory;
-use crate::text::thousands;
+use crate::text::{printable, thousands};
 use crate::trace::TraceWriter;
 use crate::{options, output, Success};
 
@@ -129,7 +129,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
     );
     bar.finish_and_clear();
     for pattern in principals.unused(&scan.topics) {
-        eprintln!("tollgate: --principals: no topic matches '{pattern}'");
+        eprintln!("tollgate: --principals: no topic matches '{}'", printable(pattern));
     }
     let (principal_of, names) = principals.number(&scan.topics);
     if let Some(path) = &arguments.trace {

@@ -2,15 +2,38 @@
 //! as a principal, unless the operator has a file that maps topics to principals.
 
 use std::collections::HashMap;
+use std::fs::File;
 use std::path::Path;
+
+use crate::table::value::quoted;
+use crate::table::{Names, Shape, TableError, TableReader};
+use crate::text::thousands;
+
+const SHAPE: Shape = Shape {
+    columns: &[&["topic"], &["principal", "user"]],
+    needed: 2,
+    is_handwritten: true,
+    rule: "must be a topic and a principal, such as orders,alice; a topic may end in *",
+    piped: "tollgate advise LOG_DIR --principals /dev/stdin",
+};
+const MOST_RULES: usize = 100_000;
+/// The longest name of a topic in Kafka.
+const MOST_TOPIC_BYTES: usize = 249;
+
+pub struct Rule {
+    pattern: String,
+    principal: u32,
+    /// It stands above the header, so it may be no rule at all.
+    may_be_title: bool,
+}
 
 pub enum Principals {
     /// Each topic is a principal.
     Topics,
     /// The whole broker is one principal.
     One,
-    /// Patterns and principals. The first pattern that matches a topic counts.
-    Listed(Vec<(String, String)>),
+    /// Rules and the names of their principals. The first rule that matches a topic counts.
+    Listed(Vec<Rule>, Vec<String>),
 }
 
 /// A pattern is the name of a topic, or its beginning and `*`.
@@ -18,51 +41,59 @@ fn matches(pattern: &str, topic: &str) -> bool {
     pattern.strip_suffix('*').map_or(topic == pattern, |beginning| topic.starts_with(beginning))
 }
 
+/// Checks a row, and returns its pattern.
+fn pattern(cells: &[String]) -> Result<String, String> {
+    let (pattern, principal) = (&cells[0], &cells[1]);
+    if pattern.is_empty() || principal.is_empty() || pattern.trim_end_matches('*').contains('*') {
+        return Err(format!("{}; it has {} and {}", SHAPE.rule, quoted(pattern), quoted(principal)));
+    }
+    if pattern.strip_suffix('*').unwrap_or(pattern).len() > MOST_TOPIC_BYTES {
+        return Err(format!("topic = {}: must have at most {MOST_TOPIC_BYTES} characters", quoted(pattern)));
+    }
+    Ok(pattern.clone())
+}
+
 impl Principals {
-    /// Reads a CSV file with lines of topic and principal.
+    /// Reads a table of topics and principals.
     pub fn read(path: &Path) -> Result<Self, String> {
-        let refused = |e: csv::Error| format!("can't read {}: {e}", path.display());
-        let mut reader = csv::ReaderBuilder::new();
-        reader.has_headers(false).flexible(true).comment(Some(b'#')).trim(csv::Trim::All);
-        let mut listed = Vec::new();
-        for record in reader.from_path(path).map_err(refused)?.records() {
-            let record = record.map_err(refused)?;
-            match record.iter().collect::<Vec<_>>()[..] {
-                ["topic", "principal"] => {}
-                [topic, principal]
-                    if !topic.is_empty()
-                        && !principal.is_empty()
-                        && !topic.trim_end_matches('*').contains('*') =>
-                {
-                    listed.push((topic.to_owned(), principal.to_owned()));
-                }
-                _ => {
-                    return Err(format!(
-                        "{}, line {}: must be a topic and a principal, such as orders,alice; a topic may end in *",
-                        path.display(),
-                        record.position().map_or(0, csv::Position::line),
-                    ));
-                }
+        let name = path.display().to_string();
+        let file = File::open(path).map_err(|e| format!("can't read {name}: {e}"))?;
+        let mut table = TableReader::new(Box::new(file), &name, &SHAPE)?;
+        let (mut rules, mut names) = (Vec::new(), Names::default());
+        let message = |(TableError::BadLine(message) | TableError::Unreadable(message))| message;
+        while let Some(pattern) = table.read(pattern).map_err(message)? {
+            if rules.len() == MOST_RULES {
+                let most = thousands(MOST_RULES as u64);
+                return Err(table
+                    .at_row(&format!("at most {most} topics can be listed: use patterns such as orders-*")));
             }
+            let principal =
+                names.number(&table.row.cells[1], table.row.line).map_err(|why| table.at_row(&why))?;
+            rules.push(Rule { pattern, principal, may_be_title: table.row.is_above_header });
         }
-        Ok(Self::Listed(listed))
+        let empty =
+            rules.is_empty().then(|| "It lists no topic, so each topic is its own principal.".to_owned());
+        for note in [table.note(), names.note(), empty].into_iter().flatten() {
+            eprintln!("tollgate: {name}: {note}");
+        }
+        Ok(Self::Listed(rules, names.all))
     }
 
     fn of<'a>(&'a self, topic: &'a str) -> &'a str {
         match self {
             Self::Topics => topic,
             Self::One => "all",
-            Self::Listed(listed) => {
-                let found = listed.iter().find(|(pattern, _)| matches(pattern, topic));
-                found.map_or(topic, |(_, principal)| principal)
+            Self::Listed(rules, names) => {
+                let found = rules.iter().find(|rule| matches(&rule.pattern, topic));
+                found.map_or(topic, |rule| &names[rule.principal as usize])
             }
         }
     }
 
     /// Patterns that match no topic. Most often they are misspelled.
     pub fn unused(&self, topics: &[String]) -> Vec<&str> {
-        let Self::Listed(listed) = self else { return Vec::new() };
-        let patterns = listed.iter().map(|(pattern, _)| pattern.as_str());
+        let Self::Listed(rules, _) = self else { return Vec::new() };
+        let patterns = rules.iter().filter(|rule| !rule.may_be_title).map(|rule| rule.pattern.as_str());
         patterns.filter(|pattern| !topics.iter().any(|topic| matches(pattern, topic))).collect()
     }
 
@@ -102,6 +133,15 @@ mod tests {
             (vec![0, 1, 2, 0], ["bob", "logs", "alice"].map(str::to_owned).to_vec())
         );
         assert_eq!(principals.unused(&topics), ["odrers"]);
+    }
+
+    #[test]
+    fn a_list_needs_no_header_and_has_a_limit() {
+        for text in ["a;CN=x,O=y", "sep=;\n# it's \"\na\tCN=x,O=y\t", "a\t, \"CN=x,O=y\"\ntopic,principal"] {
+            assert_eq!(read("bare", text).unwrap().of("a"), "CN=x,O=y", "{text}");
+        }
+        let message = read("many", &"a,b\n".repeat(MOST_RULES + 1)).err().unwrap();
+        assert!(message.starts_with("FILE, line 100001: at most 100,000 topics"), "{message}");
     }
 
     #[test]

@@ -5,6 +5,7 @@
 pub mod batch;
 pub mod broker;
 mod directory;
+pub mod form;
 pub mod seen;
 
 use std::process::Command;
