@@ -11,6 +11,7 @@
 
 mod advise;
 pub mod chart;
+mod id_list;
 pub mod kafka_log;
 mod options;
 pub mod output;

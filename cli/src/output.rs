@@ -4,11 +4,17 @@ use std::fmt::Display;
 use std::fs;
 use std::io::{self, ErrorKind, IsTerminal, Write};
 use std::path::Path;
-use std::process;
+use std::time::Duration;
+use std::{process, thread};
 
 use atomic_write_file::AtomicWriteFile;
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::{ProgressBar, ProgressStyle, WeakProgressBar};
 use serde::Serialize;
+
+use crate::text::{bytes, thousands};
+
+/// The time between two lines of progress, where there is no terminal.
+const PROGRESS_EVERY: Duration = Duration::from_secs(30);
 
 /// Prints to standard output. If the reader stops early, as `head` does, that is not an error.
 pub fn print(text: impl AsRef<[u8]>) -> Result<(), String> {
@@ -60,7 +66,8 @@ pub fn announce_interrupts() {
     });
 }
 
-/// A progress bar for bytes, or a counter if the total is unknown. Only a terminal shows it.
+/// A progress bar for bytes, or a counter if the total is unknown. Without a terminal, as in a
+/// container, a line now and then takes its place.
 pub fn progress(total_bytes: Option<u64>, what: &'static str) -> ProgressBar {
     let (bar, template) = match total_bytes {
         Some(bytes) => {
@@ -68,5 +75,39 @@ pub fn progress(total_bytes: Option<u64>, what: &'static str) -> ProgressBar {
         }
         None => (ProgressBar::no_length(), "{spinner} {human_pos} {msg}, {elapsed}"),
     };
+    if bar.is_hidden() {
+        let bar = bar.downgrade();
+        thread::spawn(move || print_progress(&bar, PROGRESS_EVERY, io::stderr()));
+    }
     bar.with_message(what).with_style(ProgressStyle::with_template(template).expect("a valid template"))
+}
+
+fn print_progress(bar: &WeakProgressBar, every: Duration, mut out: impl Write) -> io::Result<()> {
+    loop {
+        thread::sleep(every);
+        let Some(bar) = bar.upgrade().filter(|bar| !bar.is_finished()) else { return Ok(()) };
+        match bar.length() {
+            Some(all) => {
+                writeln!(out, "tollgate: {} of {} read", bytes(bar.position() as f64), bytes(all as f64))?;
+            }
+            None => writeln!(out, "tollgate: {} {}", thousands(bar.position()), bar.message())?,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_is_printed_until_the_work_is_done() {
+        let bar = ProgressBar::hidden().with_position(2_000);
+        bar.set_length(5_000);
+        let expected = "tollgate: 2.00 kB of 5.00 kB read\n".repeat(2);
+        let mut out = vec![0; expected.len()];
+        print_progress(&bar.downgrade(), Duration::ZERO, &mut out[..]).expect_err("the buffer is full");
+        assert_eq!(out, expected.as_bytes());
+        bar.finish_and_clear();
+        print_progress(&bar.downgrade(), Duration::ZERO, &mut out[..0]).unwrap();
+    }
 }

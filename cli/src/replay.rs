@@ -8,6 +8,7 @@ use clap::Args;
 use serde::Serialize;
 
 use crate::chart::{Chart, Line};
+use crate::id_list::Dropped;
 use crate::options::{milliseconds, rate};
 use crate::report::{Report, Table};
 use crate::simulation::{Outcome, Point, Setting, Simulation};
@@ -17,6 +18,11 @@ use crate::{output, Success};
 
 /// Events between two updates of the progress bar.
 const PROGRESS_STEP: u64 = 4_096;
+/// Events between two looks at the memory of the engines.
+const MEMORY_STEP: u64 = 1 << 18;
+/// The engines may take this many times `--memory`. If they forgot IDs to stay below that, the
+/// report would not show what a setting needs.
+const ENGINE_FACTOR: u64 = 8;
 /// Principals beyond this number share one quota. The engine needs the limit before it reads the
 /// trace.
 const MOST_PRINCIPALS: u32 = 50_000;
@@ -57,6 +63,9 @@ pub struct Arguments {
     /// Count bad lines and go on, instead of stopping at the first one
     #[arg(long)]
     skip_bad_lines: bool,
+    /// Memory for the exact list of producer IDs in MiB; if it is too small, the report says so
+    #[arg(long, default_value_t = 512, value_parser = clap::value_parser!(u64).range(1..=1_048_576))]
+    memory: u64,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -135,7 +144,8 @@ impl Arguments {
 pub fn run(mut arguments: Arguments) -> Result<Success, String> {
     arguments.take_compared()?;
     let arguments = &arguments;
-    let simulation = Simulation::new(&arguments.settings(), arguments.expiration, MOST_PRINCIPALS)?;
+    let mut simulation = Simulation::new(&arguments.settings(), arguments.expiration, MOST_PRINCIPALS)?;
+    simulation.limit((arguments.memory as usize) << 20);
     arguments.html.as_deref().map_or(Ok(()), output::check_writable)?;
     let answer = read(arguments, simulation)?;
     let report = answer.report();
@@ -160,6 +170,9 @@ fn read(arguments: &Arguments, mut simulation: Simulation) -> Result<Answer, Str
                 events += 1;
                 times = Some((times.map_or(event.time_ms, |(from_ms, _)| from_ms), event.time_ms));
                 simulation.event(&event, &trace.principals()[event.principal as usize]);
+                if events % MEMORY_STEP == 0 {
+                    check_memory(simulation.engine_bytes(), arguments.memory)?;
+                }
             }
             Err(TraceError::BadLine(message)) if arguments.skip_bad_lines => {
                 skipped_lines += 1;
@@ -179,6 +192,7 @@ fn read(arguments: &Arguments, mut simulation: Simulation) -> Result<Answer, Str
     bar.finish_and_clear();
     let (from_ms, to_ms) = times.ok_or_else(|| format!("{} has no events", arguments.trace.display()))?;
     let mut notes = trace.notes();
+    notes.extend(full_list(simulation.dropped()));
     if (from_ms as i64) < EARLIEST_PLAUSIBLE_MS {
         notes.push(format!(
             "The trace begins at {}. Times must be in milliseconds: are these seconds?",
@@ -201,6 +215,29 @@ fn read(arguments: &Arguments, mut simulation: Simulation) -> Result<Answer, Str
         outcomes: simulation.finish(trace.principals()),
         notes,
     })
+}
+
+fn check_memory(engine_bytes: u64, memory_mib: u64) -> Result<(), String> {
+    if engine_bytes <= (ENGINE_FACTOR * memory_mib) << 20 {
+        return Ok(());
+    }
+    Err(format!(
+        "the engines need {}, more than {ENGINE_FACTOR} times --memory {memory_mib}: raise it, or use a lower --rate, a \
+         shorter --window or fewer settings",
+        bytes(engine_bytes as f64)
+    ))
+}
+
+fn full_list(Dropped { refused, passed }: Dropped) -> Option<String> {
+    let effect = match (refused, passed) {
+        (0, 0) => return None,
+        (_, 0) => "All were throttled, so no decision changed, but one that came back counts as another ID",
+        _ => "One that came back counts as new, so too many may be charged, throttled or taken for known",
+    };
+    Some(format!(
+        "The exact list was full, and dropped {}. {effect}. For exact counts, raise --memory.",
+        count(refused + passed, "idle ID")
+    ))
 }
 
 fn quota(setting: &Setting) -> String {

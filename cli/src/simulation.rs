@@ -3,10 +3,10 @@
 //!
 //! IDs that were idle for long leave the list, so a trace can be larger than the memory.
 
-use hashbrown::HashMap;
 use serde::Serialize;
 use tollgate::{Config, ConfigError, Decision, Engine, Quota};
 
+use crate::id_list::{Dropped, IdList, Seen};
 use crate::options::refused;
 use crate::trace::Event;
 
@@ -97,21 +97,9 @@ pub struct PrincipalCounts {
     pub admitted: u64,
 }
 
-/// What really happened to an ID. The masks have a bit for each setting.
-#[derive(Clone, Copy, Default)]
-struct Seen {
-    last_ms: u64,
-    /// The last call was refused, so the engine does not know the ID.
-    refused: u64,
-    ever_refused: u64,
-}
-
 pub struct Simulation {
     trials: Vec<Trial>,
-    seen: HashMap<(u32, u64), Seen>,
-    tidy_at: usize,
-    /// IDs that were idle for this long are new again.
-    horizon_ms: u64,
+    ids: IdList,
     expiration_ms: u64,
     now_ms: u64,
 }
@@ -128,25 +116,27 @@ impl Simulation {
         let trials: Vec<Trial> = trials.collect::<Result<_, _>>().map_err(|e| refused(&e))?;
         let longest_window = trials.iter().map(|trial| trial.setting.window_ms + trial.period_ms).max();
         let horizon_ms = longest_window.unwrap_or(0).max(expiration_ms);
-        Ok(Self { trials, seen: HashMap::new(), tidy_at: 4_096, horizon_ms, expiration_ms, now_ms: 0 })
+        Ok(Self { trials, ids: IdList::new(settings.len() as u32, horizon_ms), expiration_ms, now_ms: 0 })
+    }
+
+    /// Limits the memory of the exact list.
+    pub(crate) fn limit(&mut self, bytes: usize) {
+        self.ids.limit(bytes);
+    }
+
+    pub(crate) fn dropped(&self) -> Dropped {
+        self.ids.dropped
+    }
+
+    /// The memory that all engines take now.
+    pub(crate) fn engine_bytes(&self) -> u64 {
+        self.trials.iter().map(|trial| trial.engine.totals(self.now_ms).stats.bytes).sum()
     }
 
     pub fn event(&mut self, event: &Event, principal: &str) {
         self.now_ms = self.now_ms.max(event.time_ms);
-        let (now_ms, horizon_ms) = (self.now_ms, self.horizon_ms);
-        if self.seen.len() >= self.tidy_at {
-            self.seen.retain(|_, seen| now_ms - seen.last_ms < horizon_ms);
-            self.tidy_at = (2 * self.seen.len()).max(4_096);
-        }
-        let entry = self
-            .seen
-            .entry((event.principal, event.producer_id))
-            .or_insert(Seen { last_ms: u64::MAX, ..Seen::default() });
-        let idle_ms = now_ms.checked_sub(entry.last_ms).filter(|idle_ms| *idle_ms < horizon_ms);
-        if idle_ms.is_none() {
-            *entry = Seen::default();
-        }
-        entry.last_ms = now_ms;
+        let now_ms = self.now_ms;
+        let (idle_ms, entry) = self.ids.used((event.principal, event.producer_id), now_ms);
         let is_held = event.is_held || idle_ms.is_some_and(|idle_ms| idle_ms < self.expiration_ms);
         for (index, trial) in self.trials.iter_mut().enumerate() {
             trial.event(event, principal, now_ms, idle_ms, is_held, entry, 1 << index);

@@ -43,6 +43,38 @@ fn a_trace_longer_than_memory_streams() {
     assert!(kilobytes < 32_000, "{kilobytes} kB");
 }
 
+/// A flood within the expiration, and an application whose IDs only the exact list remembers.
+#[test]
+fn a_full_list_drops_throttled_ids_first_and_says_so() {
+    let trace = directory("replay-full").join("trace.csv");
+    let mut text = "time_ms,principal,producer_id\n".to_owned();
+    for n in 0..40_000 {
+        let (name, id) = if n % 20_000 < 50 { ("app", n % 20_000) } else { ("flood", n) };
+        writeln!(text, "{},{name},{id}", START + n * 500).unwrap();
+    }
+    fs::write(&trace, text).unwrap();
+    let replay = |rate, memory| -> serde_json::Value {
+        let output =
+            tollgate("replay").arg(&trace).args(["--json", "--rate", rate, "--memory", memory]).output();
+        serde_json::from_slice(&output.unwrap().stdout).unwrap()
+    };
+    let (exact, small) = (replay("100", "512"), replay("100", "1"));
+    assert_eq!((&exact["outcomes"], &exact["notes"]), (&small["outcomes"], &serde_json::json!([])));
+    assert!(small["notes"][0].as_str().unwrap().contains("no decision changed"));
+    assert!(replay("none", "1")["notes"][0].as_str().unwrap().contains("too many may be charged"));
+}
+
+#[test]
+fn engines_that_outgrow_the_memory_end_the_run() {
+    let trace = directory("replay-engines").join("trace.csv");
+    let mut text = "time_ms,principal,producer_id\n".to_owned();
+    (0..1 << 18).for_each(|n| writeln!(text, "{START},user{},{n}", n % 50_000).unwrap());
+    fs::write(&trace, text).unwrap();
+    let output = tollgate("replay").arg(&trace).args(["--memory", "1"]).output().unwrap();
+    let said = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.code() == Some(1) && said.contains("more than 8 times --memory 1"), "{said}");
+}
+
 #[cfg(unix)]
 #[test]
 fn ctrl_c_leaves_the_older_page() {
