@@ -1,6 +1,7 @@
 //! `tollgate replay`: whom a quota would have throttled.
 
 use std::fmt::Display;
+use std::io::{self, IsTerminal};
 use std::path::PathBuf;
 use std::str::FromStr;
 
@@ -148,6 +149,10 @@ pub fn run(mut arguments: Arguments) -> Result<Success, String> {
     simulation.limit((arguments.memory as usize) << 20);
     arguments.html.as_deref().map_or(Ok(()), output::check_writable)?;
     let answer = read(arguments, simulation)?;
+    // Nobody may read the notes of a report that goes to a file or to a program.
+    if !io::stdout().is_terminal() {
+        answer.notes.iter().for_each(|note| eprintln!("tollgate: warning: {note}"));
+    }
     let report = answer.report();
     if let Some(path) = &arguments.html {
         output::write(path, &report.html()?)?;

@@ -190,6 +190,7 @@ fn times_that_look_like_seconds_are_noted() {
     fs::write(&trace, "time_ms,principal,producer_id\n1796063100,alice,1\n").unwrap();
     let note = "The trace begins at 1970-01-21 18:54. Times must be in milliseconds: are these seconds?";
     assert!(stdout(replay(&trace, &[])).contains(note));
+    assert_eq!(stderr(&replay(&trace, &[])), format!("tollgate: warning: {note}\n"));
     assert_eq!(json(replay(&trace, &["--json"]))["notes"], serde_json::json!([note]));
 }
 
