@@ -1,4 +1,6 @@
 """Runs many producers of kafka-python. clients/README.md describes the arguments and the output."""
+import time
+
 import kafka
 import kafka.errors
 
@@ -16,7 +18,12 @@ SETTINGS = {
 
 def send(producer, values, counts=True):
     """Sends each message as its own batch, with several in flight, like a busy producer."""
-    futures = [(value, producer.send(run.topic, value=value.encode(), partition=0)) for value in values]
+    futures = []
+    for value in values:
+        futures.append((value, producer.send(run.topic, value=value.encode(), partition=0)))
+        if run.mode == "transactions":
+            # So the next message comes while the coordinator's refusal is being waited out.
+            time.sleep(0.1)
     try:
         producer.flush(timeout=300)
     except kafka.errors.KafkaTimeoutError:

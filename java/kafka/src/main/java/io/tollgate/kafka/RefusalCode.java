@@ -33,6 +33,15 @@ final class RefusalCode {
         return !(software.equals(Client.UNKNOWN) && initVersion == INIT_OF_KAFKAJS);
     }
 
+    /**
+     * Whether a transaction coordinator may tell the library how long to wait. kafka-clients then
+     * sleeps for its whole request timeout. kafka-python drops the request if its application sends
+     * a message during the wait, and the transaction's messages expire.
+     */
+    static boolean takesThrottleTimeInTransactions(String software) {
+        return !isKafkaClients(software) && !"kafka-python".equals(software);
+    }
+
     /** Whether it is Kafka's own Java library, by the name that it sends since 2.4. */
     static boolean isKafkaClients(String software) {
         return KAFKA_CLIENTS.equals(software);

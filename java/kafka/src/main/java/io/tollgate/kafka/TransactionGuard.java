@@ -28,9 +28,8 @@ package io.tollgate.kafka;
  */
 final class TransactionGuard {
     /**
-     * If kafka-clients is told a throttle time, it sleeps until its request timeout (30 s by
-     * default) before it adds again. So it is not told, and its next request waits at the broker.
-     * This bound keeps that wait well below the timeout.
+     * If a client is not told the throttle time, its next request waits at the broker. This bound
+     * keeps that wait well below its request timeout (30 s by default).
      */
     private static final int MAX_UNTOLD_MS = 10_000;
 
@@ -98,7 +97,7 @@ final class TransactionGuard {
 
     private void refuse(Object request, Client client, short errorCode, int throttleMs, long nowMs) {
         String user = broker.user(request);
-        boolean tellClient = !RefusalCode.isKafkaClients(client.software());
+        boolean tellClient = RefusalCode.takesThrottleTimeInTransactions(client.software());
         transactions.refuse(request, errorCode, Guard.overQuota(user, throttleMs),
                 tellClient ? throttleMs : Math.min(throttleMs, MAX_UNTOLD_MS), tellClient);
         throttles.add(user, nowMs);

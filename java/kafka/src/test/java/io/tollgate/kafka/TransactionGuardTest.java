@@ -155,7 +155,7 @@ class TransactionGuardTest extends GuardRig<TransactionGuardTest.FakeCoordinator
     }
 
     @Test
-    void kafka_clients_alone_is_not_told_the_throttle_time() throws Exception {
+    void only_kafka_clients_and_kafka_python_are_not_told_the_throttle_time() throws Exception {
         guard(1, "enforce");
         assertTrue(adds(1));
         assertFalse(adds(2));
@@ -165,6 +165,9 @@ class TransactionGuardTest extends GuardRig<TransactionGuardTest.FakeCoordinator
         assertEquals(new Refusal((short) 51, told.throttleMs, true), told);
         assertTrue(told.throttleMs > 10_000 && told.throttleMs <= 30_000, told.toString());
         assertEquals(new Refusal((short) 51, 10_000, false), broker.refusals.get(1));
+        broker.software = "kafka-python";
+        assertFalse(adds(4));
+        assertEquals(new Refusal((short) 51, 10_000, false), broker.refusals.get(2));
     }
 
     @Test
