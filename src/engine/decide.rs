@@ -1,13 +1,13 @@
 //! Decides about one ID.
 //!
 //! A call loads its principal's value and looks for the ID. If it was recorded within the last
-//! layer period, it is Known: that is the way of nearly all calls. A refusal changes no value
-//! either. Otherwise the call makes the next value and swaps it in. If another call was faster, it
-//! begins again.
+//! layer period, it is Known: that is the way of nearly all calls. If the quota refuses, the call
+//! only counts that. Otherwise it makes the next value and swaps it in. If another call was faster,
+//! it begins again.
 //!
-//! So to admit an ID and to charge it are one atomic step. A thread that is stopped anywhere holds
-//! up nobody: either its swap has not come, and nothing has happened; or it has, and the value
-//! holds all that others need. What takes memory comes before, with a swap of its own (room.rs).
+//! So to admit an ID and to charge it are one atomic step. A thread that is stopped in between holds
+//! up nobody: either its swap has not come, and nothing is charged; or it has, and the value holds
+//! all that others need. What takes memory comes before, with a swap of its own (room.rs).
 
 use super::slot::{Loaded, Slot};
 use super::{retry::retry_after, room::Growth, Engine, Principal, PrincipalId};

@@ -150,8 +150,8 @@ impl Engine {
     ///
     /// An admitted ID is remembered. A known one is recorded again when that is due.
     ///
-    /// Wait-free if the ID was recorded within the last layer period, otherwise lock-free. The first
-    /// new ID of a layer period may wait for memory.
+    /// Wait-free if the ID was recorded within the last layer period, otherwise lock-free. A call
+    /// that needs a new layer may wait for memory, or for another thread that makes the layer.
     #[inline]
     pub fn track(&self, id: PrincipalId, pid: u64, now_ms: u64) -> Decision {
         self.ask(id, pid, Ask::Charge { source: None }, now_ms)
