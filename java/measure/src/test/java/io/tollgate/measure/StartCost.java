@@ -1,0 +1,72 @@
+package io.tollgate.measure;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.broker.BrokerBuilder;
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.Jmx;
+import io.tollgate.it.client.ClientRun;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import javax.management.openmbean.CompositeData;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Measures what the agent adds to a broker's start and to its memory, and prints the table for
+ * docs/cost.md. Stock and guarded brokers start in turn, one at a time.
+ */
+class StartCost {
+    private static final int ROUNDS = Integer.getInteger("tollgate.cost.rounds", 5);
+    private static final double MIB = 1 << 20;
+
+    @Test
+    void the_agent_keeps_little_on_the_heap() throws Exception {
+        Map<String, List<Double>> stock = new LinkedHashMap<>();
+        Map<String, List<Double>> guarded = new LinkedHashMap<>();
+        // The first broker also formats the storage, and fills the file cache.
+        measure(BrokerProcess.builder("start-first"), new HashMap<>());
+        for (int round = 0; round < ROUNDS; round++) {
+            measure(BrokerProcess.builder("start-stock"), stock);
+            measure(Guarded.broker("start-guarded").property(Guarded.RATE, "1000"), guarded);
+        }
+        stock.forEach((what, values) ->
+                ClientRun.tell("  | %s | %s | %s |", what, cell(values), cell(guarded.get(what))));
+        String heap = "live heap without byte arrays, MiB";
+        assertTrue(Collections.min(guarded.get(heap)) - Collections.min(stock.get(heap)) < 5);
+    }
+
+    private static void measure(BrokerBuilder builder, Map<String, List<Double>> results) throws Exception {
+        BiConsumer<String, Double> add = (what, value) ->
+                results.computeIfAbsent(what, first -> new ArrayList<>()).add(value);
+        long start = System.nanoTime();
+        try (BrokerProcess broker = builder.asInProduction().start()) {
+            add.accept("until it serves clients, s", (System.nanoTime() - start) / 1e9);
+            try (Jmx jmx = broker.openJmx()) {
+                add.accept("processor time until then, s",
+                        (Long) jmx.attribute("java.lang:type=OperatingSystem", "ProcessCpuTime") / 1e9);
+                add.accept("live heap without byte arrays, MiB", jmx.live().withoutBytesMb());
+                CompositeData code = (CompositeData) jmx.attribute("java.lang:type=Memory", "NonHeapMemoryUsage");
+                add.accept("classes and compiled code, MiB", (Long) code.get("used") / MIB);
+                Path status = Path.of("/proc/" + jmx.attribute("java.lang:type=Runtime", "Pid") + "/status");
+                String residentKib = Files.readString(status).replaceFirst("(?s).*VmRSS:\\s*(\\d+).*", "$1");
+                add.accept("resident memory, MiB", Long.parseLong(residentKib) / 1024.0);
+            }
+        }
+    }
+
+    /** The median, the lowest and the highest. */
+    private static String cell(List<Double> values) {
+        List<Double> sorted = values.stream().sorted().toList();
+        return String.format(Locale.ROOT, "%.1f (%.1f to %.1f)", sorted.get(ROUNDS / 2), sorted.get(0),
+                sorted.get(ROUNDS - 1));
+    }
+}
