@@ -142,7 +142,7 @@ class OutOfMemoryIT {
     /** A restart without the setting loads what the tool has said. */
     private void goBackTooEarly(JsonNode advice) throws Exception {
         Jmx.Live healthy = live();
-        assertTrue(healthy.mb() < HEAP_MB / 2, healthy.toString());
+        assertTrue(healthy.withoutBytesMb() < HEAP_MB / 4, healthy.toString());
         broker.stop();
         page.run("sed -i");
         // Enough room to answer. And the next step need not wait for ten minutes.
