@@ -1,4 +1,4 @@
-//! Headers that no usual client writes, but that a broker stores. `OddLogsIT` sends some to real ones.
+//! Unusual headers that a broker stores. `OddLogsIT` sends some to real brokers.
 
 mod common;
 

@@ -70,7 +70,7 @@ impl Shape {
 }
 
 pub struct Row {
-    /// One for each column of the shape, without spaces around it. Those that are missing are empty.
+    /// One for each column of the shape, without spaces around it. Missing ones are empty.
     pub cells: Vec<String>,
     pub line: u64,
     pub is_above_header: bool,
