@@ -19,7 +19,7 @@ TEST_WAITS := test-java test-demo
 TEST_ALONE := test-compat
 ALL_COMPUTES := lint docs test-rust test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
-ALL_ALONE := test-compat test-cost test-cluster test-clients test-platforms test-flood test-release
+ALL_ALONE := test-compat test-cost test-start-cost test-cluster test-clients test-platforms test-flood test-release
 
 # All targets are commands, except the two files that are built.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
@@ -241,6 +241,9 @@ test-clients: engine-jni reports ## docs/clients.md: each client library over th
 
 test-cost: engine-jni reports ## docs/cost.md: a broker's throughput, latency and CPU with and without the agent
 	$(IT) -Dit.test=AgentCost
+
+test-start-cost: engine-jni ## Prints the table of docs/cost.md: a broker's start and memory with and without the agent
+	$(IT) -Dit.test=StartCost
 
 test-cluster: engine-jni reports ## docs/cluster.md: three brokers restarted under 5,000 producers; KAFKA=3.9.1 tests another version
 	scripts/broker-jars $(KAFKA)
