@@ -164,10 +164,11 @@ test-java: engine-jni cli broker-jars
 		$(if $(filter %IT,$(TEST)),-Dtest=none -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none))
 
 # Puts the table of tested Kafka versions into docs/install.md. KAFKA=generations leaves out some of
-# them, as in CI, and KAFKA=3.9.1 all others.
+# them, as in CI, and KAFKA=3.9.1 all others. WITHOUT="DelayIT CrashIT" leaves out these classes.
 test-java-all: engine-jni cli examples reports broker-jars
 	scripts/broker-jars $(or $(KAFKA),all)
-	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true
+	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true \
+		$(if $(WITHOUT),-Dfailsafe.failIfNoSpecifiedTests=false '-Dit.test=$(WITHOUT:%=!%$(comma)) *IT')
 	$(if $(KAFKA),,target/release/tollgate-reports part docs/install.md 'make test-java-all' < java/it/target/versions.md)
 
 # A clone in another folder must give the same bytes. It gets uncommitted changes, too.
