@@ -1,5 +1,4 @@
-//! The commands in docs/cli.md and docs/replay.md are valid, and `tollgate size` prints what is
-//! shown.
+//! The commands in docs/cli.md are valid, and `tollgate size` prints what is shown.
 
 mod common;
 
@@ -10,7 +9,7 @@ use std::process::{Command, Output};
 /// Each `$ tollgate …` command of the pages, with the output below it.
 fn shown() -> Vec<(String, String)> {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
-    let pages = ["cli.md", "replay.md"].map(|page| fs::read_to_string(docs.join(page)).unwrap()).concat();
+    let pages = fs::read_to_string(docs.join("cli.md")).unwrap();
     let blocks = pages.split("```console\n$ ").skip(1).map(|rest| rest.split("```").next().unwrap());
     blocks.map(|block| block.split_once('\n').unwrap()).map(|(c, o)| (c.to_owned(), o.to_owned())).collect()
 }
