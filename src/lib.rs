@@ -58,9 +58,9 @@
 // Only src/ffi and src/jni allow unsafe code.
 #![deny(unsafe_code)]
 
-/// Compiles and runs the program of docs/rust.md with the other examples.
+/// Compiles and runs the program of docs/library.md with the other examples.
 #[cfg(doctest)]
-#[doc = include_str!("../docs/rust.md")]
+#[doc = include_str!("../docs/library.md")]
 struct RustPage;
 
 mod config;

@@ -1,4 +1,4 @@
-//! The documentation's links lead somewhere, and docs/java.md shows a program that is compiled and
+//! The documentation's links lead somewhere, and docs/library.md shows a program that is compiled and
 //! run elsewhere.
 
 use std::collections::HashSet;
@@ -25,7 +25,7 @@ fn the_java_program_is_the_compiled_one() {
     let marked = test.split("// page-start\n").nth(1).unwrap().split("// page-end").next().unwrap();
     let shown: Vec<&str> =
         marked.trim_end().lines().map(|line| line.strip_prefix("        ").unwrap_or(line)).collect();
-    assert_eq!(blocks(&read(&root().join("docs/java.md")), "java"), [shown.join("\n")]);
+    assert_eq!(blocks(&read(&root().join("docs/library.md")), "java"), [shown.join("\n")]);
 }
 
 /// The lines of a page that are not in code blocks.

@@ -9,7 +9,7 @@ import java.util.List;
 
 import org.junit.jupiter.api.Test;
 
-/** docs/java.md shows the lines between the markers. */
+/** docs/library.md shows the lines between the markers. */
 class JavaPageTest {
     private static void program() {
         // page-start
