@@ -271,6 +271,17 @@
   </build>
 
   <profiles>
+    <!-- The class path of scripts/format-java. -->
+    <profile>
+      <id>format</id>
+      <dependencies>
+        <dependency>
+          <groupId>com.palantir.javaformat</groupId>
+          <artifactId>palantir-java-format</artifactId>
+          <version>2.103.0</version>
+        </dependency>
+      </dependencies>
+    </profile>
     <!-- What `make release` needs beside the jars. -->
     <profile>
       <id>release</id>

@@ -26,6 +26,9 @@ jobs:
         part: [lint docs, test-rust, test-c-all, loom, tsan, test-java-all, test-demo, test-compat]
     steps:
       - uses: actions/checkout@v5
+        with:
+          # scripts/format-java compares with an older commit.
+          fetch-depth: 0
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
