@@ -114,6 +114,7 @@ lint:
 	$(CARGO) clippy --locked --workspace --all-targets --features jni -- -D warnings
 	$(CARGO) metadata --locked --format-version 1 --manifest-path fuzz/Cargo.toml > /dev/null
 	scripts/format-java --check
+	scripts/check-links
 	scripts/lint-clients
 
 docs:
@@ -155,8 +156,8 @@ broker-jars:
 # The files of examples/deploy, and the agent's image.
 test-deploy: engine-jni broker-jars
 	scripts/maven package -DskipTests -am -pl kafka
-	scripts/maven -f ../tests/deploy dependency:copy-dependencies
-	$$(scripts/venv deploy tests/deploy/requirements.txt) tests/deploy/test_deploy.py
+	scripts/maven -f ../packaging/deploy-tests dependency:copy-dependencies
+	$$(scripts/venv deploy packaging/deploy-tests/requirements.txt) packaging/deploy-tests/test_deploy.py
 
 # TEST=NAME runs a single class. Those with real brokers end in IT.
 test-java: engine-jni cli broker-jars

@@ -1,5 +1,5 @@
-//! docs/c.md and examples/README.md show programs as they are in their files, and output as it was
-//! printed. The commands of docs/c.md work in their order.
+//! docs/c.md, docs/java.md and examples/README.md show programs as they are in their files, and
+//! output as it was printed. The commands of docs/c.md work in their order.
 
 use super::program::{printed, program, root, run, scratch, Running};
 use std::fs;
@@ -44,6 +44,15 @@ fn programs_are_the_compiled_ones() {
         let programs: Vec<String> = files.iter().map(|file| read(file).trim_end().to_owned()).collect();
         assert_eq!(blocks(FIRST_PROGRAMS, language), programs, "{language}");
     }
+}
+
+#[test]
+fn the_java_program_is_the_compiled_one() {
+    let test = read("java/engine/src/test/java/io/tollgate/JavaPageTest.java");
+    let marked = test.split("// page-start\n").nth(1).unwrap().split("// page-end").next().unwrap();
+    let shown: Vec<&str> =
+        marked.trim_end().lines().map(|line| line.strip_prefix("        ").unwrap_or(line)).collect();
+    assert_eq!(blocks("docs/java.md", "java"), [shown.join("\n")]);
 }
 
 #[test]
