@@ -1,4 +1,4 @@
-//! docs/c.md, docs/java.md and examples/README.md show programs as they are in their files, and
+//! docs/c.md, docs/library.md and examples/README.md show programs as they are in their files, and
 //! output as it was printed. The commands of docs/c.md work in their order.
 
 use super::program::{printed, program, root, run, scratch, Running};
@@ -52,7 +52,7 @@ fn the_java_program_is_the_compiled_one() {
     let marked = test.split("// page-start\n").nth(1).unwrap().split("// page-end").next().unwrap();
     let shown: Vec<&str> =
         marked.trim_end().lines().map(|line| line.strip_prefix("        ").unwrap_or(line)).collect();
-    assert_eq!(blocks("docs/java.md", "java"), [shown.join("\n")]);
+    assert_eq!(blocks("docs/library.md", "java"), [shown.join("\n")]);
 }
 
 #[test]
