@@ -14,15 +14,13 @@ import java.util.stream.Stream;
  * {@link Guard}.
  */
 public final class BrokerHook {
-    private record Guarded(Object apis, Object quotaManagers, Guard guard) {
-    }
+    private record Guarded(Object apis, Object quotaManagers, Guard guard) {}
 
     private static volatile Generation generation;
     /** Replaced as a whole, so that requests read it without a lock. */
     private static volatile Guarded[] brokers = {};
 
-    private BrokerHook() {
-    }
+    private BrokerHook() {}
 
     static void use(Generation generation) {
         BrokerHook.generation = generation;
@@ -43,23 +41,30 @@ public final class BrokerHook {
         try {
             LiveQuotas liveQuotas = QuotaHook.of(quotaManagers);
             BrokerAdapter broker = generation.adapter(apis);
-            node = brokers.length == 0 ? "" : "; node.id = " + broker.properties().get("node.id");
+            node = brokers.length == 0
+                    ? ""
+                    : "; node.id = " + broker.properties().get("node.id");
             refuseFork(apis.getClass());
             Settings settings = Settings.read(broker.properties());
             settings.warnings().forEach(AgentLog::warn);
             if (settings.mode() == Mode.OFF) {
                 liveQuotas.disable();
                 AgentLog.info("Tollgate is off: " + Setting.MODE.key + " = off" + node);
-                listen(broker, settings, changed -> AgentLog.warn("Tollgate stays off, because this broker started with " + Setting.MODE.key
-                        + " = off. Restart it to apply the new settings"));
+                listen(
+                        broker,
+                        settings,
+                        changed -> AgentLog.warn("Tollgate stays off, because this broker started with "
+                                + Setting.MODE.key + " = off. Restart it to apply the new settings"));
                 return;
             }
-            if (!QuotaTransformer.checkHooks(apis.getClass().getClassLoader(), broker.properties())) {
+            if (!HookTransformer.checkHooks(apis.getClass().getClassLoader(), broker.properties())) {
                 liveQuotas.setUnavailable();
             }
             Guard guard = new Guard(broker, settings.engine(), settings, liveQuotas);
-            brokers = Stream.concat(Arrays.stream(brokers), Stream.of(new Guarded(apis, quotaManagers, guard))).toArray(Guarded[]::new);
-            AgentLog.info("Tollgate guards this broker: " + settings + (node.isEmpty() ? "" : node + ", JMX " + guard.jmxName()));
+            brokers = Stream.concat(Arrays.stream(brokers), Stream.of(new Guarded(apis, quotaManagers, guard)))
+                    .toArray(Guarded[]::new);
+            AgentLog.info("Tollgate guards this broker: " + settings
+                    + (node.isEmpty() ? "" : node + ", JMX " + guard.jmxName()));
             listen(broker, settings, guard::change);
         } catch (Throwable e) {
             AgentLog.disabled(reason(e) + node);
@@ -71,7 +76,10 @@ public final class BrokerHook {
         try {
             broker.listen(settings, changed);
         } catch (Throwable e) {
-            AgentLog.error("Tollgate cannot hear of changed settings. They need a restart of this broker. Please report this error", e);
+            AgentLog.error(
+                    "Tollgate cannot hear of changed settings. They need a restart of this broker."
+                            + " Please report this error",
+                    e);
         }
     }
 
@@ -148,8 +156,10 @@ public final class BrokerHook {
      */
     private static void refuseFork(Class<?> apis) {
         for (Class<?> type = apis; !type.getName().equals(CompatibilityCheck.KAFKA_APIS); type = type.getSuperclass()) {
-            if (Arrays.stream(type.getDeclaredMethods()).anyMatch(method -> method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE))) {
-                throw new IllegalStateException("unsupported fork of Kafka, which handles produce requests in " + type.getName());
+            if (Arrays.stream(type.getDeclaredMethods())
+                    .anyMatch(method -> method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE))) {
+                throw new IllegalStateException(
+                        "unsupported fork of Kafka, which handles produce requests in " + type.getName());
             }
         }
     }
@@ -165,6 +175,8 @@ public final class BrokerHook {
     }
 
     private static String reason(Throwable e) {
-        return e instanceof Settings.Refused || e instanceof RuntimeException && e.getMessage() != null ? e.getMessage() : e.toString();
+        return e instanceof Settings.Refused || e instanceof RuntimeException && e.getMessage() != null
+                ? e.getMessage()
+                : e.toString();
     }
 }

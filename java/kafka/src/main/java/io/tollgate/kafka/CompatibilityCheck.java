@@ -9,7 +9,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import net.bytebuddy.description.field.FieldDescription;
 import net.bytebuddy.description.method.MethodDescription;
 import net.bytebuddy.description.type.TypeDefinition;
@@ -34,12 +33,6 @@ import net.bytebuddy.pool.TypePool;
 final class CompatibilityCheck {
     static final String KAFKA_APIS = "kafka.server.KafkaApis";
     static final String HANDLE_PRODUCE = "handleProduceRequest";
-    /** These handle a client's requests to add partitions or offsets to its transaction. */
-    static final List<String> HANDLE_ADD_TO_TRANSACTION =
-            List.of("handleAddPartitionsToTxnRequest", "handleAddOffsetsToTxnRequest");
-    static final String HANDLE_END_TRANSACTION = "handleEndTxnRequest";
-    static final String HANDLE_INIT = "handleInitProducerIdRequest";
-
     /** The package of the calls that differ between Kafka versions. */
     private static final String COMPAT = NeedsPrivateField.class.getPackageName() + ".";
 
@@ -57,7 +50,24 @@ final class CompatibilityCheck {
         }
     }
 
-    private CompatibilityCheck() {
+    private CompatibilityCheck() {}
+
+    /** The newest generation that the broker has everything for. */
+    static Generation generationOf(TypePool broker) throws Hook.Unsupported {
+        Generation nearest = null;
+        List<String> missing = null;
+        for (Generation generation : Generation.ALL) {
+            List<String> missingHere = missing(generation, broker);
+            if (missingHere.isEmpty()) {
+                return generation;
+            }
+            if (missing == null || missingHere.size() < missing.size()) {
+                nearest = generation;
+                missing = missingHere;
+            }
+        }
+        throw new Hook.Unsupported("compared with " + nearest.name() + " it lacks " + missing.get(0)
+                + (missing.size() > 1 ? " and " + (missing.size() - 1) + " more" : ""));
     }
 
     /**
@@ -69,46 +79,35 @@ final class CompatibilityCheck {
         if (!apis.isResolved()) {
             return List.of(KAFKA_APIS);
         }
-        List<String> missing = new ArrayList<>(notDeclared(apis.resolve(),
-                List.of(handler(generation, HANDLE_PRODUCE), new Member(KAFKA_APIS, "close", "()V", true))));
+        List<String> missing = new ArrayList<>();
+        missing.addAll(notDeclared(apis.resolve(), HANDLE_PRODUCE, handlerDescriptor(generation), false));
+        missing.addAll(notDeclared(apis.resolve(), "close", "()V", false));
         missing.addAll(missing(generation.code(), broker));
         return missing;
     }
 
-    /** The same for the agent's part in transactions, on a broker that lacks nothing else. */
-    static List<String> missingForTransactions(Generation generation, TypePool broker) {
-        List<String> missing = new ArrayList<>(notDeclared(broker.describe(KAFKA_APIS).resolve(),
-                Stream.concat(HANDLE_ADD_TO_TRANSACTION.stream(), Stream.of(HANDLE_END_TRANSACTION))
-                        .map(name -> handler(generation, name)).toList()));
-        missing.addAll(missing(generation.transactionCode(), broker));
-        return missing;
+    static String handlerDescriptor(Generation generation) {
+        return "(" + descriptor(generation.request()) + descriptor(generation.requestLocal()) + ")V";
     }
 
-    /** The same for new transactional IDs, on a broker that lacks nothing for transactions. */
-    static List<String> missingForTransactionalIds(Generation generation, TypePool broker) {
-        List<String> missing = new ArrayList<>(notDeclared(broker.describe(KAFKA_APIS).resolve(),
-                List.of(handler(generation, HANDLE_INIT))));
-        missing.addAll(missing(List.of(generation.acls()), broker));
-        return missing;
-    }
-
-    private static Member handler(Generation generation, String name) {
-        return new Member(KAFKA_APIS, name,
-                "(" + descriptor(generation.request()) + descriptor(generation.requestLocal()) + ")V", true);
-    }
-
-    /** The methods that KafkaApis must declare itself, to be hooked, and does not. */
-    private static List<String> notDeclared(TypeDescription apis, List<Member> methods) {
-        return methods.stream().filter(wanted -> apis.getDeclaredMethods().stream().noneMatch(method ->
-                method.getName().equals(wanted.name()) && method.getDescriptor().equals(wanted.descriptor())
-                        && !method.isStatic() && !method.isAbstract())).map(Member::toString).toList();
+    /** Names the method unless the class itself has its code, as it must for a hook. */
+    static List<String> notDeclared(TypeDescription owner, String name, String descriptor, boolean isStatic) {
+        boolean isDeclared = owner.getDeclaredMethods().stream()
+                .anyMatch(method -> method.getName().equals(name)
+                        && method.getDescriptor().equals(descriptor)
+                        && method.isStatic() == isStatic
+                        && !method.isAbstract());
+        return isDeclared ? List.of() : List.of(owner.getName() + "." + name + descriptor);
     }
 
     /** What the given classes of the agent use and the broker lacks. */
     static List<String> missing(List<Class<?>> agentClasses, TypePool broker) {
         Set<Member> used = new LinkedHashSet<>();
         agentClasses.forEach(one -> used.addAll(usedBy(one.getName())));
-        return used.stream().filter(member -> !has(broker, member)).map(Member::toString).toList();
+        return used.stream()
+                .filter(member -> !has(broker, member))
+                .map(Member::toString)
+                .toList();
     }
 
     /**
@@ -121,8 +120,8 @@ final class CompatibilityCheck {
         List<String> next = List.of(agentClass);
         while (!next.isEmpty()) {
             Set<String> named = new LinkedHashSet<>();
-            next.forEach(name -> new ClassReader(codeOf(name)).accept(new Collector(agentClass, used, named),
-                    ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES));
+            next.forEach(name -> new ClassReader(codeOf(name))
+                    .accept(new Collector(agentClass, used, named), ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES));
             next = named.stream().filter(seen::add).toList();
         }
         return used;
@@ -130,7 +129,9 @@ final class CompatibilityCheck {
 
     private static byte[] codeOf(String agentClass) {
         try {
-            return ClassFileLocator.ForClassLoader.of(CompatibilityCheck.class.getClassLoader()).locate(agentClass).resolve();
+            return ClassFileLocator.ForClassLoader.of(CompatibilityCheck.class.getClassLoader())
+                    .locate(agentClass)
+                    .resolve();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -147,13 +148,15 @@ final class CompatibilityCheck {
     private static boolean has(TypeDefinition type, Member member) {
         if (member.descriptor().startsWith("(")) {
             for (MethodDescription method : type.getDeclaredMethods()) {
-                if (method.getInternalName().equals(member.name()) && method.getDescriptor().equals(member.descriptor())) {
+                if (method.getInternalName().equals(member.name())
+                        && method.getDescriptor().equals(member.descriptor())) {
                     return !member.isPublic() || method.isPublic();
                 }
             }
         } else {
             for (FieldDescription field : type.getDeclaredFields()) {
-                if (field.getName().equals(member.name()) && field.getDescriptor().equals(member.descriptor())) {
+                if (field.getName().equals(member.name())
+                        && field.getDescriptor().equals(member.descriptor())) {
                     return !member.isPublic() || field.isPublic();
                 }
             }
@@ -187,7 +190,8 @@ final class CompatibilityCheck {
         }
 
         @Override
-        public void visit(int version, int access, String name, String signature, String superclass, String[] interfaces) {
+        public void visit(
+                int version, int access, String name, String signature, String superclass, String[] interfaces) {
             addType(superclass);
             for (String implemented : interfaces) {
                 addType(implemented);
@@ -208,13 +212,15 @@ final class CompatibilityCheck {
 
                 @Override
                 public void visitEnd() {
-                    used.add(new Member(values.get("owner"), values.get("field"), descriptor(values.get("type")), false));
+                    used.add(new Member(
+                            values.get("owner"), values.get("field"), descriptor(values.get("type")), false));
                 }
             };
         }
 
         @Override
-        public MethodVisitor visitMethod(int access, String name, String descriptor, String signature, String[] thrown) {
+        public MethodVisitor visitMethod(
+                int access, String name, String descriptor, String signature, String[] thrown) {
             return new MethodVisitor(Opcodes.ASM9) {
                 @Override
                 public void visitTypeInsn(int opcode, String type) {
@@ -227,12 +233,14 @@ final class CompatibilityCheck {
                 }
 
                 @Override
-                public void visitMethodInsn(int opcode, String owner, String method, String methodDescriptor, boolean isInterface) {
+                public void visitMethodInsn(
+                        int opcode, String owner, String method, String methodDescriptor, boolean isInterface) {
                     addMember(owner, method, methodDescriptor);
                 }
 
                 @Override
-                public void visitInvokeDynamicInsn(String call, String callDescriptor, Handle bootstrap, Object... arguments) {
+                public void visitInvokeDynamicInsn(
+                        String call, String callDescriptor, Handle bootstrap, Object... arguments) {
                     for (Object argument : arguments) {
                         if (argument instanceof Handle handle) {
                             addMember(handle.getOwner(), handle.getName(), handle.getDesc());

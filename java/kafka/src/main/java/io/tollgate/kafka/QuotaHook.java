@@ -5,14 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Called by the hooked methods in {@link QuotaMethod}. Public only because Kafka's packages call
+ * Called by the hooked methods of the quota classes. Public only because Kafka's packages call
  * it. No method throws. A JVM without a broker, such as that of kafka-configs, only asks for names,
  * and creates no engine.
  */
 public final class QuotaHook {
     /** @param managers a weak reference, because nothing tells when a controller closes */
-    private record Node(WeakReference<Object> managers, LiveQuotas quotas) {
-    }
+    private record Node(WeakReference<Object> managers, LiveQuotas quotas) {}
 
     /**
      * The quotas of each broker and controller in this JVM, by Kafka's QuotaManagers: a broker's
@@ -24,8 +23,7 @@ public final class QuotaHook {
     /** The agent does not support this Kafka version, and Kafka logs that it ignores the quota. */
     static volatile boolean unsupported;
 
-    private QuotaHook() {
-    }
+    private QuotaHook() {}
 
     /** @param quotaManagers the broker's or controller's */
     static LiveQuotas of(Object quotaManagers) {
@@ -47,7 +45,10 @@ public final class QuotaHook {
         try {
             KafkaQuotaNames.add(names);
         } catch (Throwable e) {
-            AgentLog.error("Tollgate could not add the quota " + LiveQuotas.KEY + " to Kafka, so it cannot be set. Please report this error", e);
+            AgentLog.error(
+                    "Tollgate could not add the quota " + LiveQuotas.KEY
+                            + " to Kafka, so it cannot be set. Please report this error",
+                    e);
         }
     }
 
@@ -73,7 +74,10 @@ public final class QuotaHook {
             }
             KafkaQuotaChange.apply(entity, value, quotas);
         } catch (Throwable e) {
-            AgentLog.error("Tollgate could not apply " + LiveQuotas.KEY + " of " + entity + ". The change has no effect. Please report this error", e);
+            AgentLog.error(
+                    "Tollgate could not apply " + LiveQuotas.KEY + " of " + entity
+                            + ". The change has no effect. Please report this error",
+                    e);
         }
         return true;
     }
@@ -91,7 +95,10 @@ public final class QuotaHook {
         try {
             ZooKeeperQuotas.apply(user, clientId, quotas, of(quotaManagers));
         } catch (Throwable e) {
-            AgentLog.error("Tollgate could not apply " + LiveQuotas.KEY + " of " + user + ". The change has no effect. Please report this error", e);
+            AgentLog.error(
+                    "Tollgate could not apply " + LiveQuotas.KEY + " of " + user
+                            + ". The change has no effect. Please report this error",
+                    e);
         }
     }
 }

@@ -2,7 +2,6 @@ package io.tollgate.kafka;
 
 import io.tollgate.Tollgate;
 import java.lang.instrument.Instrumentation;
-import java.lang.instrument.UnmodifiableClassException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -12,8 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class TollgateAgent {
     private static final AtomicBoolean STARTED = new AtomicBoolean();
 
-    private TollgateAgent() {
-    }
+    private TollgateAgent() {}
 
     /**
      * Runs before the broker's main, once for each {@code -javaagent} that names a Tollgate jar. It
@@ -27,20 +25,9 @@ public final class TollgateAgent {
             // Not with the first broker: tests with embedded brokers check that none leaves a
             // thread behind.
             Tollgate.startCleaner();
-            instrumentation.addTransformer(new KafkaApisTransformer(), true);
-            instrumentation.addTransformer(new QuotaTransformer(), true);
-            hookLoadedClasses(instrumentation);
+            HookTransformer.install(instrumentation);
         } catch (Throwable e) {
             AgentLog.disabled(e.toString());
-        }
-    }
-
-    /** An agent that started earlier may have loaded some of Kafka's classes. */
-    private static void hookLoadedClasses(Instrumentation instrumentation) throws UnmodifiableClassException {
-        for (Class<?> loaded : instrumentation.getAllLoadedClasses()) {
-            if (loaded.getName().equals(CompatibilityCheck.KAFKA_APIS) || QuotaTransformer.hooks(loaded.getName())) {
-                instrumentation.retransformClasses(loaded);
-            }
         }
     }
 }

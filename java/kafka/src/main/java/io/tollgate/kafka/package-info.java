@@ -31,7 +31,7 @@
  * {@link io.tollgate.kafka.Generation} lists which ones a version needs.
  *
  * <p>The way of a quota that is set while the broker runs: the hooked methods of
- * {@link io.tollgate.kafka.QuotaMethod} call {@link io.tollgate.kafka.QuotaHook}, which hands the
+ * {@link io.tollgate.kafka.KraftQuotaHook} call {@link io.tollgate.kafka.QuotaHook}, which hands the
  * change to {@link io.tollgate.kafka.LiveQuotas} and so to the engine.
  *
  * <p>Limits. The offsets that a transaction commits leave a producer ID in

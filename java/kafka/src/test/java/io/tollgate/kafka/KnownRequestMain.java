@@ -29,8 +29,7 @@ import scala.Option;
 public final class KnownRequestMain {
     private static final int CALLS = 200_000;
 
-    private KnownRequestMain() {
-    }
+    private KnownRequestMain() {}
 
     public static void main(String[] arguments) throws Exception {
         ClassLoader kafka = KnownRequestMain.class.getClassLoader();
@@ -38,18 +37,20 @@ public final class KnownRequestMain {
         try (InputStream code = kafka.getResourceAsStream(CompatibilityCheck.KAFKA_APIS.replace('.', '/') + ".class")) {
             kafkaApis = code.readAllBytes();
         }
-        Generation generation = KafkaApisTransformer.generationOf(
-                KafkaClassFile.of(CompatibilityCheck.KAFKA_APIS, kafkaApis, kafka));
+        Generation generation = new KafkaClassFile(CompatibilityCheck.KAFKA_APIS, kafkaApis, kafka).generation();
         BrokerAdapter adapter = generation.adapter(null);
-        Object request = request(Class.forName(generation.request()), HexFormat.of().parseHex(arguments[0]));
+        Object request =
+                request(Class.forName(generation.request()), HexFormat.of().parseHex(arguments[0]));
         System.out.println("generation " + generation.name());
-        System.out.println("user " + adapter.user(request) + ", client " + adapter.client(request).software() + " "
+        System.out.println("user " + adapter.user(request) + ", client "
+                + adapter.client(request).software() + " "
                 + adapter.client(request).version());
         System.out.println("batches " + adapter.batches(request));
 
         Settings settings = Settings.read(Map.of(Setting.RATE.key, "1"));
         try (Guard guard = new Guard(new FakeLeader(adapter), settings.engine(), settings, new LiveQuotas())) {
-            com.sun.management.ThreadMXBean threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+            com.sun.management.ThreadMXBean threads =
+                    (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
             long allocated = Long.MAX_VALUE;
             long calls = 0;
             // Only compiled code allocates nothing, and on a busy machine the compiler takes its
@@ -73,11 +74,19 @@ public final class KnownRequestMain {
 
     private static Object request(Class<?> type, byte[] bytes) throws Exception {
         ByteBuffer buffer = ByteBuffer.wrap(bytes);
-        RequestContext context = new RequestContext(RequestHeader.parse(buffer), "connection", InetAddress.getLoopbackAddress(),
-                new KafkaPrincipal("User", "alice"), ListenerName.normalised("CLIENT"), SecurityProtocol.SASL_PLAINTEXT,
-                new ClientInformation("apache-kafka-java", "4.4.0"), false);
-        Constructor<?> constructor = Arrays.stream(type.getConstructors()).filter(made -> made.getParameterCount() == 7)
-                .findFirst().orElseThrow();
+        RequestContext context = new RequestContext(
+                RequestHeader.parse(buffer),
+                "connection",
+                InetAddress.getLoopbackAddress(),
+                new KafkaPrincipal("User", "alice"),
+                ListenerName.normalised("CLIENT"),
+                SecurityProtocol.SASL_PLAINTEXT,
+                new ClientInformation("apache-kafka-java", "4.4.0"),
+                false);
+        Constructor<?> constructor = Arrays.stream(type.getConstructors())
+                .filter(made -> made.getParameterCount() == 7)
+                .findFirst()
+                .orElseThrow();
         Object noEnvelope = constructor.getParameterTypes()[6] == Optional.class ? Optional.empty() : Option.empty();
         return constructor.newInstance(0, context, 0L, MemoryPool.NONE, buffer, null, noEnvelope);
     }

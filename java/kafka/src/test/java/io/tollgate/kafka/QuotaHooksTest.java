@@ -33,8 +33,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import scala.Option;
 
 /** Hooks Kafka's own quota classes, and leaves classes alone that differ from them. */
-class QuotaTransformerTest {
-    private static final ClassLoader KAFKA = QuotaTransformerTest.class.getClassLoader();
+class QuotaHooksTest {
+    private static final ClassLoader KAFKA = QuotaHooksTest.class.getClassLoader();
     private static final String CONFIG = "org.apache.kafka.server.config.QuotaConfig";
     private static final String CONTROLLER = "org.apache.kafka.controller.ClientQuotaControlManager";
     private static final String MANAGER = "kafka.server.metadata.ClientQuotaMetadataManager";
@@ -91,7 +91,7 @@ class QuotaTransformerTest {
     }
 
     private static byte[] transform(String name, byte[] code) {
-        return new QuotaTransformer().transform(KAFKA, name.replace('.', '/'), null, null, code);
+        return new HookTransformer().transform(KAFKA, name.replace('.', '/'), null, null, code);
     }
 
     private static Class<?> hooked(String name) throws Exception {
@@ -113,8 +113,12 @@ class QuotaTransformerTest {
             // Brokers with ZooKeeper check values like this.
             assertEquals(0.5, ours.parse(Map.of("producer_ids_rate", "0.5")).get("producer_ids_rate"));
             for (String value : List.of("0", "-1", "NaN", "Infinity")) {
-                assertEquals("Quota producer_ids_rate must be a finite number greater than 0", assertThrows(InvalidRequestException.class,
-                        () -> ours.parse(Map.of("producer_ids_rate", value))).getMessage());
+                assertEquals(
+                        "Quota producer_ids_rate must be a finite number greater than 0",
+                        assertThrows(
+                                        InvalidRequestException.class,
+                                        () -> ours.parse(Map.of("producer_ids_rate", value)))
+                                .getMessage());
             }
         }
         ConfigDef ip = (ConfigDef) config.getMethod("ipConfigs").invoke(null);
@@ -128,14 +132,21 @@ class QuotaTransformerTest {
 
     @Test
     void the_controllers_check_refuses_what_is_not_finite_and_says_so_itself() throws Exception {
-        Method check = hooked(CONTROLLER).getDeclaredMethod("validateQuotaKeyValue", Map.class, String.class, double.class);
+        Method check =
+                hooked(CONTROLLER).getDeclaredMethod("validateQuotaKeyValue", Map.class, String.class, double.class);
         check.setAccessible(true);
-        Map<String, ConfigDef.ConfigKey> keys = ((ConfigDef) hooked(CONFIG).getMethod("userAndClientQuotaConfigs").invoke(null)).configKeys();
+        Map<String, ConfigDef.ConfigKey> keys = ((ConfigDef)
+                        hooked(CONFIG).getMethod("userAndClientQuotaConfigs").invoke(null))
+                .configKeys();
         assertEquals(ApiError.NONE, check.invoke(null, keys, "producer_ids_rate", 0.5));
         for (double value : new double[] {Double.NaN, Double.POSITIVE_INFINITY, Double.NEGATIVE_INFINITY}) {
-            assertEquals("Quota producer_ids_rate must be a finite number", ((ApiError) check.invoke(null, keys, "producer_ids_rate", value)).message());
+            assertEquals(
+                    "Quota producer_ids_rate must be a finite number",
+                    ((ApiError) check.invoke(null, keys, "producer_ids_rate", value)).message());
         }
-        assertEquals("Quota producer_ids_rate must be greater than 0", ((ApiError) check.invoke(null, keys, "producer_ids_rate", 0.0)).message());
+        assertEquals(
+                "Quota producer_ids_rate must be greater than 0",
+                ((ApiError) check.invoke(null, keys, "producer_ids_rate", 0.0)).message());
         assertEquals(ApiError.NONE, check.invoke(null, keys, "request_percentage", 0.5));
     }
 
@@ -146,13 +157,18 @@ class QuotaTransformerTest {
         Object managers = made.newInstance(new Object[made.getParameterCount()]);
         Object manager = type.getConstructors()[0].newInstance(managers, null);
         LiveQuotas quotas = QuotaHook.of(managers);
-        Method change = type.getDeclaredMethod("handleUserClientQuotaChange", QuotaEntity.class, String.class, Option.class);
+        Method change =
+                type.getDeclaredMethod("handleUserClientQuotaChange", QuotaEntity.class, String.class, Option.class);
         change.setAccessible(true);
         change.invoke(manager, new UserEntity("alice"), "producer_ids_rate", Option.apply((Object) 3.0));
         change.invoke(manager, DefaultUserEntity$.MODULE$, "producer_ids_rate", Option.apply((Object) 5.0));
         assertEquals(1, quotas.users());
         assertEquals(5, quotas.defaultPerHour());
-        change.invoke(manager, new ExplicitUserExplicitClientIdEntity("alice", "app"), "producer_ids_rate", Option.apply((Object) 3.0));
+        change.invoke(
+                manager,
+                new ExplicitUserExplicitClientIdEntity("alice", "app"),
+                "producer_ids_rate",
+                Option.apply((Object) 3.0));
         change.invoke(manager, new ClientIdEntity("app"), "producer_ids_rate", Option.empty());
         assertEquals(List.of(), lines.soFar(), "no broker yet, and a controller never gets one");
         change.invoke(manager, new UserEntity("alice"), "producer_ids_rate", Option.empty());
@@ -160,7 +176,8 @@ class QuotaTransformerTest {
 
         // It has no QuotaManagers, so every call that reaches Kafka's code fails there.
         Object empty = type.getConstructors()[0].newInstance(null, null);
-        Exception reached = assertThrows(InvocationTargetException.class,
+        Exception reached = assertThrows(
+                InvocationTargetException.class,
                 () -> change.invoke(empty, new UserEntity("alice"), "producer_byte_rate", Option.apply((Object) 3.0)));
         assertEquals(NullPointerException.class, reached.getCause().getClass());
     }
@@ -168,23 +185,30 @@ class QuotaTransformerTest {
     @Test
     void a_change_that_cannot_be_read_stays_here_with_one_line() {
         assertTrue(QuotaHook.interceptChange(managers, new UserEntity("alice"), "producer_ids_rate", "no option"));
-        assertTrue(QuotaHook.interceptChange(managers, new UserEntity("alice"), "producer_ids_rate", Option.apply("no number")));
-        assertEquals(2, lines.soFar().stream().filter(line -> line.equals(
-                "Tollgate could not apply producer_ids_rate of UserEntity(alice). The change has no effect. Please report this error")).count());
+        assertTrue(QuotaHook.interceptChange(
+                managers, new UserEntity("alice"), "producer_ids_rate", Option.apply("no number")));
+        assertEquals(
+                2,
+                lines.soFar().stream()
+                        .filter(line -> line.equals("Tollgate could not apply producer_ids_rate of UserEntity(alice)."
+                                + " The change has no effect. Please report this error"))
+                        .count());
         assertEquals(0, QuotaHook.of(managers).users());
     }
 
     @Test
     void on_an_unguarded_broker_kafka_says_itself_that_it_ignores_the_key() {
         QuotaHook.of(managers).disable();
-        assertFalse(QuotaHook.interceptChange(managers, new UserEntity("alice"), "producer_ids_rate", Option.apply((Object) 3.0)));
-        assertFalse(QuotaHook.interceptChange(managers, new UserEntity("alice"), "producer_byte_rate", Option.apply((Object) 3.0)));
+        assertFalse(QuotaHook.interceptChange(
+                managers, new UserEntity("alice"), "producer_ids_rate", Option.apply((Object) 3.0)));
+        assertFalse(QuotaHook.interceptChange(
+                managers, new UserEntity("alice"), "producer_byte_rate", Option.apply((Object) 3.0)));
     }
 
     @Test
     void no_other_class_is_touched() throws Exception {
         assertNull(transform("kafka.server.metadata.UserEntity", codeOf("kafka.server.metadata.UserEntity")));
-        assertNull(new QuotaTransformer().transform(KAFKA, null, null, null, codeOf(CONFIG)));
+        assertNull(new HookTransformer().transform(KAFKA, null, null, null, codeOf(CONFIG)));
         assertEquals(List.of(), lines.soFar());
     }
 
@@ -196,8 +220,10 @@ class QuotaTransformerTest {
                 + " 'Kafka accepts values that have no effect, such as NaN'",
         MANAGER + ", Tollgate ignores the quota producer_ids_rate, producer.id.quota.default.rate applies to all users",
     })
-    void a_class_without_the_hooked_method_is_left_alone_with_one_line(String name, String problem, String consequence) {
-        assertNull(transform(name, new ByteBuddy().subclass(Object.class).name(name).make().getBytes()));
+    void a_class_without_the_hooked_method_is_left_alone_with_one_line(
+            String name, String problem, String consequence) {
+        assertNull(transform(
+                name, new ByteBuddy().subclass(Object.class).name(name).make().getBytes()));
         assertEquals(1, lines.soFar().size(), lines.soFar().toString());
         String line = lines.soFar().get(0);
         assertTrue(line.startsWith(problem + ": unsupported Kafka version (" + name + "."), line);
@@ -213,7 +239,7 @@ class QuotaTransformerTest {
     @Test
     void a_broker_with_all_hooks_hears_of_live_quotas() throws Exception {
         hookAll();
-        assertTrue(QuotaTransformer.checkHooks(KAFKA, Map.of("process.roles", "broker")));
+        assertTrue(HookTransformer.checkHooks(KAFKA, Map.of("process.roles", "broker")));
         assertEquals(List.of(), lines.soFar());
     }
 
@@ -230,9 +256,11 @@ class QuotaTransformerTest {
                 return super.loadClass(name, resolve);
             }
         };
-        assertFalse(QuotaTransformer.checkHooks(without, Map.of("process.roles", "broker")));
-        assertEquals(List.of("Tollgate ignores the quota producer_ids_rate: unsupported Kafka version (" + MANAGER
-                + " is missing). producer.id.quota.default.rate applies to all users"), lines.soFar());
+        assertFalse(HookTransformer.checkHooks(without, Map.of("process.roles", "broker")));
+        assertEquals(
+                List.of("Tollgate ignores the quota producer_ids_rate: unsupported Kafka version (" + MANAGER
+                        + " is missing). producer.id.quota.default.rate applies to all users"),
+                lines.soFar());
     }
 
     @ParameterizedTest
@@ -249,13 +277,19 @@ class QuotaTransformerTest {
             @Override
             public java.io.InputStream getResourceAsStream(String resource) {
                 return resource.equals(user.replace('.', '/') + ".class")
-                        ? new java.io.ByteArrayInputStream(new ByteBuddy().subclass(Object.class).name(user).make().getBytes())
+                        ? new java.io.ByteArrayInputStream(new ByteBuddy()
+                                .subclass(Object.class)
+                                .name(user)
+                                .make()
+                                .getBytes())
                         : super.getResourceAsStream(resource);
             }
         };
-        assertNull(new QuotaTransformer().transform(other, MANAGER.replace('.', '/'), null, null, codeOf(MANAGER)));
-        assertEquals(List.of("Tollgate ignores the quota producer_ids_rate: unsupported Kafka version"
-                + " (kafka.server.metadata.UserEntity.user()Ljava/lang/String; is missing). producer.id.quota.default.rate applies"
-                + " to all users"), lines.soFar());
+        assertNull(new HookTransformer().transform(other, MANAGER.replace('.', '/'), null, null, codeOf(MANAGER)));
+        assertEquals(
+                List.of("Tollgate ignores the quota producer_ids_rate: unsupported Kafka version"
+                        + " (kafka.server.metadata.UserEntity.user()Ljava/lang/String; is missing)."
+                        + " producer.id.quota.default.rate applies to all users"),
+                lines.soFar());
     }
 }
