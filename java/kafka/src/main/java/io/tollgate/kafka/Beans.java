@@ -4,6 +4,7 @@ import io.tollgate.TollgateStats;
 import io.tollgate.TollgateTotals;
 import io.tollgate.kafka.AttributeBean.Metric;
 import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,37 +39,64 @@ final class Beans implements AutoCloseable {
     private static final List<Metric<TollgateStats>> STATS = List.of(
             new Metric<>("Known", "Requests whose producer ID was used within the window", TollgateStats::known),
             new Metric<>("Admitted", "New producer IDs that were charged to the quota", TollgateStats::admitted),
-            new Metric<>("Throttled", "Requests refused because the quota was used up. In mode observe: producer IDs that"
-                    + " would have been refused", TollgateStats::throttled),
-            new Metric<>("ReRecorded", "Producer IDs that were remembered again without a charge", TollgateStats::reRecorded),
-            new Metric<>("LivePids", "Producer IDs remembered now. Exact up to 64, then an estimate", TollgateStats::livePids),
-            new Metric<>("Rate", "New producer IDs per hour, measured over the last window", TollgateStats::ratePerHour),
+            new Metric<>(
+                    "Throttled",
+                    "Requests refused because the quota was used up. In mode observe: producer IDs that"
+                            + " would have been refused",
+                    TollgateStats::throttled),
+            new Metric<>(
+                    "ReRecorded",
+                    "Producer IDs that were remembered again without a charge",
+                    TollgateStats::reRecorded),
+            new Metric<>(
+                    "LivePids",
+                    "Producer IDs remembered now. Exact up to 64, then an estimate",
+                    TollgateStats::livePids),
+            new Metric<>(
+                    "Rate", "New producer IDs per hour, measured over the last window", TollgateStats::ratePerHour),
             new Metric<>("Tokens", "New producer IDs that may come at once now. NaN: no quota", TollgateStats::tokens),
             new Metric<>("Layers", "Layers of the filter. 0: the producer IDs are kept exactly", TollgateStats::layers),
             new Metric<>("Bytes", "Native memory for the remembered producer IDs", TollgateStats::bytes),
-            new Metric<>("GhostHits", "New producer IDs that had been forgotten less than a layer period before",
+            new Metric<>(
+                    "GhostHits",
+                    "New producer IDs that had been forgotten less than a layer period before",
                     TollgateStats::ghostHits),
-            new Metric<>("QuotaPerHour", "The quota, in new producer IDs per hour. NaN: no quota", TollgateStats::quotaPerHour),
+            new Metric<>(
+                    "QuotaPerHour",
+                    "The quota, in new producer IDs per hour. NaN: no quota",
+                    TollgateStats::quotaPerHour),
             new Metric<>("Fill", "How full the newest layer of the filter is, from 0 to 1", TollgateStats::fill),
-            new Metric<>("FalsePositiveRate", "Share of new producer IDs that pass as known ones, without a charge",
+            new Metric<>(
+                    "FalsePositiveRate",
+                    "Share of new producer IDs that pass as known ones, without a charge",
                     TollgateStats::falsePositiveRate));
 
-    private record UserSnapshot(TollgateStats stats, long delayed, String clients) {
-    }
+    private record UserSnapshot(TollgateStats stats, long delayed, String clients) {}
 
     private static final AttributeBean.Kind<UserSnapshot> USER = new AttributeBean.Kind<>(
-            with(STATS, UserSnapshot::stats, List.of(
-                    new Metric<>("Delayed", "Requests that waited for a token and then passed", UserSnapshot::delayed),
-                    new Metric<>("Clients", "The clients that used most of the user's new producer IDs", UserSnapshot::clients))),
+            with(
+                    STATS,
+                    UserSnapshot::stats,
+                    List.of(
+                            new Metric<>(
+                                    "Delayed",
+                                    "Requests that waited for a token and then passed",
+                                    UserSnapshot::delayed),
+                            new Metric<>(
+                                    "Clients",
+                                    "The clients that used most of the user's new producer IDs",
+                                    UserSnapshot::clients))),
             new UserSnapshot(ZERO, 0, ""));
 
     /** The metrics of a part of a snapshot, and further ones. */
     private static <T, P> List<Metric<T>> with(List<Metric<P>> ofPart, Function<T, P> part, List<Metric<T>> more) {
-        return Stream.concat(ofPart.stream().map(metric -> metric.in(part)), more.stream()).toList();
+        return Stream.concat(ofPart.stream().map(metric -> metric.in(part)), more.stream())
+                .toList();
     }
 
     private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
     private final Set<ObjectName> registered = ConcurrentHashMap.newKeySet();
+    private final List<Metric<TollgateTotals>> ofAgent = new ArrayList<>();
     private final Faults faults;
     /** The names of the users' beans begin with it. */
     private String totalsName = TOTALS;
@@ -98,28 +126,28 @@ final class Beans implements AutoCloseable {
         unregister(nameOf(user));
     }
 
-    void addTotals(CurrentMode mode, Supplier<TollgateTotals> totals, LiveQuotas quotas, DelayedRequests delayed,
-            NewTransactionalIds transactionalIds) {
-        List<Metric<TollgateTotals>> metrics = with(STATS, TollgateTotals::stats, List.of(
-                new Metric<>("Principals", "Users that are remembered now", TollgateTotals::principals),
-                new Metric<>("OverflowPrincipals", "Times that a user found no room, and so had no quota",
-                        TollgateTotals::overflowInterns),
-                new Metric<>("EvictedLayers", "Layers that were forgotten early, because memory was short",
-                        TollgateTotals::evictedLayers),
-                new Metric<>("MemoryBytes", "Native memory of the whole engine", TollgateTotals::memoryBytes),
-                new Metric<>("DefaultQuotaPerHour", "The quota of users without one of their own. NaN: no limit",
-                        all -> quotas.defaultPerHour()),
-                new Metric<>("OwnQuotas", "Users with a quota of their own", all -> quotas.users()),
-                new Metric<>("RefusedQuotas", "Users whose own quota found no room. The default quota applies to them",
-                        all -> quotas.refused()),
-                new Metric<>("Delayed", "Requests that waited for a token and then passed", all -> delayed.passed()),
-                new Metric<>("DelayedNow", "Requests that wait for a token now", all -> delayed.requests()),
-                new Metric<>("DelayedBytesNow", "Heap memory of the requests that wait for a token now", all -> delayed.bytes()),
-                new Metric<>("RefusedDelays", "Requests refused because too many were waiting already", all -> delayed.rejected()),
-                new Metric<>("UnchargedTransactionalIds", "New transactional IDs that passed over the quota, because"
-                        + " their clients cannot wait", all -> transactionalIds.uncharged()),
-                new Metric<>("Faults", "Internal errors of the agent. A request that has one passes unchecked", all -> faults.count()),
-                new Metric<>("Mode", "enforce, observe or off", all -> mode.get().word())));
+    /** Adds an attribute to the bean of the sums. Call it before {@link #addTotals}. */
+    void attribute(String name, String description, Supplier<?> value) {
+        ofAgent.add(new Metric<>(name, description, all -> value.get()));
+    }
+
+    void addTotals(Supplier<TollgateTotals> totals) {
+        List<Metric<TollgateTotals>> ofEngine = with(
+                STATS,
+                TollgateTotals::stats,
+                List.of(
+                        new Metric<>("Principals", "Users that are remembered now", TollgateTotals::principals),
+                        new Metric<>(
+                                "OverflowPrincipals",
+                                "Times that a user found no room, and so had no quota",
+                                TollgateTotals::overflowInterns),
+                        new Metric<>(
+                                "EvictedLayers",
+                                "Layers that were forgotten early, because memory was short",
+                                TollgateTotals::evictedLayers),
+                        new Metric<>("MemoryBytes", "Native memory of the whole engine", TollgateTotals::memoryBytes)));
+        List<Metric<TollgateTotals>> metrics =
+                Stream.concat(ofEngine.stream(), ofAgent.stream()).toList();
         AttributeBean<?> bean = new AttributeBean<>(new AttributeBean.Kind<>(metrics, totals.get()), totals);
         for (int instance = 2; !register(totalsName, bean); instance++) {
             totalsName = TOTALS + ",instance=" + instance;
@@ -135,7 +163,7 @@ final class Beans implements AutoCloseable {
         return totalsName;
     }
 
-    String nameOf(String user) {
+    private String nameOf(String user) {
         return totalsName + ",user=" + (PLAIN.matcher(user).matches() ? user : ObjectName.quote(user));
     }
 

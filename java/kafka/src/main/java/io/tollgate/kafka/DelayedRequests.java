@@ -39,12 +39,10 @@ import java.util.function.ObjIntConsumer;
  * current request is answered.
  */
 final class DelayedRequests implements AutoCloseable {
-    private record Delayed(Object request, String user, Client client, long producerId, int bytes, long deadlineMs) {
-    }
+    private record Delayed(Object request, String user, Client client, long producerId, int bytes, long deadlineMs) {}
 
     /** @param throttleMs 0: the request passes; otherwise it is refused */
-    private record Released(Delayed delayed, int throttleMs) {
-    }
+    private record Released(Delayed delayed, int throttleMs) {}
 
     private static final class Queue {
         private final Sender sender;
@@ -84,17 +82,23 @@ final class DelayedRequests implements AutoCloseable {
     private boolean closed;
 
     /** @param refuse answers a request, given the throttle time in milliseconds */
-    DelayedRequests(BrokerAdapter broker, ProducerIdQuota quota, Users users, ObjIntConsumer<Object> refuse, Settings settings,
-            CurrentMode mode, Faults faults) {
+    DelayedRequests(
+            Context context, BrokerAdapter broker, ProducerIdQuota quota, Users users, ObjIntConsumer<Object> refuse) {
         this.broker = broker;
         this.quota = quota;
         this.users = users;
         this.refuse = refuse;
-        this.faults = faults;
-        this.mode = mode;
-        this.maxDelayMs = settings.maxDelayMs();
-        this.maxRequests = settings.maxDelayedRequests();
-        this.maxBytes = settings.maxDelayedBytes();
+        this.faults = context.faults();
+        this.mode = context.mode();
+        this.maxDelayMs = (int) context.settings().whole(Setting.MAX_DELAY);
+        this.maxRequests = (int) context.settings().whole(Setting.MAX_DELAYED);
+        this.maxBytes = context.settings().whole(Setting.MAX_DELAYED_BYTES);
+        context.beans().attribute("Delayed", "Requests that waited for a token and then passed", this::passed);
+        context.beans().attribute("DelayedNow", "Requests that wait for a token now", this::requests);
+        context.beans()
+                .attribute("DelayedBytesNow", "Heap memory of the requests that wait for a token now", this::bytes);
+        context.beans()
+                .attribute("RefusedDelays", "Requests refused because too many were waiting already", this::rejected);
     }
 
     /** Starts the thread that releases requests, unless the settings allow no delay. */
@@ -116,7 +120,8 @@ final class DelayedRequests implements AutoCloseable {
         if (maxDelayMs == 0 || !mode.enforces() || !broker.canResubmit(request)) {
             return false;
         }
-        return enqueue(new Delayed(request, user, client, producerId, broker.sizeInBytes(request), nowMs + maxDelayMs), nowMs);
+        return enqueue(
+                new Delayed(request, user, client, producerId, broker.sizeInBytes(request), nowMs + maxDelayMs), nowMs);
     }
 
     private synchronized boolean enqueue(Delayed delayed, long nowMs) {
@@ -125,7 +130,8 @@ final class DelayedRequests implements AutoCloseable {
         }
         Sender sender = quota.sender(delayed.user, delayed.client);
         Queue queue = queues.get(sender);
-        int waitMs = quota.timeToTokenMs(delayed.user, delayed.client, queue == null ? 0 : queue.requests.size(), nowMs);
+        int waitMs =
+                quota.timeToTokenMs(delayed.user, delayed.client, queue == null ? 0 : queue.requests.size(), nowMs);
         if (waitMs == 0 || waitMs > maxDelayMs) {
             return false;
         }
@@ -152,9 +158,12 @@ final class DelayedRequests implements AutoCloseable {
         if (requests < maxRequests / 10) {
             return false;
         }
-        int ofUser = queues.values().stream().filter(queue -> queue.sender.user().equals(delayed.user))
-                .mapToInt(queue -> queue.requests.size()).sum();
-        return ofUser >= maxRequests / 10 && quota.timeToTokenMs(delayed.user, delayed.client, ofUser, nowMs) > maxDelayMs;
+        int ofUser = queues.values().stream()
+                .filter(queue -> queue.sender.user().equals(delayed.user))
+                .mapToInt(queue -> queue.requests.size())
+                .sum();
+        return ofUser >= maxRequests / 10
+                && quota.timeToTokenMs(delayed.user, delayed.client, ofUser, nowMs) > maxDelayMs;
     }
 
     /** @return true if the request waited here and was charged: it passes now */
@@ -228,7 +237,8 @@ final class DelayedRequests implements AutoCloseable {
         try {
             int waitMs = quota.timeToTokenMs(first.user, first.client, 0, nowMs);
             // Without a token charge() counts a refusal, so it has to be the last try.
-            return waitMs > 0 && nowMs < first.deadlineMs ? waitMs
+            return waitMs > 0 && nowMs < first.deadlineMs
+                    ? waitMs
                     : quota.charge(first.user, first.client, first.producerId, nowMs);
         } catch (Throwable e) {
             faults.add(e);

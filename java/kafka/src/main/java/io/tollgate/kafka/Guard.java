@@ -42,8 +42,8 @@ final class Guard implements AutoCloseable {
     private final Tollgate engine;
     private final LiveQuotas liveQuotas;
     private final CurrentMode mode;
-    private final Faults faults = new Faults();
-    private final Beans beans = new Beans(faults);
+    private final Faults faults;
+    private final Beans beans;
     private final TopClients clients = new TopClients();
     private final Users users;
     private final ThrottleLog throttles;
@@ -59,19 +59,34 @@ final class Guard implements AutoCloseable {
         this.broker = broker;
         this.engine = engine;
         this.liveQuotas = liveQuotas;
-        this.mode = new CurrentMode(settings.mode());
-        this.users = new Users(engine, beans, settings.maxUsers(), clients);
-        this.throttles = new ThrottleLog(mode, liveQuotas, clients, new RaiseCommand(broker.properties()), faults);
-        this.quota = new ProducerIdQuota(engine, settings, mode, users, clients, throttles, faults);
-        this.refused = new RefusedBatches(settings.maxThrottleMs() + RETURN_MS);
-        this.delayed = new DelayedRequests(broker, quota, users, this::refuse, settings, mode, faults);
-        this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota);
+        Context context = Context.of(settings);
+        this.mode = context.mode();
+        this.faults = context.faults();
+        this.beans = context.beans();
+        this.users = new Users(context, engine, clients);
+        this.throttles = new ThrottleLog(context, liveQuotas, clients, new RaiseCommand(broker.properties()));
+        this.quota = new ProducerIdQuota(context, engine, users, clients, throttles);
+        this.refused = new RefusedBatches(settings.whole(Setting.MAX_THROTTLE) + RETURN_MS);
+        this.delayed = new DelayedRequests(context, broker, quota, users, this::refuse);
+        this.newTransactionalIds = new NewTransactionalIds(context, broker.transactions(), quota);
         this.transactions = new TransactionGuard(broker, quota, throttles, newTransactionalIds);
-        beans.addTotals(mode, () -> engine.totals(Clock.nowMs()), liveQuotas, delayed, newTransactionalIds);
+        beans.attribute(
+                "DefaultQuotaPerHour",
+                "The quota of users without one of their own. NaN: no limit",
+                liveQuotas::defaultPerHour);
+        beans.attribute("OwnQuotas", "Users with a quota of their own", liveQuotas::users);
+        beans.attribute(
+                "RefusedQuotas",
+                "Users whose own quota found no room. The default quota applies to them",
+                liveQuotas::refused);
+        beans.attribute(
+                "Faults", "Internal errors of the agent. A request that has one passes unchecked", faults::count);
+        beans.attribute("Mode", "enforce, observe or off", () -> mode.get().word());
+        beans.addTotals(() -> engine.totals(Clock.nowMs()));
         this.scheduler = new Scheduler(this::addFault);
         scheduler.every(settings.sweepMs(), this::sweep);
         scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(Clock.nowMs()));
-        liveQuotas.onRaise(new RaiseLog(quota, throttles, faults)::raised);
+        liveQuotas.onRaise(new RaiseLog(context, quota, throttles)::raised);
         liveQuotas.attach(engine, settings);
         delayed.start();
     }
@@ -178,7 +193,7 @@ final class Guard implements AutoCloseable {
                 switch (presence(itsBatches)) {
                     case PRESENT -> quota.remember(user, producerId, nowMs);
                     case ABSENT -> chargeable.add(producerId);
-                    case NOT_LED -> { }
+                    case NOT_LED -> {}
                 }
             }
         });
@@ -222,10 +237,12 @@ final class Guard implements AutoCloseable {
         // IDs, those that the partition has are perhaps of other clients, which must not wait for
         // this request. Kafka checks their order.
         boolean isOfOne = broker.producerId(request) != BrokerAdapter.SEVERAL;
-        List<Batch> expected = broker.batches(request).stream().filter(batch -> {
-            Presence presence = broker.presence(batch);
-            return presence == Presence.ABSENT || presence == Presence.PRESENT && isOfOne;
-        }).toList();
+        List<Batch> expected = broker.batches(request).stream()
+                .filter(batch -> {
+                    Presence presence = broker.presence(batch);
+                    return presence == Presence.ABSENT || presence == Presence.PRESENT && isOfOne;
+                })
+                .toList();
         // Before the answer, because the client may send the next batch as soon as it has that.
         refused.refused(quota.sender(user, client), expected, nowMs);
         try {

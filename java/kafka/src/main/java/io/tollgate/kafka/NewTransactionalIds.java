@@ -18,17 +18,21 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Bounded: one entry for each request thread, while it handles such a request.
  */
 final class NewTransactionalIds {
-    private record Paid(String user, String transactionalId) {
-    }
+    private record Paid(String user, String transactionalId) {}
 
     private final TransactionAdapter transactions;
     private final ProducerIdQuota quota;
     private final Map<Thread, Paid> underWay = new ConcurrentHashMap<>();
     private final AtomicLong overQuota = new AtomicLong();
 
-    NewTransactionalIds(TransactionAdapter transactions, ProducerIdQuota quota) {
+    NewTransactionalIds(Context context, TransactionAdapter transactions, ProducerIdQuota quota) {
         this.transactions = transactions;
         this.quota = quota;
+        context.beans()
+                .attribute(
+                        "UnchargedTransactionalIds",
+                        "New transactional IDs that passed over the quota, because" + " their clients cannot wait",
+                        overQuota::get);
     }
 
     /** @return as {@link ProducerIdQuota#charge}; after 0, this thread must call {@link #handled} */
@@ -45,19 +49,14 @@ final class NewTransactionalIds {
      * stays new then, so the client waits when it writes.
      */
     void chargeOrCount(String user, Client client, String transactionalId, long nowMs) {
-        boolean isPaid = quota.timeToTokenMs(user, client, 0, nowMs) == 0
-                && charge(user, client, transactionalId, nowMs) == 0;
+        boolean isPaid =
+                quota.timeToTokenMs(user, client, 0, nowMs) == 0 && charge(user, client, transactionalId, nowMs) == 0;
         if (!isPaid && overQuota.getAndIncrement() == 0) {
             AgentLog.warn("Tollgate lets a new transactional ID pass over the quota of user " + user + ": the client"
                     + " at " + client.address().getHostAddress() + " looks like kafkajs, which cannot wait for it."
                     + " Let it use its transactional IDs again. Further ones are only counted"
                     + " (JMX kafka.server:type=ProducerIds, attribute UnchargedTransactionalIds)");
         }
-    }
-
-    /** New transactional IDs that passed over the quota. */
-    long uncharged() {
-        return overQuota.get();
     }
 
     /** Kafka has handled this thread's request for a producer ID, with or without success. */

@@ -16,8 +16,7 @@ import java.util.function.IntToLongFunction;
  */
 final class ProducerIdQuota {
     /** The clients that share a part of a user's quota: those at one address, or all. */
-    record Sender(String user, long source) {
-    }
+    record Sender(String user, long source) {}
 
     private final Tollgate engine;
     private final Users users;
@@ -27,15 +26,14 @@ final class ProducerIdQuota {
     private final CurrentMode mode;
     private final boolean sharedBySource;
 
-    ProducerIdQuota(Tollgate engine, Settings settings, CurrentMode mode, Users users, TopClients clients, ThrottleLog throttles,
-            Faults faults) {
+    ProducerIdQuota(Context context, Tollgate engine, Users users, TopClients clients, ThrottleLog throttles) {
         this.engine = engine;
         this.users = users;
         this.clients = clients;
         this.throttles = throttles;
-        this.faults = faults;
-        this.mode = mode;
-        this.sharedBySource = settings.source() == Source.ADDRESS;
+        this.faults = context.faults();
+        this.mode = context.mode();
+        this.sharedBySource = context.settings().source() == Source.ADDRESS;
     }
 
     /** Whether the producer ID was charged or remembered within the window. Allocates nothing. */
@@ -66,7 +64,9 @@ final class ProducerIdQuota {
             if (handle == Tollgate.OVERFLOW) {
                 return engine.remember(handle, producerId, nowMs);
             }
-            return sharedBySource ? engine.trackFrom(handle, source(client), producerId, nowMs) : engine.track(handle, producerId, nowMs);
+            return sharedBySource
+                    ? engine.trackFrom(handle, source(client), producerId, nowMs)
+                    : engine.track(handle, producerId, nowMs);
         });
         if (!Decision.isKnown(decision) && clients.add(user, producerId, client, nowMs)) {
             throttles.addFlood(user, nowMs);
@@ -91,7 +91,9 @@ final class ProducerIdQuota {
             if (handle == Tollgate.OVERFLOW) {
                 return Decision.NEW;
             }
-            return sharedBySource ? engine.awaitFrom(handle, source(client), ahead, nowMs) : engine.await(handle, ahead, nowMs);
+            return sharedBySource
+                    ? engine.awaitFrom(handle, source(client), ahead, nowMs)
+                    : engine.await(handle, ahead, nowMs);
         }));
     }
 
@@ -101,8 +103,11 @@ final class ProducerIdQuota {
         List<SourceCount> sources = engine.sources(handle, nowMs);
         long busiest = sources == null || sources.isEmpty() ? 0 : sources.get(0).source();
         int ahead = 0;
-        while (ahead < most && Decision.isNew(sharedBySource
-                ? engine.awaitFrom(handle, busiest, ahead, nowMs) : engine.await(handle, ahead, nowMs))) {
+        while (ahead < most
+                && Decision.isNew(
+                        sharedBySource
+                                ? engine.awaitFrom(handle, busiest, ahead, nowMs)
+                                : engine.await(handle, ahead, nowMs))) {
             ahead++;
         }
         return ahead;

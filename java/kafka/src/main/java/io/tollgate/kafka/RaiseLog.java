@@ -17,10 +17,10 @@ final class RaiseLog {
     private final ThrottleLog throttles;
     private final Faults faults;
 
-    RaiseLog(ProducerIdQuota quota, ThrottleLog throttles, Faults faults) {
+    RaiseLog(Context context, ProducerIdQuota quota, ThrottleLog throttles) {
         this.quota = quota;
         this.throttles = throttles;
-        this.faults = faults;
+        this.faults = context.faults();
     }
 
     /** The quota of some users has risen to {@code perHour}. Throws nothing. */

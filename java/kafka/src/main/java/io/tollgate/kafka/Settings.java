@@ -62,7 +62,8 @@ final class Settings {
     void checkChange(Settings atStart) throws Refused {
         for (Setting setting : Setting.values()) {
             if (!setting.isDynamic() && !Objects.equals(values.get(setting), atStart.values.get(setting))) {
-                throw new Refused(setting.key + " cannot be changed while the broker runs. Set it in server.properties, and restart");
+                throw new Refused(setting.key
+                        + " cannot be changed while the broker runs. Set it in server.properties, and restart");
             }
         }
     }
@@ -79,22 +80,6 @@ final class Settings {
     long sweepMs() {
         Long given = (Long) values.get(Setting.SWEEP);
         return given != null ? given : Math.max(1, windowMs() / whole(Setting.LAYERS));
-    }
-
-    int maxThrottleMs() {
-        return (int) whole(Setting.MAX_THROTTLE);
-    }
-
-    int maxDelayMs() {
-        return (int) whole(Setting.MAX_DELAY);
-    }
-
-    int maxDelayedRequests() {
-        return (int) whole(Setting.MAX_DELAYED);
-    }
-
-    long maxDelayedBytes() {
-        return whole(Setting.MAX_DELAYED_BYTES);
     }
 
     int maxUsers() {
@@ -122,16 +107,22 @@ final class Settings {
      * @throws io.tollgate.TollgateNativeException if the native library cannot be used
      */
     Tollgate engine() throws Refused {
-        TollgateConfig.Builder builder = TollgateConfig.builder().windowMs(windowMs()).layers((int) whole(Setting.LAYERS))
-                .falsePositiveRate(decimal(Setting.FALSE_POSITIVE_RATE)).maxThrottleMs(maxThrottleMs())
-                .maxPrincipals(maxUsers()).maxMemoryBytes(whole(Setting.MAX_MEMORY)).limiter(limiter());
+        TollgateConfig.Builder builder = TollgateConfig.builder()
+                .windowMs(windowMs())
+                .layers((int) whole(Setting.LAYERS))
+                .falsePositiveRate(decimal(Setting.FALSE_POSITIVE_RATE))
+                .maxThrottleMs((int) whole(Setting.MAX_THROTTLE))
+                .maxPrincipals(maxUsers())
+                .maxMemoryBytes(whole(Setting.MAX_MEMORY))
+                .limiter(limiter());
         if (defaultRate() != null) {
             builder.defaultQuota(defaultRate(), burst());
         }
         try {
             return Tollgate.create(builder.build());
         } catch (IllegalArgumentException e) {
-            throw new Refused(e.getMessage().replace("max_principals", Setting.MAX_USERS.key)
+            throw new Refused(e.getMessage()
+                    .replace("max_principals", Setting.MAX_USERS.key)
                     .replace("max_memory_bytes", Setting.MAX_MEMORY.key));
         }
     }
@@ -140,9 +131,12 @@ final class Settings {
     @Override
     public String toString() {
         String rate = values.containsKey(Setting.RATE)
-                ? "default quota " + RaiseCommand.plain(defaultRate()) + " new producer IDs per hour for each user" : "no default quota";
+                ? "default quota " + RaiseCommand.plain(defaultRate()) + " new producer IDs per hour for each user"
+                : "no default quota";
         String unusual = limiter() == Limiter.TOKEN_BUCKET ? "" : ", limiter " + Setting.word(limiter());
-        unusual += maxDelayMs() == 0 ? "" : ", requests wait up to " + maxDelayMs() + " ms for a token";
+        unusual += whole(Setting.MAX_DELAY) == 0
+                ? ""
+                : ", requests wait up to " + whole(Setting.MAX_DELAY) + " ms for a token";
         return "mode " + mode().word() + ", " + rate + unusual + ", window " + whole(Setting.WINDOW) + " s in "
                 + whole(Setting.LAYERS) + " layers";
     }
@@ -155,11 +149,13 @@ final class Settings {
         return whole(Setting.WINDOW) * 1_000;
     }
 
-    private long whole(Setting setting) {
+    /** The value of a setting that is a whole number and has a default. */
+    long whole(Setting setting) {
         return (Long) values.get(setting);
     }
 
-    private double decimal(Setting setting) {
+    /** The same for a number with a fraction. */
+    double decimal(Setting setting) {
         return (Double) values.get(setting);
     }
 
@@ -174,8 +170,10 @@ final class Settings {
     }
 
     private static String nearest(String key) {
-        return Arrays.stream(Setting.values()).map(setting -> setting.key)
-                .min(Comparator.comparingInt(name -> editDistance(key, name))).orElseThrow();
+        return Arrays.stream(Setting.values())
+                .map(setting -> setting.key)
+                .min(Comparator.comparingInt(name -> editDistance(key, name)))
+                .orElseThrow();
     }
 
     /** The Levenshtein distance. */

@@ -41,6 +41,7 @@ final class ThrottleLog {
 
         /** Requests that are in no line yet, or {@link #REMOVED}. */
         private final AtomicLong unlogged = new AtomicLong(1);
+
         private final AtomicLong nextLineMs;
         /** Since when the unlogged requests were counted. */
         private volatile long sinceMs;
@@ -88,16 +89,17 @@ final class ThrottleLog {
     private final Map<String, User> users = new ConcurrentHashMap<>();
     /** Unlogged requests of users that are not in the map. */
     private final AtomicLong othersUnlogged = new AtomicLong();
+
     private final AtomicInteger linesLeft = new AtomicInteger(LINES);
     private long minuteEndsMs = MINUTE_MS;
 
-    /** @param mode in mode observe nobody is throttled, and the lines say who would have been */
-    ThrottleLog(CurrentMode mode, LiveQuotas quotas, TopClients clients, RaiseCommand raise, Faults faults) {
-        this.mode = mode;
+    /** In mode observe nobody is throttled, and the lines say who would have been. */
+    ThrottleLog(Context context, LiveQuotas quotas, TopClients clients, RaiseCommand raise) {
+        this.mode = context.mode();
         this.quotas = quotas;
         this.clients = clients;
         this.raise = raise;
-        this.faults = faults;
+        this.faults = context.faults();
     }
 
     /** A request of the user was throttled, or would have been. */
@@ -115,8 +117,10 @@ final class ThrottleLog {
     /** One of the user's clients creates producers in a loop. Only a user without a quota needs a line. */
     void addFlood(String userName, long nowMs) {
         if (Double.isNaN(quotas.of(userName).perHour())) {
-            AgentLog.warn("Tollgate sees a flood of new producer IDs from user " + userName + ", who has no quota. It brought "
-                    + clients.describe(userName, nowMs) + ". They fill the broker's heap. Let the client keep its producers open, or set a"
+            AgentLog.warn("Tollgate sees a flood of new producer IDs from user " + userName
+                    + ", who has no quota. It brought "
+                    + clients.describe(userName, nowMs)
+                    + ". They fill the broker's heap. Let the client keep its producers open, or set a"
                     + " quota, with the agent in KAFKA_OPTS: " + raise.of(userName, FIRST_QUOTA / 2));
         }
     }
@@ -186,8 +190,7 @@ final class ThrottleLog {
 
     /** The users that may have a line, those with the most requests first. */
     private List<Map.Entry<String, User>> due(long nowMs) {
-        record Due(Map.Entry<String, User> entry, long unlogged) {
-        }
+        record Due(Map.Entry<String, User> entry, long unlogged) {}
         List<Due> due = new ArrayList<>();
         users.entrySet().forEach(entry -> {
             if (entry.getValue().mayHaveLine(nowMs)) {
@@ -214,7 +217,8 @@ final class ThrottleLog {
         LiveQuotas.InForce quota = quotas.of(userName);
         boolean isChanged = !quota.equals(user.quota);
         user.quota = quota;
-        String counted = requests == 1 ? " (1 request)" : " (" + requests + " requests in " + (overMs + 999) / 1_000 + " s)";
+        String counted =
+                requests == 1 ? " (1 request)" : " (" + requests + " requests in " + (overMs + 999) / 1_000 + " s)";
         String who = clients.describe(userName, nowMs);
         String tried = who.isEmpty() ? "" : ". It tried " + who;
         if (Double.isNaN(quota.perHour())) {
@@ -227,15 +231,17 @@ final class ThrottleLog {
             write("user " + userName + counted + tried + ". Meanwhile its quota was changed to " + terms);
         } else {
             write("user " + userName + counted + ". It exceeded its quota of " + terms + tried
-                    + ". Let the client keep its producers open, or " + (quotas.isAvailable()
-                    ? "raise the quota, with the agent in KAFKA_OPTS: " + raise.of(userName, quota.perHour())
-                    : "raise " + Setting.RATE.key + " with kafka-configs.sh --entity-type brokers"));
+                    + ". Let the client keep its producers open, or "
+                    + (quotas.isAvailable()
+                            ? "raise the quota, with the agent in KAFKA_OPTS: " + raise.of(userName, quota.perHour())
+                            : "raise " + Setting.RATE.key + " with kafka-configs.sh --entity-type brokers"));
         }
     }
 
     private void logOthers(long users, boolean hasUncountedUsers, long requests) {
         if (requests > 0) {
-            String whom = hasUncountedUsers ? "at least " + (users + 1) + " more users"
+            String whom = hasUncountedUsers
+                    ? "at least " + (users + 1) + " more users"
                     : users == 1 ? "1 more user" : users + " more users";
             write(whom + " (" + requests + " requests in the last minute)");
         }

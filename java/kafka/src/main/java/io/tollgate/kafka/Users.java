@@ -30,11 +30,10 @@ final class Users {
     private final ConcurrentHashMap<String, User> users = new ConcurrentHashMap<>();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    /** @param maxUsers the engine's {@code maxPrincipals} */
-    Users(Tollgate engine, Beans beans, int maxUsers, TopClients clients) {
+    Users(Context context, Tollgate engine, TopClients clients) {
         this.engine = engine;
-        this.beans = beans;
-        this.maxUsers = maxUsers;
+        this.beans = context.beans();
+        this.maxUsers = context.settings().maxUsers();
         this.clients = clients;
     }
 
@@ -49,9 +48,11 @@ final class Users {
         if (handle != Tollgate.OVERFLOW) {
             keep(name, handle);
         } else if (!hasWarned.getAndSet(true)) {
-            AgentLog.warn("Tollgate has no room for user " + name + ", so the user has no quota for now, like all further ones. Raise "
+            AgentLog.warn("Tollgate has no room for user " + name
+                    + ", so the user has no quota for now, like all further ones. Raise "
                     + Setting.MAX_USERS.key + " or " + Setting.MAX_MEMORY.key
-                    + ". Further times are only counted (JMX kafka.server:type=ProducerIds, attribute OverflowPrincipals)");
+                    + ". Further times are only counted (JMX kafka.server:type=ProducerIds,"
+                    + " attribute OverflowPrincipals)");
         }
         return handle;
     }
@@ -64,7 +65,10 @@ final class Users {
         } else if (users.size() < maxUsers) {
             User user = new User(handle);
             users.put(name, user);
-            beans.add(name, () -> engine.stats(user.handle, Clock.nowMs()), user.delayed::sum,
+            beans.add(
+                    name,
+                    () -> engine.stats(user.handle, Clock.nowMs()),
+                    user.delayed::sum,
                     () -> clients.describe(name, Clock.nowMs()));
         }
     }

@@ -27,12 +27,19 @@ import org.junit.jupiter.api.Test;
 class DelayedRequestsTest {
     private static final int BYTES = 100;
 
-    private final Map<String, String> properties = new HashMap<>(Map.of(Setting.RATE.key, "36000", Setting.BURST.key, "0",
-            Setting.MAX_DELAY.key, "350", Setting.SOURCE.key, "none"));
+    private final Map<String, String> properties = new HashMap<>(Map.of(
+            Setting.RATE.key,
+            "36000",
+            Setting.BURST.key,
+            "0",
+            Setting.MAX_DELAY.key,
+            "350",
+            Setting.SOURCE.key,
+            "none"));
     private final FakePartitions broker = new FakePartitions();
     private final List<Object> refused = new ArrayList<>();
-    private final Faults faults = new Faults();
-    private final Beans beans = new Beans(faults);
+    private Faults faults;
+    private Beans beans;
     private Tollgate engine;
     private ProducerIdQuota quota;
     private DelayedRequests delayed;
@@ -42,14 +49,16 @@ class DelayedRequestsTest {
         Settings settings = Settings.read(properties);
         engine = settings.engine();
         TopClients clients = new TopClients();
-        Users users = new Users(engine, beans, settings.maxUsers(), clients);
-        CurrentMode mode = new CurrentMode(settings.mode());
-        ThrottleLog throttles = new ThrottleLog(mode, new LiveQuotas(), clients, new RaiseCommand(Map.of()), faults);
-        quota = new ProducerIdQuota(engine, settings, mode, users, clients, throttles, faults);
-        delayed = new DelayedRequests(broker, quota, users, (request, throttleMs) -> {
+        Context context = Context.of(settings);
+        faults = context.faults();
+        beans = context.beans();
+        Users users = new Users(context, engine, clients);
+        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new RaiseCommand(Map.of()));
+        quota = new ProducerIdQuota(context, engine, users, clients, throttles);
+        delayed = new DelayedRequests(context, broker, quota, users, (request, throttleMs) -> {
             assertTrue(throttleMs > 0);
             refused.add(request);
-        }, settings, mode, faults);
+        });
         spend("alice", 0);
     }
 
@@ -239,7 +248,12 @@ class DelayedRequestsTest {
         engine.close();
         try (Lines lines = new Lines()) {
             assertEquals(List.of("first", "second"), passing(100), "nobody can tell whether they have a token");
-            assertTrue(lines.soFar().get(0).startsWith("Tollgate internal error. If it was in a request, that request passed unchecked"), lines.soFar().toString());
+            assertTrue(
+                    lines.soFar()
+                            .get(0)
+                            .startsWith(
+                                    "Tollgate internal error. If it was in a request, that request passed unchecked"),
+                    lines.soFar().toString());
         }
         assertEquals(2, faults.count());
         assertEquals(0, delayed.requests());
@@ -280,7 +294,9 @@ class DelayedRequestsTest {
         }
         // One token is kept for clients that brought none.
         assertTrue(charges("alice", 99, 0));
-        long added = IntStream.rangeClosed(1, 50).filter(address -> add("one of " + address, "alice", address, 0)).count();
+        long added = IntStream.rangeClosed(1, 50)
+                .filter(address -> add("one of " + address, "alice", address, 0))
+                .count();
         assertEquals(10, added);
         assertTrue(add("bob's", "bob", 1, 0));
         assertEquals(40, delayed.rejected());
@@ -310,7 +326,9 @@ class DelayedRequestsTest {
         assertEquals("first", broker.resubmitted.poll(20, TimeUnit.SECONDS));
         assertEquals("second", broker.resubmitted.poll(20, TimeUnit.SECONDS));
         Thread thread = Thread.getAllStackTraces().keySet().stream()
-                .filter(one -> one.getName().equals("tollgate-delayed-requests")).findAny().orElseThrow();
+                .filter(one -> one.getName().equals("tollgate-delayed-requests"))
+                .findAny()
+                .orElseThrow();
         assertTrue(thread.isDaemon());
         delayed.close();
         thread.join(20_000);

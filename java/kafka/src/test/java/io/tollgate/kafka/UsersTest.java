@@ -26,16 +26,17 @@ class UsersTest {
     private static final int WINDOW_MS = 60_000;
     private static final int MOST = 50;
     private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
-    private final Faults faults = new Faults();
-    private final Beans beans = new Beans(faults);
-    private final Tollgate engine = Tollgate.create(TollgateConfig.builder().windowMs(WINDOW_MS).maxPrincipals(MOST).build());
-    private final Users users = new Users(engine, beans, MOST, new TopClients());
+    private final Context context = Contexts.with(Setting.MAX_USERS, MOST);
+    private final Beans beans = context.beans();
+    private final Tollgate engine = Tollgate.create(
+            TollgateConfig.builder().windowMs(WINDOW_MS).maxPrincipals(MOST).build());
+    private final Users users = new Users(context, engine, new TopClients());
 
     @AfterEach
     void close() {
         beans.close();
         engine.close();
-        assertEquals(0, faults.count());
+        assertEquals(0, context.faults().count());
     }
 
     @Test
@@ -56,7 +57,7 @@ class UsersTest {
         for (int i = 0; i < MOST; i++) {
             users.handle("user-" + i, 0);
         }
-        ObjectName bean = new ObjectName(beans.nameOf("user-0"));
+        ObjectName bean = new ObjectName("kafka.server:type=ProducerIds,user=user-0");
         assertTrue(server.isRegistered(bean));
         engine.sweep(10 * WINDOW_MS);
         users.sweep();
@@ -86,24 +87,44 @@ class UsersTest {
     void one_call_reads_one_snapshot_and_beans_share_their_description() throws Exception {
         AtomicLong readings = new AtomicLong();
         for (String user : List.of("ann", "ben")) {
-            beans.add(user, () -> {
-                long n = readings.incrementAndGet();
-                return new TollgateStats(n, n, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
-            }, () -> 0, () -> "");
+            beans.add(
+                    user,
+                    () -> {
+                        long n = readings.incrementAndGet();
+                        return new TollgateStats(n, n, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+                    },
+                    () -> 0,
+                    () -> "");
         }
         assertEquals(0, readings.get(), "nobody has looked");
         ObjectName bean = new ObjectName("kafka.server:type=ProducerIds,user=ann");
-        String[] names = Stream.of(server.getMBeanInfo(bean).getAttributes()).map(MBeanAttributeInfo::getName).toArray(String[]::new);
+        String[] names = Stream.of(server.getMBeanInfo(bean).getAttributes())
+                .map(MBeanAttributeInfo::getName)
+                .toArray(String[]::new);
         assertEquals(15, server.getAttributes(bean, names).size());
         assertEquals(1, readings.get());
-        assertSame(server.getMBeanInfo(bean), server.getMBeanInfo(new ObjectName("kafka.server:type=ProducerIds,user=ben")));
+        assertSame(
+                server.getMBeanInfo(bean),
+                server.getMBeanInfo(new ObjectName("kafka.server:type=ProducerIds,user=ben")));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"alice", "CN=alice,OU=a b", "a*b?c", "quote\"d", "new\nline", "", "späte", "a:b=c", "tab\tbed", "50%"})
+    @ValueSource(
+            strings = {
+                "alice",
+                "CN=alice,OU=a b",
+                "a*b?c",
+                "quote\"d",
+                "new\nline",
+                "",
+                "späte",
+                "a:b=c",
+                "tab\tbed",
+                "50%"
+            })
     void names_are_quoted_as_kafka_quotes_them(String user) throws Exception {
-        assertEquals("kafka.server:type=ProducerIds,user=" + Sanitizer.jmxSanitize(user), beans.nameOf(user));
+        String name = "kafka.server:type=ProducerIds,user=" + Sanitizer.jmxSanitize(user);
         users.handle(user, 0);
-        assertTrue(server.isRegistered(new ObjectName(beans.nameOf(user))));
+        assertTrue(server.isRegistered(new ObjectName(name)));
     }
 }
