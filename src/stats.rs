@@ -3,38 +3,54 @@
 //! These structs never get another field, because programs may take them apart. A new statistic is
 //! a method of [`Engine`](crate::Engine).
 
+// scripts/generate copies the comments on the fields of Stats and Totals to C, C++ and Java. Kafka's
+// operators get only the first paragraph, with "user" for principal and "producer ID" for key.
+
 /// The counters and gauges of one principal, or in [`Totals`] of all together.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Stats {
-    /// Calls answered Known.
+    /// Calls whose key was used within the window.
+    ///
+    /// They were answered Known.
     pub known: u64,
-    /// Calls answered Admitted: new producer IDs that were charged.
+    /// New keys that were charged to the quota.
+    ///
+    /// Their calls were answered Admitted.
     pub admitted: u64,
-    /// Calls answered Throttled.
+    /// Calls refused because the quota was used up.
+    ///
+    /// They were answered Throttled.
     pub throttled: u64,
-    /// Known IDs that were recorded again in the newest layer, and IDs that `remember` recorded. If
-    /// callers race to record the same ID again, each is counted.
+    /// Keys that were recorded again, without a charge.
+    ///
+    /// These are known keys that moved to the newest layer, and keys that `remember` recorded. If
+    /// callers race to record the same key again, each is counted.
     pub re_recorded: u64,
-    /// New IDs that had expired less than a layer period ago, so they were forgotten too soon. If
-    /// this grows, use a longer window or more layers.
+    /// New keys that had been forgotten less than a layer period before.
+    ///
+    /// If this grows, use a longer window or more layers.
     pub ghost_hits: u64,
-    /// IDs remembered now. Exact up to 64, an estimate above.
+    /// Keys remembered now. Exact up to 64, an estimate above.
     pub live_pids: u64,
-    /// Live layers. A principal with up to 64 IDs needs none.
+    /// Live layers of the filter. A principal with up to 64 keys needs none.
     pub layers: u64,
-    /// Bytes held for this principal.
+    /// Bytes held for the principal and its keys.
     pub bytes: u64,
-    /// IDs in the newest layer or the exact set, as a share of its capacity. Races can bring it a
-    /// little above 1.
+    /// How full the newest layer or the exact set is, from 0 to 1. In totals, the highest of any
+    /// principal.
+    ///
+    /// Races can bring it a little above 1.
     pub fill: f64,
-    /// The share of never-seen IDs that would be called Known now, measured on the filter's bits.
-    /// In totals, the highest of any principal.
+    /// The share of new keys that would pass as known now, without a charge. In totals, the highest
+    /// of any principal.
+    ///
+    /// It is measured on the filter's bits.
     pub false_positive_rate: f64,
-    /// IDs admitted per hour, over the last window.
+    /// New keys admitted per hour, over the last window.
     pub rate_per_hour: f64,
-    /// New IDs that may come at once now. NaN without a quota, and in totals.
+    /// New keys that may come at once now. NaN without a quota, and in totals.
     pub tokens: f64,
-    /// The quota in force, in new IDs per hour. NaN without a quota, and in totals.
+    /// The quota in force, in new keys per hour. NaN without a quota, and in totals.
     pub quota_per_hour: f64,
 }
 
@@ -43,14 +59,18 @@ pub struct Stats {
 pub struct Totals {
     /// Sums over all principals. The counters include dropped ones.
     pub stats: Stats,
-    /// Principals held now, except the overflow gate.
+    /// Principals remembered now.
+    ///
+    /// The overflow gate does not count.
     pub principals: u64,
-    /// Calls of `intern` that returned the overflow gate, because there was no slot or no memory
-    /// for the name.
+    /// Times that a principal found no room.
+    ///
+    /// There was no slot or no memory for the name, so `intern` returned the overflow gate.
     pub overflow_interns: u64,
-    /// Layers that were dropped early to stay within `max_memory_bytes`.
+    /// Layers that were forgotten early to stay within `max_memory_bytes`. Their keys count as new
+    /// again.
     pub evicted_layers: u64,
-    /// Bytes held now, never more than `max_memory_bytes`.
+    /// Bytes that the whole engine holds now, never more than `max_memory_bytes`.
     pub memory_bytes: u64,
     /// Calls with a wrong time: more than a year ahead (ignored), or behind for a second (the clock
     /// was set back). If this grows, callers use different clocks or units.

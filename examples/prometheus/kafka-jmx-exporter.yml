@@ -22,178 +22,176 @@ rules:
     type: GAUGE
     help: Producer IDs that the broker holds, counted once for each partition.
 
-  # Per user.
+  # Generated from here on by scripts/generate: the rules for each user, then those for the sums.
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Known:'
     name: tollgate_user_known_requests_total
     type: COUNTER
-    help: Requests whose producer ID was known.
-    labels: &user { user: '$1$2' }
+    help: "Requests whose producer ID was used within the window."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Admitted:'
     name: tollgate_user_admitted_producer_ids_total
     type: COUNTER
-    help: New producer IDs that were charged and admitted.
-    labels: *user
+    help: "New producer IDs that were charged to the quota."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Throttled:'
     name: tollgate_user_throttled_requests_total
     type: COUNTER
-    help: Requests refused because the quota was used up; in mode observe, producer IDs that would have been.
-    labels: *user
+    help: "Requests refused because the quota was used up. In mode observe: producer IDs that would have been refused."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Delayed:'
     name: tollgate_user_delayed_requests_total
     type: COUNTER
-    help: Requests that waited for a token and then passed.
-    labels: *user
+    help: "Requests that waited for a token and then passed (producer.id.quota.max.delay.ms)."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>ReRecorded:'
     name: tollgate_user_rerecorded_producer_ids_total
     type: COUNTER
-    help: Known producer IDs that were recorded again, uncharged.
-    labels: *user
+    help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>LivePids:'
     name: tollgate_user_live_producer_ids
     type: GAUGE
-    help: Producer IDs that Tollgate remembers now.
-    labels: *user
+    help: "Producer IDs remembered now. Exact up to 64, an estimate above. A new transactional ID counts twice."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Rate:'
     name: tollgate_user_admitted_producer_ids_per_hour
     type: GAUGE
-    help: Producer IDs admitted per hour, over the last window.
-    labels: *user
+    help: "New producer IDs admitted per hour, over the last window. The quota caps it in mode observe, too."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Tokens:'
     name: tollgate_user_tokens
     type: GAUGE
-    help: New producer IDs that the user may bring at once now.
-    labels: *user
+    help: "New producer IDs that may come at once now. NaN without a quota, and in the sums."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Layers:'
     name: tollgate_user_filter_layers
     type: GAUGE
-    help: Layers of the filter.
-    labels: *user
+    help: "Live layers of the filter. A user with up to 64 producer IDs needs none."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Bytes:'
     name: tollgate_user_filter_bytes
     type: GAUGE
-    help: Native memory of the filter.
-    labels: *user
+    help: "Bytes held for the user and its producer IDs. They are outside the Java heap."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>GhostHits:'
     name: tollgate_user_ghost_producer_ids_total
     type: COUNTER
-    help: Producer IDs that came back right after they were forgotten.
-    labels: *user
+    help: "New producer IDs that had been forgotten less than a layer period before."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>QuotaPerHour:'
     name: tollgate_user_quota_producer_ids_per_hour
     type: GAUGE
-    help: The quota in force, in new producer IDs per hour.
-    labels: *user
+    help: "The quota in force, in new producer IDs per hour. NaN without a quota, and in the sums."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Fill:'
     name: tollgate_user_filter_fill_ratio
     type: GAUGE
-    help: How full the newest layer is.
-    labels: *user
+    help: "How full the newest layer or the exact set is, from 0 to 1. In the sums, the highest of any user."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>FalsePositiveRate:'
     name: tollgate_user_false_positive_ratio
     type: GAUGE
-    help: Share of new producer IDs that pass as known, uncharged.
-    labels: *user
-
-  # Sums over all users. Tokens and QuotaPerHour have no sum.
+    help: "The share of new producer IDs that would pass as known now, without a charge. In the sums, the highest of any user."
+    labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds><>Known:'
     name: tollgate_known_requests_total
     type: COUNTER
-    help: Requests whose producer ID was known.
+    help: "Requests whose producer ID was used within the window."
   - pattern: '^kafka.server<type=ProducerIds><>Admitted:'
     name: tollgate_admitted_producer_ids_total
     type: COUNTER
-    help: New producer IDs that were charged and admitted.
+    help: "New producer IDs that were charged to the quota."
   - pattern: '^kafka.server<type=ProducerIds><>Throttled:'
     name: tollgate_throttled_requests_total
     type: COUNTER
-    help: Requests refused because the quota was used up; in mode observe, producer IDs that would have been.
+    help: "Requests refused because the quota was used up. In mode observe: producer IDs that would have been refused."
   - pattern: '^kafka.server<type=ProducerIds><>Delayed:'
     name: tollgate_delayed_requests_total
     type: COUNTER
-    help: Requests that waited for a token and then passed.
+    help: "Requests that waited for a token and then passed (producer.id.quota.max.delay.ms)."
   - pattern: '^kafka.server<type=ProducerIds><>ReRecorded:'
     name: tollgate_rerecorded_producer_ids_total
     type: COUNTER
-    help: Known producer IDs that were recorded again, uncharged.
+    help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs."
   - pattern: '^kafka.server<type=ProducerIds><>LivePids:'
     name: tollgate_live_producer_ids
     type: GAUGE
-    help: Producer IDs that Tollgate remembers now.
+    help: "Producer IDs remembered now. Exact up to 64, an estimate above. A new transactional ID counts twice."
   - pattern: '^kafka.server<type=ProducerIds><>Rate:'
     name: tollgate_admitted_producer_ids_per_hour
     type: GAUGE
-    help: Producer IDs admitted per hour, over the last window.
+    help: "New producer IDs admitted per hour, over the last window. The quota caps it in mode observe, too."
   - pattern: '^kafka.server<type=ProducerIds><>Layers:'
     name: tollgate_filter_layers
     type: GAUGE
-    help: Layers of the filter.
+    help: "Live layers of the filter. A user with up to 64 producer IDs needs none."
   - pattern: '^kafka.server<type=ProducerIds><>Bytes:'
     name: tollgate_filter_bytes
     type: GAUGE
-    help: Native memory of the filter.
+    help: "Bytes held for the user and its producer IDs. They are outside the Java heap."
   - pattern: '^kafka.server<type=ProducerIds><>GhostHits:'
     name: tollgate_ghost_producer_ids_total
     type: COUNTER
-    help: Producer IDs that came back right after they were forgotten.
+    help: "New producer IDs that had been forgotten less than a layer period before."
   - pattern: '^kafka.server<type=ProducerIds><>Fill:'
     name: tollgate_filter_fill_ratio
     type: GAUGE
-    help: How full the newest layer is.
+    help: "How full the newest layer or the exact set is, from 0 to 1. In the sums, the highest of any user."
   - pattern: '^kafka.server<type=ProducerIds><>FalsePositiveRate:'
     name: tollgate_false_positive_ratio
     type: GAUGE
-    help: Share of new producer IDs that pass as known, uncharged.
+    help: "The share of new producer IDs that would pass as known now, without a charge. In the sums, the highest of any user."
   - pattern: '^kafka.server<type=ProducerIds><>Principals:'
     name: tollgate_users
     type: GAUGE
-    help: Users that Tollgate remembers now.
+    help: "Users remembered now."
   - pattern: '^kafka.server<type=ProducerIds><>OverflowPrincipals:'
     name: tollgate_overflow_lookups_total
     type: COUNTER
-    help: Lookups of users that found no room, and so have no quota.
+    help: "Times that a user found no room. It had no quota then."
   - pattern: '^kafka.server<type=ProducerIds><>EvictedLayers:'
     name: tollgate_evicted_filter_layers_total
     type: COUNTER
-    help: Filter layers dropped early because memory was full.
+    help: "Layers that were forgotten early to stay within producer.id.quota.max.memory.bytes. Their producer IDs count as new again."
   - pattern: '^kafka.server<type=ProducerIds><>MemoryBytes:'
     name: tollgate_memory_bytes
     type: GAUGE
-    help: Native memory of the engine.
+    help: "Bytes that the whole engine holds now, never more than producer.id.quota.max.memory.bytes. They are outside the Java heap."
   - pattern: '^kafka.server<type=ProducerIds><>DefaultQuotaPerHour:'
     name: tollgate_default_quota_producer_ids_per_hour
     type: GAUGE
-    help: The quota of users without their own quota, in new producer IDs per hour.
+    help: "The quota of users without one of their own. NaN: no limit."
   - pattern: '^kafka.server<type=ProducerIds><>OwnQuotas:'
     name: tollgate_own_quotas
     type: GAUGE
-    help: Users with their own quota.
+    help: "Users with a quota of their own."
   - pattern: '^kafka.server<type=ProducerIds><>RefusedQuotas:'
     name: tollgate_refused_quotas
     type: GAUGE
-    help: Users whose own quota is ignored because there is no room for it.
+    help: "Users whose own quota found no room. The default quota applies to them."
   - pattern: '^kafka.server<type=ProducerIds><>DelayedNow:'
     name: tollgate_waiting_requests
     type: GAUGE
-    help: Requests that wait for a token now.
+    help: "Requests that wait for a token now."
   - pattern: '^kafka.server<type=ProducerIds><>DelayedBytesNow:'
     name: tollgate_waiting_bytes
     type: GAUGE
-    help: Heap that waiting requests use.
+    help: "Heap memory of the requests that wait for a token now."
   - pattern: '^kafka.server<type=ProducerIds><>RefusedDelays:'
     name: tollgate_refused_delays_total
     type: COUNTER
-    help: Requests refused because too many were waiting.
+    help: "Requests refused because too many were waiting already."
   - pattern: '^kafka.server<type=ProducerIds><>UnchargedTransactionalIds:'
     name: tollgate_uncharged_transactional_ids_total
     type: COUNTER
-    help: New transactional IDs that passed over the quota, because their clients cannot wait.
+    help: "New transactional IDs that passed over the quota, because their clients cannot wait."
   - pattern: '^kafka.server<type=ProducerIds><>Faults:'
     name: tollgate_faults_total
     type: COUNTER
-    help: Internal errors of the agent. A request that has one passes without a quota check.
+    help: "Internal errors of the agent. A request that has one passes unchecked."
   - pattern: '^kafka.server<type=ProducerIds><>Mode: (.*)'
     name: tollgate_mode
     type: GAUGE
-    help: Always 1. The label has the mode.
+    help: "The mode in force: enforce, observe or off."
     labels: { mode: '$1' }
     value: 1

@@ -2,6 +2,8 @@
 //!
 //! The structs never grow: the library would write over the end of those in programs that were
 //! compiled before. So a new statistic gets a function of its own.
+//!
+//! scripts/generate writes the comments on their fields, from src/stats.rs.
 
 use super::boundary::put;
 use super::engine::tollgate_engine;
@@ -12,34 +14,36 @@ use crate::{Engine, PrincipalId, Stats, Totals};
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
 pub struct tollgate_stats {
-    /// Calls answered Known.
+    /// Calls whose key was used within the window. They were answered Known.
     pub known: u64,
-    /// IDs that were admitted: new, and charged.
+    /// New keys that were charged to the quota. Their calls were answered Admitted.
     pub admitted: u64,
-    /// Calls answered Throttled.
+    /// Calls refused because the quota was used up. They were answered Throttled.
     pub throttled: u64,
-    /// IDs that were recorded again in the newest layer, and IDs that tollgate_remember recorded.
-    /// None of them was charged.
+    /// Keys that were recorded again, without a charge. These are known keys that moved to the
+    /// newest layer, and keys that tollgate_remember recorded. If callers race to record the same
+    /// key again, each is counted.
     pub re_recorded: u64,
-    /// New IDs that the last expired layer still held, so they were forgotten too soon. If this
-    /// grows, use a longer window or more layers.
+    /// New keys that had been forgotten less than a layer period before. If this grows, use a
+    /// longer window or more layers.
     pub ghost_hits: u64,
-    /// IDs remembered now. Exact up to 64, an estimate above.
+    /// Keys remembered now. Exact up to 64, an estimate above.
     pub live_pids: u64,
-    /// Layers held now. A principal with up to 64 IDs needs none.
+    /// Live layers of the filter. A principal with up to 64 keys needs none.
     pub layers: u64,
-    /// Memory held for this principal, in bytes.
+    /// Bytes held for the principal and its keys.
     pub bytes: u64,
-    /// IDs in the newest layer, as a share of its capacity.
+    /// How full the newest layer or the exact set is, from 0 to 1. In totals, the highest of any
+    /// principal. Races can bring it a little above 1.
     pub fill: f64,
-    /// The estimated share of never-seen IDs that would be called Known. In totals, the highest of
-    /// any principal.
+    /// The share of new keys that would pass as known now, without a charge. In totals, the highest
+    /// of any principal. It is measured on the filter's bits.
     pub false_positive_rate: f64,
-    /// New IDs admitted per hour, over the last window.
+    /// New keys admitted per hour, over the last window.
     pub rate_per_hour: f64,
-    /// New IDs that may come at once now. NaN without a quota, and in totals.
+    /// New keys that may come at once now. NaN without a quota, and in totals.
     pub tokens: f64,
-    /// The quota in new IDs per hour. NaN without a quota, and in totals.
+    /// The quota in force, in new keys per hour. NaN without a quota, and in totals.
     pub quota_per_hour: f64,
 }
 
@@ -47,16 +51,17 @@ pub struct tollgate_stats {
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
 pub struct tollgate_totals {
-    /// Sums over all principals. The counts include dropped principals.
+    /// Sums over all principals. The counters include dropped ones.
     pub stats: tollgate_stats,
-    /// Principals held now.
+    /// Principals remembered now. The overflow gate does not count.
     pub principals: u64,
-    /// Calls of tollgate_intern that returned the overflow gate, because there was no room for the
-    /// name.
+    /// Times that a principal found no room. There was no slot or no memory for the name, so
+    /// tollgate_intern returned the overflow gate.
     pub overflow_interns: u64,
-    /// Layers that were dropped early to stay under max_memory_bytes.
+    /// Layers that were forgotten early to stay within max_memory_bytes. Their keys count as new
+    /// again.
     pub evicted_layers: u64,
-    /// Memory held now, in bytes.
+    /// Bytes that the whole engine holds now, never more than max_memory_bytes.
     pub memory_bytes: u64,
     /// Calls with a wrong time: more than a year ahead (ignored), or behind for a second (the clock
     /// was set back). If this grows, callers use different clocks or units.

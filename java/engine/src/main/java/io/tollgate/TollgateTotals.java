@@ -1,23 +1,29 @@
 package io.tollgate;
 
+// scripts/generate writes the comments on the components, from src/stats.rs.
 /**
  * The engine's counts for all principals together.
  *
- * @param stats the sums over all principals; the counts include dropped ones
- * @param principals live principals
- * @param overflowInterns calls of {@link Tollgate#intern} that found no room below
- *     {@code maxPrincipals}
- * @param evictedLayers layers that were dropped early to stay below {@code maxMemoryBytes}
- * @param memoryBytes memory in use
- * @param timeJumps wrong times. A time that is more than a year ahead is ignored. If times are
- *     behind for a second, the clock counts as set back. If this grows, callers use different
- *     clocks or units
+ * @param stats Sums over all principals. The counters include dropped ones.
+ * @param principals Principals remembered now. The overflow gate does not count.
+ * @param overflowInterns Times that a principal found no room. There was no slot or no memory for
+ *     the name, so {@code intern} returned the overflow gate.
+ * @param evictedLayers Layers that were forgotten early to stay within {@code maxMemoryBytes}.
+ *     Their keys count as new again.
+ * @param memoryBytes Bytes that the whole engine holds now, never more than {@code maxMemoryBytes}.
+ * @param timeJumps Calls with a wrong time: more than a year ahead (ignored), or behind for a
+ *     second (the clock was set back). If this grows, callers use different clocks or units.
  */
-public record TollgateTotals(TollgateStats stats, long principals, long overflowInterns, long evictedLayers,
-        long memoryBytes, long timeJumps) {
+public record TollgateTotals(
+        TollgateStats stats,
+        long principals,
+        long overflowInterns,
+        long evictedLayers,
+        long memoryBytes,
+        long timeJumps) {
     /** An old form, without {@code timeJumps}, which is 0. */
-    public TollgateTotals(TollgateStats stats, long principals, long overflowInterns, long evictedLayers,
-            long memoryBytes) {
+    public TollgateTotals(
+            TollgateStats stats, long principals, long overflowInterns, long evictedLayers, long memoryBytes) {
         this(stats, principals, overflowInterns, evictedLayers, memoryBytes, 0);
     }
 }

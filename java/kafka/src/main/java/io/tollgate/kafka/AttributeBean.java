@@ -1,7 +1,10 @@
 package io.tollgate.kafka;
 
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -21,25 +24,49 @@ import javax.management.MBeanOperationInfo;
  */
 final class AttributeBean<T> implements DynamicMBean {
     /** An attribute, and how to read it from a snapshot. */
-    record Metric<T>(String name, String description, Function<T, Object> read) {
+    record Metric<T>(String name, Function<T, Object> read) {
         /** The same attribute, read from a snapshot of which the other one is a part. */
         <S> Metric<S> in(Function<S, T> part) {
-            return new Metric<>(name, description, part.andThen(read));
+            return new Metric<>(name, part.andThen(read));
         }
     }
 
     /** The attributes that beans have in common. */
     static final class Kind<T> {
+        private static final Properties EXPLANATIONS = explanations();
+
         private final Map<String, Metric<T>> metrics;
         private final MBeanInfo info;
 
         /** @param example any snapshot, for the types of its values */
         Kind(List<Metric<T>> metrics, T example) {
             this.metrics = metrics.stream().collect(Collectors.toMap(Metric::name, metric -> metric));
-            MBeanAttributeInfo[] infos = metrics.stream().map(metric -> new MBeanAttributeInfo(metric.name(),
-                    typeOf(metric.read().apply(example)), metric.description(), true, false, false)).toArray(MBeanAttributeInfo[]::new);
-            this.info = new MBeanInfo(AttributeBean.class.getName(), "Producer IDs, counted by Tollgate", infos, null,
-                    new MBeanOperationInfo[0], null);
+            MBeanAttributeInfo[] infos = metrics.stream()
+                    .map(metric -> new MBeanAttributeInfo(
+                            metric.name(),
+                            typeOf(metric.read().apply(example)),
+                            EXPLANATIONS.getProperty(metric.name() + ".help"),
+                            true,
+                            false,
+                            false))
+                    .toArray(MBeanAttributeInfo[]::new);
+            this.info = new MBeanInfo(
+                    AttributeBean.class.getName(),
+                    "Producer IDs, counted by Tollgate",
+                    infos,
+                    null,
+                    new MBeanOperationInfo[0],
+                    null);
+        }
+
+        private static Properties explanations() {
+            Properties all = new Properties();
+            try (InputStream file = Kind.class.getResourceAsStream("/io/tollgate/kafka/attributes.properties")) {
+                all.load(file);
+            } catch (IOException | RuntimeException e) {
+                AgentLog.error("Tollgate's JMX attributes have no descriptions. Please report this error", e);
+            }
+            return all;
         }
 
         private static String typeOf(Object value) {

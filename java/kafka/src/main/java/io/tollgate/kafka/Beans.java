@@ -37,39 +37,19 @@ final class Beans implements AutoCloseable {
     private static final Pattern PLAIN = Pattern.compile("[\\w-%\\. \t]*");
 
     private static final List<Metric<TollgateStats>> STATS = List.of(
-            new Metric<>("Known", "Requests whose producer ID was used within the window", TollgateStats::known),
-            new Metric<>("Admitted", "New producer IDs that were charged to the quota", TollgateStats::admitted),
-            new Metric<>(
-                    "Throttled",
-                    "Requests refused because the quota was used up. In mode observe: producer IDs that"
-                            + " would have been refused",
-                    TollgateStats::throttled),
-            new Metric<>(
-                    "ReRecorded",
-                    "Producer IDs that were remembered again without a charge",
-                    TollgateStats::reRecorded),
-            new Metric<>(
-                    "LivePids",
-                    "Producer IDs remembered now. Exact up to 64, then an estimate",
-                    TollgateStats::livePids),
-            new Metric<>(
-                    "Rate", "New producer IDs per hour, measured over the last window", TollgateStats::ratePerHour),
-            new Metric<>("Tokens", "New producer IDs that may come at once now. NaN: no quota", TollgateStats::tokens),
-            new Metric<>("Layers", "Layers of the filter. 0: the producer IDs are kept exactly", TollgateStats::layers),
-            new Metric<>("Bytes", "Native memory for the remembered producer IDs", TollgateStats::bytes),
-            new Metric<>(
-                    "GhostHits",
-                    "New producer IDs that had been forgotten less than a layer period before",
-                    TollgateStats::ghostHits),
-            new Metric<>(
-                    "QuotaPerHour",
-                    "The quota, in new producer IDs per hour. NaN: no quota",
-                    TollgateStats::quotaPerHour),
-            new Metric<>("Fill", "How full the newest layer of the filter is, from 0 to 1", TollgateStats::fill),
-            new Metric<>(
-                    "FalsePositiveRate",
-                    "Share of new producer IDs that pass as known ones, without a charge",
-                    TollgateStats::falsePositiveRate));
+            new Metric<>("Known", TollgateStats::known),
+            new Metric<>("Admitted", TollgateStats::admitted),
+            new Metric<>("Throttled", TollgateStats::throttled),
+            new Metric<>("ReRecorded", TollgateStats::reRecorded),
+            new Metric<>("LivePids", TollgateStats::livePids),
+            new Metric<>("Rate", TollgateStats::ratePerHour),
+            new Metric<>("Tokens", TollgateStats::tokens),
+            new Metric<>("Layers", TollgateStats::layers),
+            new Metric<>("Bytes", TollgateStats::bytes),
+            new Metric<>("GhostHits", TollgateStats::ghostHits),
+            new Metric<>("QuotaPerHour", TollgateStats::quotaPerHour),
+            new Metric<>("Fill", TollgateStats::fill),
+            new Metric<>("FalsePositiveRate", TollgateStats::falsePositiveRate));
 
     private record UserSnapshot(TollgateStats stats, long delayed, String clients) {}
 
@@ -78,14 +58,8 @@ final class Beans implements AutoCloseable {
                     STATS,
                     UserSnapshot::stats,
                     List.of(
-                            new Metric<>(
-                                    "Delayed",
-                                    "Requests that waited for a token and then passed",
-                                    UserSnapshot::delayed),
-                            new Metric<>(
-                                    "Clients",
-                                    "The clients that used most of the user's new producer IDs",
-                                    UserSnapshot::clients))),
+                            new Metric<>("Delayed", UserSnapshot::delayed),
+                            new Metric<>("Clients", UserSnapshot::clients))),
             new UserSnapshot(ZERO, 0, ""));
 
     /** The metrics of a part of a snapshot, and further ones. */
@@ -126,9 +100,14 @@ final class Beans implements AutoCloseable {
         unregister(nameOf(user));
     }
 
-    /** Adds an attribute to the bean of the sums. Call it before {@link #addTotals}. */
-    void attribute(String name, String description, Supplier<?> value) {
-        ofAgent.add(new Metric<>(name, description, all -> value.get()));
+    /**
+     * Adds an attribute to the bean of the sums. Call it before {@link #addTotals}.
+     *
+     * @param name has an entry in attributes.properties
+     * @param value gives a Long, a Double or a String
+     */
+    void attribute(String name, Supplier<?> value) {
+        ofAgent.add(new Metric<>(name, all -> value.get()));
     }
 
     void addTotals(Supplier<TollgateTotals> totals) {
@@ -136,16 +115,10 @@ final class Beans implements AutoCloseable {
                 STATS,
                 TollgateTotals::stats,
                 List.of(
-                        new Metric<>("Principals", "Users that are remembered now", TollgateTotals::principals),
-                        new Metric<>(
-                                "OverflowPrincipals",
-                                "Times that a user found no room, and so had no quota",
-                                TollgateTotals::overflowInterns),
-                        new Metric<>(
-                                "EvictedLayers",
-                                "Layers that were forgotten early, because memory was short",
-                                TollgateTotals::evictedLayers),
-                        new Metric<>("MemoryBytes", "Native memory of the whole engine", TollgateTotals::memoryBytes)));
+                        new Metric<>("Principals", TollgateTotals::principals),
+                        new Metric<>("OverflowPrincipals", TollgateTotals::overflowInterns),
+                        new Metric<>("EvictedLayers", TollgateTotals::evictedLayers),
+                        new Metric<>("MemoryBytes", TollgateTotals::memoryBytes)));
         List<Metric<TollgateTotals>> metrics =
                 Stream.concat(ofEngine.stream(), ofAgent.stream()).toList();
         AttributeBean<?> bean = new AttributeBean<>(new AttributeBean.Kind<>(metrics, totals.get()), totals);

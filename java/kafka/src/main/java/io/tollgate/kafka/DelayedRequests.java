@@ -93,12 +93,10 @@ final class DelayedRequests implements AutoCloseable {
         this.maxDelayMs = (int) context.settings().whole(Setting.MAX_DELAY);
         this.maxRequests = (int) context.settings().whole(Setting.MAX_DELAYED);
         this.maxBytes = context.settings().whole(Setting.MAX_DELAYED_BYTES);
-        context.beans().attribute("Delayed", "Requests that waited for a token and then passed", this::passed);
-        context.beans().attribute("DelayedNow", "Requests that wait for a token now", this::requests);
-        context.beans()
-                .attribute("DelayedBytesNow", "Heap memory of the requests that wait for a token now", this::bytes);
-        context.beans()
-                .attribute("RefusedDelays", "Requests refused because too many were waiting already", this::rejected);
+        context.beans().attribute("Delayed", this::passed);
+        context.beans().attribute("DelayedNow", this::requests);
+        context.beans().attribute("DelayedBytesNow", this::bytes);
+        context.beans().attribute("RefusedDelays", this::rejected);
     }
 
     /** Starts the thread that releases requests, unless the settings allow no delay. */

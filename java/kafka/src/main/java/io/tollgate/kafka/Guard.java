@@ -70,18 +70,11 @@ final class Guard implements AutoCloseable {
         this.delayed = new DelayedRequests(context, broker, quota, users, this::refuse);
         this.newTransactionalIds = new NewTransactionalIds(context, broker.transactions(), quota);
         this.transactions = new TransactionGuard(broker, quota, throttles, newTransactionalIds);
-        beans.attribute(
-                "DefaultQuotaPerHour",
-                "The quota of users without one of their own. NaN: no limit",
-                liveQuotas::defaultPerHour);
-        beans.attribute("OwnQuotas", "Users with a quota of their own", liveQuotas::users);
-        beans.attribute(
-                "RefusedQuotas",
-                "Users whose own quota found no room. The default quota applies to them",
-                liveQuotas::refused);
-        beans.attribute(
-                "Faults", "Internal errors of the agent. A request that has one passes unchecked", faults::count);
-        beans.attribute("Mode", "enforce, observe or off", () -> mode.get().word());
+        beans.attribute("DefaultQuotaPerHour", liveQuotas::defaultPerHour);
+        beans.attribute("OwnQuotas", liveQuotas::users);
+        beans.attribute("RefusedQuotas", liveQuotas::refused);
+        beans.attribute("Faults", faults::count);
+        beans.attribute("Mode", () -> mode.get().word());
         beans.addTotals(() -> engine.totals(Clock.nowMs()));
         this.scheduler = new Scheduler(this::addFault);
         scheduler.every(settings.sweepMs(), this::sweep);

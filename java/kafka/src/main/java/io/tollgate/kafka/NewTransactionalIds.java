@@ -28,11 +28,7 @@ final class NewTransactionalIds {
     NewTransactionalIds(Context context, TransactionAdapter transactions, ProducerIdQuota quota) {
         this.transactions = transactions;
         this.quota = quota;
-        context.beans()
-                .attribute(
-                        "UnchargedTransactionalIds",
-                        "New transactional IDs that passed over the quota, because" + " their clients cannot wait",
-                        overQuota::get);
+        context.beans().attribute("UnchargedTransactionalIds", overQuota::get);
     }
 
     /** @return as {@link ProducerIdQuota#charge}; after 0, this thread must call {@link #handled} */
