@@ -1,5 +1,6 @@
 package io.tollgate.kafka;
 
+import io.tollgate.Tollgate;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
@@ -60,7 +61,9 @@ public final class BrokerHook {
             if (!HookTransformer.checkHooks(apis.getClass().getClassLoader(), broker.properties())) {
                 liveQuotas.setUnavailable();
             }
-            Guard guard = new Guard(broker, settings.engine(), settings, liveQuotas);
+            Tollgate engine = settings.engine();
+            UserRoom.warnIfShort(settings);
+            Guard guard = new Guard(broker, engine, settings, liveQuotas);
             brokers = Stream.concat(Arrays.stream(brokers), Stream.of(new Guarded(apis, quotaManagers, guard)))
                     .toArray(Guarded[]::new);
             AgentLog.info("Tollgate guards this broker: " + settings

@@ -141,7 +141,7 @@ final class Settings {
                 + whole(Setting.LAYERS) + " layers";
     }
 
-    private Limiter limiter() {
+    Limiter limiter() {
         return (Limiter) values.get(Setting.LIMITER);
     }
 

@@ -44,15 +44,25 @@ class BrokerHookTest {
     /** @param managers stands for the broker's QuotaManagers */
     private record Broker(KafkaApis apis, Object managers) {
         static Broker of(Class<?> apis, int number, Map<String, String> more) throws ReflectiveOperationException {
-            Map<String, String> properties = new HashMap<>(Map.of("process.roles", "broker", "node.id", Integer.toString(number),
-                    "controller.quorum.voters", "1000@localhost:9093", "controller.listener.names", "CONTROLLER",
-                    Setting.RATE.key, Integer.toString(number)));
+            Map<String, String> properties = new HashMap<>(Map.of(
+                    "process.roles",
+                    "broker",
+                    "node.id",
+                    Integer.toString(number),
+                    "controller.quorum.voters",
+                    "1000@localhost:9093",
+                    "controller.listener.names",
+                    "CONTROLLER",
+                    Setting.RATE.key,
+                    Integer.toString(number)));
             properties.putAll(more);
             Constructor<?> constructor = apis.getConstructors()[0];
             Object[] arguments = new Object[constructor.getParameterCount()];
             for (int i = 0; i < arguments.length; i++) {
                 Class<?> type = constructor.getParameterTypes()[i];
-                arguments[i] = type == int.class ? (Object) number : type == KafkaConfig.class ? KafkaConfig.fromProps(asProperties(properties)) : null;
+                arguments[i] = type == int.class
+                        ? (Object) number
+                        : type == KafkaConfig.class ? KafkaConfig.fromProps(asProperties(properties)) : null;
             }
             return new Broker((KafkaApis) constructor.newInstance(arguments), new Object());
         }
@@ -72,7 +82,8 @@ class BrokerHookTest {
         }
 
         void quota(String user, double perHour) {
-            assertTrue(QuotaHook.interceptChange(managers, new UserEntity(user), LiveQuotas.KEY, Option.apply((Object) perHour)));
+            assertTrue(QuotaHook.interceptChange(
+                    managers, new UserEntity(user), LiveQuotas.KEY, Option.apply((Object) perHour)));
         }
     }
 
@@ -107,23 +118,41 @@ class BrokerHookTest {
 
     /** A subclass of the real KafkaApis with its constructor, as forks of Kafka have it. */
     private static Class<?> fork(String overridden) {
-        return new ByteBuddy().subclass(KafkaApis.class, ConstructorStrategy.Default.IMITATE_SUPER_CLASS_OPENING)
-                .name("fork.ForkedApis").method(ElementMatchers.named(overridden)).intercept(StubMethod.INSTANCE)
-                .make().load(KafkaApis.class.getClassLoader()).getLoaded();
+        return new ByteBuddy()
+                .subclass(KafkaApis.class, ConstructorStrategy.Default.IMITATE_SUPER_CLASS_OPENING)
+                .name("fork.ForkedApis")
+                .method(ElementMatchers.named(overridden))
+                .intercept(StubMethod.INSTANCE)
+                .make()
+                .load(KafkaApis.class.getClassLoader())
+                .getLoaded();
     }
 
     @Test
     void a_fork_with_its_own_produce_handler_is_disabled_with_one_line() throws Exception {
         broker(fork("handleProduceRequest"), 1, Map.of()).start();
         assertEquals(Map.of(), guarded());
-        assertEquals(List.of("Tollgate is disabled, so producer ID quotas are not enforced on this broker: unsupported fork of Kafka,"
-                + " which handles produce requests in fork.ForkedApis"), lines.soFar());
+        assertEquals(
+                List.of("Tollgate is disabled, so producer ID quotas are not enforced on this broker:"
+                        + " unsupported fork of Kafka, which handles produce requests in fork.ForkedApis"),
+                lines.soFar());
     }
 
     @Test
     void a_fork_that_keeps_kafkas_produce_handler_is_guarded() throws Exception {
         broker(fork("handleFetchRequest"), 1, Map.of()).start();
         assertEquals(Map.of(1, FIRST), guarded());
+    }
+
+    @Test
+    void a_broker_with_too_little_memory_for_its_users_is_guarded_and_warns() throws Exception {
+        broker(1, Map.of(Setting.MAX_USERS.key, "100000")).start();
+        assertEquals(Map.of(1, FIRST), guarded());
+        assertEquals(
+                1,
+                lines.soFar().stream()
+                        .filter(line -> line.startsWith("Tollgate has memory for"))
+                        .count());
     }
 
     /** With ZooKeeper and control.plane.listener.name, a broker has a second one. */
@@ -179,7 +208,8 @@ class BrokerHookTest {
             together(brokers, Broker::start);
             assertEquals(Set.of(1, 2, 3, 4, 5, 6, 7, 8), guarded().keySet());
             Set<String> names = new TreeSet<>(Set.of(FIRST));
-            IntStream.rangeClosed(2, 8).forEach(instance -> names.add("kafka.server:instance=" + instance + ",type=ProducerIds"));
+            IntStream.rangeClosed(2, 8)
+                    .forEach(instance -> names.add("kafka.server:instance=" + instance + ",type=ProducerIds"));
             assertEquals(names, new TreeSet<>(guarded().values()));
             together(brokers, Broker::stop);
             assertEquals(Map.of(), guarded());
@@ -223,19 +253,26 @@ class BrokerHookTest {
         one.quota("alice", 5);
         assertEquals(1L, attribute(1, "OwnQuotas"));
         for (Broker unguarded : List.of(off, wrong)) {
-            assertEquals(false, QuotaHook.interceptChange(unguarded.managers, new UserEntity("alice"), LiveQuotas.KEY, Option.apply((Object) 5.0)),
+            assertEquals(
+                    false,
+                    QuotaHook.interceptChange(
+                            unguarded.managers, new UserEntity("alice"), LiveQuotas.KEY, Option.apply((Object) 5.0)),
                     "Kafka says itself that it ignores the key");
         }
-        assertEquals(List.of("Tollgate is off: producer.id.quota.mode = off; node.id = 2",
-                "Tollgate is disabled, so producer ID quotas are not enforced on this broker: producer.id.quota.cache.layer.count = 0:"
-                + " must be 3 to 64 (layers); node.id = 3"), lines.soFar().stream().filter(line -> line.contains("node.id")).toList());
+        assertEquals(
+                List.of(
+                        "Tollgate is off: producer.id.quota.mode = off; node.id = 2",
+                        "Tollgate is disabled, so producer ID quotas are not enforced on this broker:"
+                                + " producer.id.quota.cache.layer.count = 0: must be 3 to 64 (layers); node.id = 3"),
+                lines.soFar().stream().filter(line -> line.contains("node.id")).toList());
     }
 
     /** Nothing tells the agent when a controller closes, so the collector must free its quotas. */
     @Test
     void the_quotas_of_a_closed_controller_are_freed() throws Exception {
         Object managers = new Object();
-        assertTrue(QuotaHook.interceptChange(managers, new UserEntity("alice"), LiveQuotas.KEY, Option.apply((Object) 5.0)));
+        assertTrue(QuotaHook.interceptChange(
+                managers, new UserEntity("alice"), LiveQuotas.KEY, Option.apply((Object) 5.0)));
         WeakReference<LiveQuotas> quotas = new WeakReference<>(QuotaHook.of(managers));
         managers = null;
         long deadline = System.nanoTime() + 60_000_000_000L;
