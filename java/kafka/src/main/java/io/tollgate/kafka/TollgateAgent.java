@@ -1,6 +1,8 @@
 package io.tollgate.kafka;
 
 import io.tollgate.Tollgate;
+import io.tollgate.kafka.hooks.HookTransformer;
+import io.tollgate.kafka.log.AgentLog;
 import java.lang.instrument.Instrumentation;
 import java.util.concurrent.atomic.AtomicBoolean;
 

@@ -13,9 +13,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
-import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -33,16 +33,28 @@ class KnownRequestIT {
         classPath.add(BuildTree.agentJar());
         classPath.add(BuildTree.agentTests());
         // -Xbatch, because what is inlined must not depend on when the compiler gets a processor.
-        Process process = new ProcessBuilder(version.java().resolve("bin/java").toString(), "-Xmx256m", "-Xbatch", "-cp",
-                classPath.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator)),
-                "io.tollgate.kafka.KnownRequestMain", HexFormat.of().formatHex(request()))
-                .redirectError(ProcessBuilder.Redirect.DISCARD).start();
-        List<String> printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).lines().toList();
-        assertEquals(List.of("generation Kafka " + version.generation(),
-                "user alice, client apache-kafka-java 4.4.0",
-                "batches [Batch[topic=t, partition=0, producerId=7, sequence=0, records=1], Batch[topic=t, partition=2, producerId=7, sequence=41, records=1]]",
-                "known in all calls but 1",
-                "bytes allocated per 10 calls 0"), printed);
+        Process process = new ProcessBuilder(
+                        version.java().resolve("bin/java").toString(),
+                        "-Xmx256m",
+                        "-Xbatch",
+                        "-cp",
+                        classPath.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator)),
+                        "io.tollgate.kafka.hooks.KnownRequestMain",
+                        HexFormat.of().formatHex(request()))
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start();
+        List<String> printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                .lines()
+                .toList();
+        assertEquals(
+                List.of(
+                        "generation Kafka " + version.generation(),
+                        "user alice, client apache-kafka-java 4.4.0",
+                        "batches [Batch[topic=t, partition=0, producerId=7, sequence=0, records=1], Batch[topic=t,"
+                                + " partition=2, producerId=7, sequence=41, records=1]]",
+                        "known in all calls but 1",
+                        "bytes allocated per 10 calls 0"),
+                printed);
         assertEquals(0, process.waitFor());
     }
 
@@ -61,7 +73,8 @@ class KnownRequestIT {
         data.topicData().add(topic);
         // Every Kafka version supports this one.
         short version = 9;
-        ByteBuffer buffer = new ProduceRequest(data, version).serializeWithHeader(new RequestHeader(ApiKeys.PRODUCE, version, "client", 1));
+        ByteBuffer buffer = new ProduceRequest(data, version)
+                .serializeWithHeader(new RequestHeader(ApiKeys.PRODUCE, version, "client", 1));
         byte[] bytes = new byte[buffer.remaining()];
         buffer.get(bytes);
         return bytes;

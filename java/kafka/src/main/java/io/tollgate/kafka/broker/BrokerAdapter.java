@@ -1,0 +1,91 @@
+package io.tollgate.kafka.broker;
+
+import io.tollgate.kafka.config.Settings;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Everything that the agent needs from one broker, without a Kafka type. A request is the object
+ * that KafkaApis was called with. Every method may throw anything; Kafka alone then handles the
+ * request.
+ */
+public interface BrokerAdapter {
+    /** No batch of the request has a producer ID. */
+    long NONE = -1;
+    /**
+     * The batches of the request have several producer IDs. Only kafka-clients up to 2.4 does that,
+     * after batches have expired.
+     */
+    long SEVERAL = -2;
+
+    /** What a partition knows of a producer ID. */
+    enum Presence {
+        /**
+         * This broker does not lead the partition, or has no such topic. Kafka refuses the batch.
+         */
+        NOT_LED,
+        /** The partition has no state for it. A batch would add some to the broker's heap. */
+        ABSENT,
+        /** The partition has state for it, so a further batch costs nothing. */
+        PRESENT
+    }
+
+    /** The broker's properties as they were given, unknown keys included. */
+    Map<String, ?> properties();
+
+    /**
+     * Calls {@code changed} each time that an operator changes the agent's settings.
+     *
+     * @param atStart the settings that this broker started with
+     */
+    void listen(Settings atStart, Consumer<Settings> changed);
+
+    /** The user's name, as in Kafka's own quotas. */
+    String user(Object request);
+
+    Client client(Object request);
+
+    /** The version of the request's format: the newest that both the client and the broker know. */
+    int version(Object request);
+
+    int sizeInBytes(Object request);
+
+    /**
+     * The one producer ID of a produce request, {@link #NONE}, or {@link #SEVERAL}. Allocates
+     * nothing.
+     */
+    long producerId(Object request);
+
+    /** The batches of a produce request that have a producer ID. */
+    List<Batch> batches(Object request);
+
+    /**
+     * Looks into the producer state of the batch's partition. Takes the log's lock, so the caller
+     * must hold no lock of its own.
+     */
+    Presence presence(Batch batch);
+
+    /**
+     * Whether the request can be left unanswered now and be handled later, see {@link #resubmit}.
+     */
+    boolean canResubmit(Object request);
+
+    /**
+     * Gives a request back to the broker, which handles it as if it had just come. Blocks until the
+     * thread that handled it first is done with it, and while the broker's queue is full.
+     */
+    void resubmit(Object request) throws InterruptedException;
+
+    /**
+     * Answers a produce request with one error for each partition, and throttles its connection, as
+     * Kafka does for its own quotas. With acks=0 the client expects no answer, and the connection
+     * is closed. If this throws, the request has not been answered.
+     *
+     * @param throttleMs 0: the client may send again at once
+     */
+    void refuse(Object request, short errorCode, String message, int throttleMs);
+
+    /** The broker's transaction coordinator. */
+    TransactionAdapter transactions();
+}

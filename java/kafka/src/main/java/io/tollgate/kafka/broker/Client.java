@@ -1,0 +1,15 @@
+package io.tollgate.kafka.broker;
+
+import java.net.InetAddress;
+
+/**
+ * The client that sent a request.
+ *
+ * @param id its client.id
+ * @param software the name that its library sends, or {@link #UNKNOWN}
+ * @param version the version that its library sends, or {@link #UNKNOWN}
+ */
+public record Client(InetAddress address, String id, String software, String version) {
+    /** What Kafka fills in for a library that sends no name and version. */
+    public static final String UNKNOWN = "unknown";
+}

@@ -1,0 +1,267 @@
+package io.tollgate.kafka.broker;
+
+import io.tollgate.kafka.compat.Acls;
+import io.tollgate.kafka.compat.Logs;
+import io.tollgate.kafka.compat.Quotas;
+import io.tollgate.kafka.compat.Records;
+import io.tollgate.kafka.compat.Requests;
+import io.tollgate.kafka.compat.TopicIds;
+import io.tollgate.kafka.config.Settings;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import kafka.cluster.Partition;
+import kafka.server.KafkaApis;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ProduceRequest;
+import org.apache.kafka.common.requests.ProduceResponse;
+import org.apache.kafka.common.requests.RequestContext;
+import scala.Option;
+
+/**
+ * A Kafka broker of any supported version. The calls in this class are the same in all of them. The
+ * calls that differ are behind the interfaces that a {@link Generation} puts together.
+ */
+final class KafkaAdapter implements BrokerAdapter {
+    // The header of a record batch in message format v2, the only one with a producer ID.
+    private static final int MAGIC_OFFSET = 16;
+    private static final int PRODUCER_ID_OFFSET = 43;
+    private static final int BASE_SEQUENCE_OFFSET = 53;
+    private static final int RECORDS_COUNT_OFFSET = 57;
+    private static final int HEADER_BYTES = 61;
+    private static final byte MAGIC_V2 = 2;
+
+    private static final Optional<Integer> IMPOSSIBLE_EPOCH = Optional.of(Integer.MAX_VALUE);
+    private static final int MAX_RELEASE_MS = 10_000;
+
+    private final KafkaApis apis;
+    private final Requests requests;
+    private final Records records;
+    private final TopicIds topicIds;
+    private final Logs logs;
+    private final Quotas quotas;
+    private final Acls acls;
+
+    KafkaAdapter(
+            KafkaApis apis,
+            Requests requests,
+            Records records,
+            TopicIds topicIds,
+            Logs logs,
+            Quotas quotas,
+            Acls acls) {
+        this.apis = apis;
+        this.requests = requests;
+        this.records = records;
+        this.topicIds = topicIds;
+        this.logs = logs;
+        this.quotas = quotas;
+        this.acls = acls;
+    }
+
+    @Override
+    public Map<String, ?> properties() {
+        return apis.config().originals();
+    }
+
+    @Override
+    public void listen(Settings atStart, Consumer<Settings> changed) {
+        KafkaSettings.listen(apis, atStart, changed);
+    }
+
+    @Override
+    public String user(Object request) {
+        return requests.context(request).principal.getName();
+    }
+
+    @Override
+    public Client client(Object request) {
+        RequestContext context = requests.context(request);
+        // A client may send no ID.
+        String id = Objects.requireNonNullElse(context.clientId(), "");
+        return new Client(
+                context.clientAddress(),
+                id,
+                context.clientInformation.softwareName(),
+                context.clientInformation.softwareVersion());
+    }
+
+    @Override
+    public int version(Object request) {
+        return requests.context(request).header.apiVersion();
+    }
+
+    @Override
+    public int sizeInBytes(Object request) {
+        return requests.sizeInBytes(request);
+    }
+
+    @Override
+    public long producerId(Object request) {
+        long found = NONE;
+        for (TopicProduceData topic : requests.produceBody(request).data().topicData()) {
+            List<PartitionProduceData> partitions = topic.partitionData();
+            for (int i = 0; i < partitions.size(); i++) {
+                ByteBuffer batch = batch(partitions.get(i));
+                if (batch != null) {
+                    long producerId = batch.getLong(batch.position() + PRODUCER_ID_OFFSET);
+                    if (producerId != found && producerId > NONE) {
+                        if (found != NONE) {
+                            return SEVERAL;
+                        }
+                        found = producerId;
+                    }
+                }
+            }
+        }
+        return found;
+    }
+
+    @Override
+    public List<Batch> batches(Object request) {
+        List<Batch> batches = new ArrayList<>();
+        for (TopicProduceData topic : requests.produceBody(request).data().topicData()) {
+            Object name = topicIds.topic(topic);
+            for (PartitionProduceData partition : topic.partitionData()) {
+                ByteBuffer batch = batch(partition);
+                if (batch != null) {
+                    int start = batch.position();
+                    long producerId = batch.getLong(start + PRODUCER_ID_OFFSET);
+                    if (producerId > NONE) {
+                        batches.add(new Batch(
+                                name,
+                                partition.index(),
+                                producerId,
+                                batch.getInt(start + BASE_SEQUENCE_OFFSET),
+                                batch.getInt(start + RECORDS_COUNT_OFFSET)));
+                    }
+                }
+            }
+        }
+        return batches;
+    }
+
+    /**
+     * The buffer of the partition's batch, or null if there is none that can have a producer ID.
+     */
+    private ByteBuffer batch(PartitionProduceData partition) {
+        ByteBuffer buffer = records.buffer(partition);
+        return buffer != null
+                        && buffer.remaining() >= HEADER_BYTES
+                        && buffer.get(buffer.position() + MAGIC_OFFSET) == MAGIC_V2
+                ? buffer
+                : null;
+    }
+
+    @Override
+    public Presence presence(Batch batch) {
+        String topic = batch.topic() instanceof Uuid id ? topicIds.name(apis, id) : (String) batch.topic();
+        if (topic == null) {
+            return Presence.NOT_LED;
+        }
+        Option<Partition> partition =
+                apis.replicaManager().onlinePartition(new TopicPartition(topic, batch.partition()));
+        if (partition.isEmpty()) {
+            return Presence.NOT_LED;
+        }
+        Option<?> log = leaderLog(partition.get());
+        if (log.isEmpty()) {
+            return Presence.NOT_LED;
+        }
+        // In internal topics, transactions leave producer IDs that nobody has charged.
+        boolean isCharged = !Topic.isInternal(topic) && logs.hasProducer(log.get(), batch.producerId());
+        return isCharged ? Presence.PRESENT : Presence.ABSENT;
+    }
+
+    /**
+     * The partition's log if this broker leads the partition, or is becoming its leader. In the
+     * second case Kafka holds the request until the change is done, and then appends it. So this
+     * waits for the change, too.
+     */
+    static Option<?> leaderLog(Partition partition) {
+        Option<?> log = partition.leaderLogIfLocal();
+        if (log.isEmpty()) {
+            // Only for the lock that it takes, which Kafka holds while the leader changes.
+            partition.lastOffsetForLeaderEpoch(IMPOSSIBLE_EPOCH, 0, true);
+            log = partition.leaderLogIfLocal();
+        }
+        return log;
+    }
+
+    @Override
+    public boolean canResubmit(Object request) {
+        return requests.canResubmit(request) && isWhole(requests.produceBody(request));
+    }
+
+    /**
+     * Whether all partitions have records. Only a hostile client sends others. If the records are
+     * null, Kafka's classes cannot make an answer. If there are many such partitions, they take far
+     * more memory than the request has bytes.
+     */
+    private boolean isWhole(ProduceRequest body) {
+        return body.data().topicData().stream()
+                .flatMap(topic -> topic.partitionData().stream())
+                .allMatch(partition -> batch(partition) != null);
+    }
+
+    @Override
+    public void resubmit(Object request) throws InterruptedException {
+        // If two threads ended the same request, its memory would be given back twice. The first
+        // thread is a few instructions from its end, so this rarely sleeps.
+        for (int ms = 0; !requests.isReleased(request) && ms < MAX_RELEASE_MS; ms++) {
+            Thread.sleep(1);
+        }
+        requests.resubmit(apis, request);
+    }
+
+    @Override
+    public void refuse(Object request, short errorCode, String message, int throttleMs) {
+        ProduceRequest body = requests.produceBody(request);
+        Errors code = Errors.forCode(errorCode);
+        if (body.acks() == 0 || !isWhole(body)) {
+            requests.closeConnection(apis, request, Map.of(code, 1));
+            return;
+        }
+        ApiException error = code.exception(message);
+        // Kafka's own quotas count the request, as any that fails. The longest throttle time
+        // counts.
+        long nowMs = System.currentTimeMillis();
+        int bytesThrottleMs = quotas.countBytes(apis, request, nowMs);
+        int timeThrottleMs = quotas.countTime(apis, request, nowMs);
+        int longestMs = Math.max(throttleMs, Math.max(bytesThrottleMs, timeThrottleMs));
+        ProduceResponse response = body.getErrorResponse(longestMs, error);
+        if (longestMs > 0) {
+            requests.setThrottleTime(request, longestMs);
+            if (longestMs == throttleMs) {
+                quotas.throttle(apis, request, longestMs);
+            } else if (longestMs == bytesThrottleMs) {
+                quotas.throttleForBytes(apis, request, longestMs);
+            } else {
+                quotas.throttleForTime(apis, request, longestMs);
+            }
+        }
+        requests.sendResponse(apis, request, response);
+        try {
+            // Kafka keeps the request while the connection is throttled. It does not need the
+            // records.
+            body.clearPartitionRecords();
+        } catch (RuntimeException ignored) {
+            // An exception would mean that the request was not answered.
+        }
+    }
+
+    @Override
+    public TransactionAdapter transactions() {
+        return new KafkaTransactions(apis, requests, quotas, acls, this);
+    }
+}

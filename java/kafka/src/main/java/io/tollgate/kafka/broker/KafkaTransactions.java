@@ -1,0 +1,165 @@
+package io.tollgate.kafka.broker;
+
+import io.tollgate.kafka.broker.BrokerAdapter.Presence;
+import io.tollgate.kafka.compat.Acls;
+import io.tollgate.kafka.compat.Quotas;
+import io.tollgate.kafka.compat.Requests;
+import java.util.function.IntFunction;
+import kafka.server.KafkaApis;
+import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopicCollection;
+import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.EndTxnResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.AddOffsetsToTxnRequest;
+import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
+import org.apache.kafka.common.requests.EndTxnRequest;
+import org.apache.kafka.common.requests.EndTxnResponse;
+import org.apache.kafka.common.requests.InitProducerIdRequest;
+
+/**
+ * The transaction coordinator of a Kafka broker of any supported version. It is a class of its own
+ * so that produce requests are still guarded on a broker whose coordinator the agent does not know.
+ */
+final class KafkaTransactions implements TransactionAdapter {
+    /**
+     * From this version on only brokers send AddPartitionsToTxn, for the clients that produce to
+     * them.
+     */
+    private static final short ADD_PARTITIONS_BY_BROKERS = 4;
+    /** From this version on Kafka itself answers the abort of an empty transaction with success. */
+    private static final short END_ACCEPTS_EMPTY = 5;
+    /**
+     * The state of a transaction before something is added to it, and after its client starts anew.
+     */
+    private static final String EMPTY = "Empty";
+
+    private final KafkaApis apis;
+    private final Requests requests;
+    private final Quotas quotas;
+    private final Acls acls;
+    private final BrokerAdapter broker;
+
+    KafkaTransactions(KafkaApis apis, Requests requests, Quotas quotas, Acls acls, BrokerAdapter broker) {
+        this.apis = apis;
+        this.requests = requests;
+        this.quotas = quotas;
+        this.acls = acls;
+        this.broker = broker;
+    }
+
+    @Override
+    public String newTransactionalId(Object request) {
+        String id = ((InitProducerIdRequest) requests.body(request)).data().transactionalId();
+        if (id == null) {
+            return null;
+        }
+        short error = apis.txnCoordinator().handleDescribeTransactions(id).errorCode();
+        boolean isNew = error == Errors.TRANSACTIONAL_ID_NOT_FOUND.code();
+        return isNew && acls.mayWrite(apis, requests.context(request), id) ? id : null;
+    }
+
+    @Override
+    public long producerIdOf(String transactionalId) {
+        TransactionState known = apis.txnCoordinator().handleDescribeTransactions(transactionalId);
+        return known.errorCode() == Errors.NONE.code() ? known.producerId() : BrokerAdapter.NONE;
+    }
+
+    @Override
+    public long producerId(Object request) {
+        AbstractRequest body = requests.body(request);
+        if (body instanceof AddOffsetsToTxnRequest offsets) {
+            return offsets.data().producerId();
+        }
+        return body.version() < ADD_PARTITIONS_BY_BROKERS
+                ? ((AddPartitionsToTxnRequest) body).data().v3AndBelowProducerId()
+                : BrokerAdapter.NONE;
+    }
+
+    @Override
+    public Presence presence(Object request) {
+        AbstractRequest body = requests.body(request);
+        if (body instanceof AddOffsetsToTxnRequest offsets) {
+            return coordinatorPresence(
+                    offsets.data().transactionalId(), offsets.data().producerId());
+        }
+        AddPartitionsToTxnRequestData data = ((AddPartitionsToTxnRequest) body).data();
+        long producerId = data.v3AndBelowProducerId();
+        Presence presence = coordinatorPresence(data.v3AndBelowTransactionalId(), producerId);
+        if (presence == Presence.ABSENT) {
+            for (AddPartitionsToTxnTopic topic : data.v3AndBelowTopics()) {
+                for (int partition : topic.partitions()) {
+                    if (broker.presence(new Batch(topic.name(), partition, producerId, 0, 0)) == Presence.PRESENT) {
+                        return Presence.PRESENT;
+                    }
+                }
+            }
+        }
+        return presence;
+    }
+
+    private Presence coordinatorPresence(String transactionalId, long producerId) {
+        TransactionState known = apis.txnCoordinator().handleDescribeTransactions(transactionalId);
+        if (known.errorCode() != Errors.NONE.code() || known.producerId() != producerId) {
+            return Presence.NOT_LED;
+        }
+        return known.transactionState().equals(EMPTY) ? Presence.ABSENT : Presence.PRESENT;
+    }
+
+    @Override
+    public void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient) {
+        ApiException error = Errors.forCode(errorCode).exception(message);
+        AbstractRequest body = requests.body(request);
+        respond(request, throttleMs, tellClient, toldMs -> {
+            AbstractResponse answer = body.getErrorResponse(toldMs, error);
+            // Older versions leave it out of the answer to InitProducerId.
+            answer.maybeSetThrottleTimeMs(toldMs);
+            return answer;
+        });
+        if (body instanceof AddPartitionsToTxnRequest add) {
+            // Kafka keeps the request while the connection is throttled. It does not need the
+            // partitions, of which there may be a million.
+            add.data().setV3AndBelowTopics(new AddPartitionsToTxnTopicCollection());
+        }
+    }
+
+    @Override
+    public long emptyAbort(Object request) {
+        EndTxnRequest body = (EndTxnRequest) requests.body(request);
+        EndTxnRequestData data = body.data();
+        if (data.committed() || body.version() >= END_ACCEPTS_EMPTY) {
+            return BrokerAdapter.NONE;
+        }
+        TransactionState known = apis.txnCoordinator().handleDescribeTransactions(data.transactionalId());
+        return known.errorCode() == Errors.NONE.code()
+                        && known.transactionState().equals(EMPTY)
+                        && known.producerId() == data.producerId()
+                        && known.producerEpoch() == data.producerEpoch()
+                ? data.producerId()
+                : BrokerAdapter.NONE;
+    }
+
+    @Override
+    public void confirmAbort(Object request) {
+        respond(request, 0, false, toldMs -> new EndTxnResponse(new EndTxnResponseData().setThrottleTimeMs(toldMs)));
+    }
+
+    /** Kafka's own quota counts the request, as any other. The longest throttle time counts. */
+    private void respond(Object request, int throttleMs, boolean tellClient, IntFunction<AbstractResponse> response) {
+        int timeThrottleMs = quotas.countTime(apis, request, System.currentTimeMillis());
+        AbstractResponse answer = response.apply(Math.max(timeThrottleMs, tellClient ? throttleMs : 0));
+        if (timeThrottleMs > throttleMs) {
+            requests.setThrottleTime(request, timeThrottleMs);
+            quotas.throttleForTime(apis, request, timeThrottleMs);
+        } else if (throttleMs > 0) {
+            requests.setThrottleTime(request, throttleMs);
+            quotas.throttle(apis, request, throttleMs);
+        }
+        requests.sendResponse(apis, request, answer);
+    }
+}

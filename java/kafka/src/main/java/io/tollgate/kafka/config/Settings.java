@@ -1,0 +1,197 @@
+package io.tollgate.kafka.config;
+
+import io.tollgate.Limiter;
+import io.tollgate.Tollgate;
+import io.tollgate.TollgateConfig;
+import io.tollgate.kafka.log.AgentLog;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+
+/** The agent's settings, read once from the broker's own properties. */
+public final class Settings {
+    /** Some settings are invalid. The message is one line with each one's name, value and range. */
+    public static final class Refused extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        Refused(String message) {
+            super(message);
+        }
+    }
+
+    private final Map<Setting, Object> values;
+    private final List<String> warnings;
+
+    private Settings(Map<Setting, Object> values, List<String> warnings) {
+        this.values = values;
+        this.warnings = warnings;
+    }
+
+    /** @param properties the broker's properties as they were given; other names are ignored */
+    public static Settings read(Map<String, ?> properties) throws Refused {
+        Map<Setting, Object> values = new EnumMap<>(Setting.class);
+        List<String> refused = new ArrayList<>();
+        for (Setting setting : Setting.values()) {
+            Object given = properties.get(setting.key);
+            String text = given == null ? setting.byDefault : given.toString().strip();
+            if (text == null) {
+                continue;
+            }
+            Object value = setting.parse(text);
+            if (value == null) {
+                refused.add(setting.key + " = " + text + ": must be " + setting.range());
+            } else {
+                values.put(setting, value);
+            }
+        }
+        if (!refused.isEmpty()) {
+            throw new Refused(String.join("; ", refused));
+        }
+        return new Settings(values, unknown(properties));
+    }
+
+    /**
+     * Refuses a change of the settings that only a restart can change.
+     *
+     * @param atStart the settings that this broker started with
+     */
+    public void checkChange(Settings atStart) throws Refused {
+        for (Setting setting : Setting.values()) {
+            if (!setting.isDynamic() && !Objects.equals(values.get(setting), atStart.values.get(setting))) {
+                throw new Refused(setting.key
+                        + " cannot be changed while the broker runs. Set it in server.properties, and restart");
+            }
+        }
+    }
+
+    public Mode mode() {
+        return (Mode) values.get(Setting.MODE);
+    }
+
+    public Source source() {
+        return (Source) values.get(Setting.SOURCE);
+    }
+
+    /** The delay between two clean-ups. */
+    public long sweepMs() {
+        Long given = (Long) values.get(Setting.SWEEP);
+        return given != null ? given : Math.max(1, windowMs() / whole(Setting.LAYERS));
+    }
+
+    public int maxUsers() {
+        return (int) whole(Setting.MAX_USERS);
+    }
+
+    /** The quota per hour of users without another one, or null. */
+    Double defaultRate() {
+        return (Double) values.get(Setting.RATE);
+    }
+
+    double burst() {
+        return decimal(Setting.BURST);
+    }
+
+    /** A line for each unknown name with the agent's prefix. Such a name has no effect. */
+    public List<String> warnings() {
+        return warnings;
+    }
+
+    /**
+     * Creates an engine with these settings.
+     *
+     * @throws Refused if the memory is too small for the number of users
+     * @throws io.tollgate.TollgateNativeException if the native library cannot be used
+     */
+    public Tollgate engine() throws Refused {
+        TollgateConfig.Builder builder = TollgateConfig.builder()
+                .windowMs(windowMs())
+                .layers((int) whole(Setting.LAYERS))
+                .falsePositiveRate(decimal(Setting.FALSE_POSITIVE_RATE))
+                .maxThrottleMs((int) whole(Setting.MAX_THROTTLE))
+                .maxPrincipals(maxUsers())
+                .maxMemoryBytes(whole(Setting.MAX_MEMORY))
+                .limiter(limiter());
+        if (defaultRate() != null) {
+            builder.defaultQuota(defaultRate(), burst());
+        }
+        try {
+            return Tollgate.create(builder.build());
+        } catch (IllegalArgumentException e) {
+            throw new Refused(e.getMessage()
+                    .replace("max_principals", Setting.MAX_USERS.key)
+                    .replace("max_memory_bytes", Setting.MAX_MEMORY.key));
+        }
+    }
+
+    /** For the log line at the start of the broker. */
+    @Override
+    public String toString() {
+        String rate = values.containsKey(Setting.RATE)
+                ? "default quota " + AgentLog.plain(defaultRate()) + " new producer IDs per hour for each user"
+                : "no default quota";
+        String unusual = limiter() == Limiter.TOKEN_BUCKET ? "" : ", limiter " + Setting.word(limiter());
+        unusual += whole(Setting.MAX_DELAY) == 0
+                ? ""
+                : ", requests wait up to " + whole(Setting.MAX_DELAY) + " ms for a token";
+        return "mode " + mode().word() + ", " + rate + unusual + ", window " + whole(Setting.WINDOW) + " s in "
+                + whole(Setting.LAYERS) + " layers";
+    }
+
+    Limiter limiter() {
+        return (Limiter) values.get(Setting.LIMITER);
+    }
+
+    private long windowMs() {
+        return whole(Setting.WINDOW) * 1_000;
+    }
+
+    /** The value of a setting that is a whole number and has a default. */
+    public long whole(Setting setting) {
+        return (Long) values.get(setting);
+    }
+
+    /** The same for a number with a fraction. */
+    public double decimal(Setting setting) {
+        return (Double) values.get(setting);
+    }
+
+    private static List<String> unknown(Map<String, ?> properties) {
+        List<String> warnings = new ArrayList<>();
+        for (String key : new TreeSet<>(properties.keySet())) {
+            if (key.startsWith(Setting.PREFIX) && !nearest(key).equals(key)) {
+                warnings.add("Tollgate ignores the unknown setting " + key + ". Did you mean " + nearest(key) + "?");
+            }
+        }
+        return warnings;
+    }
+
+    private static String nearest(String key) {
+        return Arrays.stream(Setting.values())
+                .map(setting -> setting.key)
+                .min(Comparator.comparingInt(name -> editDistance(key, name)))
+                .orElseThrow();
+    }
+
+    /** The Levenshtein distance. */
+    private static int editDistance(String a, String b) {
+        int[] row = new int[b.length() + 1];
+        for (int j = 0; j <= b.length(); j++) {
+            row[j] = j;
+        }
+        for (int i = 1; i <= a.length(); i++) {
+            int diagonal = row[0];
+            row[0] = i;
+            for (int j = 1; j <= b.length(); j++) {
+                int replaced = diagonal + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
+                diagonal = row[j];
+                row[j] = Math.min(replaced, 1 + Math.min(row[j], row[j - 1]));
+            }
+        }
+        return row[b.length()];
+    }
+}

@@ -1,0 +1,103 @@
+package io.tollgate.kafka.guard;
+
+import io.tollgate.kafka.broker.BrokerAdapter;
+import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.broker.TransactionAdapter;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.report.Context;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Charges a new transactional ID as the one new producer ID that it stands for.
+ *
+ * <p>That producer ID does not exist before Kafka has handled the request, and then it is too late
+ * to refuse. So the charge is for a hash of the name, and the producer ID is remembered for free
+ * afterwards. A client that has to ask again for the same name pays once.
+ *
+ * <p>Bounded: one entry for each request thread, while it handles such a request.
+ */
+final class NewTransactionalIds {
+    private record Paid(String user, String transactionalId) {}
+
+    private final TransactionAdapter transactions;
+    private final ProducerIdQuota quota;
+    private final Map<Thread, Paid> underWay = new ConcurrentHashMap<>();
+    private final AtomicLong overQuota = new AtomicLong();
+
+    NewTransactionalIds(Context context, TransactionAdapter transactions, ProducerIdQuota quota) {
+        this.transactions = transactions;
+        this.quota = quota;
+        context.beans().attribute("UnchargedTransactionalIds", overQuota::get);
+    }
+
+    /** @return as {@link ProducerIdQuota#charge}; after 0, this thread must call {@link #handled} */
+    int charge(String user, Client client, String transactionalId, long nowMs) {
+        int throttleMs = quota.charge(user, client, key(transactionalId), nowMs);
+        if (throttleMs == 0) {
+            underWay.put(Thread.currentThread(), new Paid(user, transactionalId));
+        }
+        return throttleMs;
+    }
+
+    /**
+     * For a client that must not be refused. Over the quota the ID is only counted. Its producer ID
+     * stays new then, so the client waits when it writes.
+     */
+    void chargeOrCount(String user, Client client, String transactionalId, long nowMs) {
+        boolean isPaid =
+                quota.timeToTokenMs(user, client, 0, nowMs) == 0 && charge(user, client, transactionalId, nowMs) == 0;
+        if (!isPaid && overQuota.getAndIncrement() == 0) {
+            AgentLog.warn("Tollgate lets a new transactional ID pass over the quota of user " + user + ": the client"
+                    + " at " + client.address().getHostAddress() + " looks like kafkajs, which cannot wait for it."
+                    + " Let it use its transactional IDs again. Further ones are only counted"
+                    + " (JMX kafka.server:type=ProducerIds, attribute UnchargedTransactionalIds)");
+        }
+    }
+
+    /** Kafka has handled this thread's request for a producer ID, with or without success. */
+    void handled(long nowMs) {
+        Paid paid = underWay.get(Thread.currentThread());
+        if (paid != null) {
+            try {
+                remember(paid, nowMs);
+            } finally {
+                underWay.remove(Thread.currentThread());
+            }
+        }
+    }
+
+    /**
+     * Call this before a producer ID is charged. Kafka may answer before {@link #handled} runs, so a
+     * quick client would pay a second time.
+     */
+    void rememberPaid(String user, long nowMs) {
+        for (Paid paid : underWay.values()) {
+            if (paid.user.equals(user)) {
+                remember(paid, nowMs);
+            }
+        }
+    }
+
+    private void remember(Paid paid, long nowMs) {
+        long producerId = transactions.producerIdOf(paid.transactionalId);
+        if (producerId != BrokerAdapter.NONE) {
+            quota.remember(paid.user, producerId, nowMs);
+        }
+    }
+
+    /** Negative, so it is no producer ID. With a weak hash, a client could get many names for one charge. */
+    private static long key(String transactionalId) {
+        try {
+            byte[] hash = MessageDigest.getInstance("SHA-256").digest(transactionalId.getBytes(StandardCharsets.UTF_8));
+            return ByteBuffer.wrap(hash).getLong() | Long.MIN_VALUE;
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has SHA-256", e);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package io.tollgate.kafka.guard;
+
+import io.tollgate.Decision;
+import io.tollgate.SourceCount;
+import io.tollgate.Tollgate;
+import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.config.CurrentMode;
+import io.tollgate.kafka.config.Source;
+import io.tollgate.kafka.log.Faults;
+import io.tollgate.kafka.report.Context;
+import io.tollgate.kafka.report.ThrottleLog;
+import io.tollgate.kafka.report.TopClients;
+import java.util.List;
+import java.util.function.IntToLongFunction;
+
+/**
+ * The quota of new producer IDs per user, as the engine counts it. The engine knows users by
+ * handles, and drops a user that was idle for a window. A call that meets a stale handle is
+ * repeated with a new one.
+ *
+ * <p>Users for whom the engine has no room would share one quota, and throttle each other. So they
+ * have none until there is room.
+ */
+final class ProducerIdQuota {
+    /** The clients that share a part of a user's quota: those at one address, or all. */
+    record Sender(String user, long source) {}
+
+    private final Tollgate engine;
+    private final Users users;
+    private final TopClients clients;
+    private final ThrottleLog throttles;
+    private final Faults faults;
+    private final CurrentMode mode;
+    private final boolean sharedBySource;
+
+    ProducerIdQuota(Context context, Tollgate engine, Users users, TopClients clients, ThrottleLog throttles) {
+        this.engine = engine;
+        this.users = users;
+        this.clients = clients;
+        this.throttles = throttles;
+        this.faults = context.faults();
+        this.mode = context.mode();
+        this.sharedBySource = context.settings().source() == Source.ADDRESS;
+    }
+
+    /** Whether the producer ID was charged or remembered within the window. Allocates nothing. */
+    boolean isKnown(String user, long producerId, long nowMs) {
+        // Not by ask(), whose lambda may be allocated.
+        long decision = engine.touch(users.handle(user, nowMs), producerId, nowMs);
+        if (Decision.isStale(decision)) {
+            decision = engine.touch(users.intern(user, nowMs), producerId, nowMs);
+        }
+        countFault(decision);
+        return !Decision.isNew(decision);
+    }
+
+    /** Makes the producer ID known without charging for it. */
+    void remember(String user, long producerId, long nowMs) {
+        ask(user, nowMs, handle -> engine.remember(handle, producerId, nowMs));
+    }
+
+    /**
+     * Charges the user for a new producer ID. In mode observe an ID over the quota is counted and
+     * logged, and then remembered, so that each one is counted once.
+     *
+     * @return 0 if the producer ID may pass; otherwise how long its client has to wait, in
+     *     milliseconds
+     */
+    int charge(String user, Client client, long producerId, long nowMs) {
+        long decision = ask(user, nowMs, handle -> {
+            if (handle == Tollgate.OVERFLOW) {
+                return engine.remember(handle, producerId, nowMs);
+            }
+            return sharedBySource
+                    ? engine.trackFrom(handle, source(client), producerId, nowMs)
+                    : engine.track(handle, producerId, nowMs);
+        });
+        if (!Decision.isKnown(decision) && clients.add(user, producerId, client, nowMs)) {
+            throttles.addFlood(user, nowMs);
+        }
+        if (Decision.isThrottled(decision) && !mode.enforces()) {
+            remember(user, producerId, nowMs);
+            throttles.add(user, nowMs);
+            return 0;
+        }
+        return Decision.retryAfterMs(decision);
+    }
+
+    /**
+     * Charges nothing.
+     *
+     * @param ahead requests of the same user and source that get a token first
+     * @return 0 if there is a token for the client; otherwise how long until there is, in
+     *     milliseconds
+     */
+    int timeToTokenMs(String user, Client client, int ahead, long nowMs) {
+        return Decision.retryAfterMs(ask(user, nowMs, handle -> {
+            if (handle == Tollgate.OVERFLOW) {
+                return Decision.NEW;
+            }
+            return sharedBySource
+                    ? engine.awaitFrom(handle, source(client), ahead, nowMs)
+                    : engine.await(handle, ahead, nowMs);
+        }));
+    }
+
+    /** How many new producer IDs the user's busiest source could bring now, up to {@code most}. Charges nothing. */
+    int atOnce(String user, int most, long nowMs) {
+        int handle = users.intern(user, nowMs);
+        List<SourceCount> sources = engine.sources(handle, nowMs);
+        long busiest = sources == null || sources.isEmpty() ? 0 : sources.get(0).source();
+        int ahead = 0;
+        while (ahead < most
+                && Decision.isNew(
+                        sharedBySource
+                                ? engine.awaitFrom(handle, busiest, ahead, nowMs)
+                                : engine.await(handle, ahead, nowMs))) {
+            ahead++;
+        }
+        return ahead;
+    }
+
+    Sender sender(String user, Client client) {
+        return new Sender(user, source(client));
+    }
+
+    /** The number of the client's source: its address, or 0 if all clients of a user are alike. */
+    private long source(Client client) {
+        return sharedBySource ? Source.of(client.address()) : 0;
+    }
+
+    private long ask(String user, long nowMs, IntToLongFunction question) {
+        long decision = question.applyAsLong(users.handle(user, nowMs));
+        if (Decision.isStale(decision)) {
+            decision = question.applyAsLong(users.intern(user, nowMs));
+        }
+        countFault(decision);
+        return decision;
+    }
+
+    private void countFault(long decision) {
+        if (Decision.isFault(decision)) {
+            faults.add(null);
+        }
+    }
+}

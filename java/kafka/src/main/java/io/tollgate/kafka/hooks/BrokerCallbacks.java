@@ -1,0 +1,194 @@
+package io.tollgate.kafka.hooks;
+
+import io.tollgate.Tollgate;
+import io.tollgate.kafka.broker.BrokerAdapter;
+import io.tollgate.kafka.broker.Generation;
+import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.config.Mode;
+import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.config.UserRoom;
+import io.tollgate.kafka.guard.Guard;
+import io.tollgate.kafka.log.AgentLog;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Called by the hooked {@code kafka.server.KafkaApis}. Public only because Kafka's package calls
+ * it. No method throws.
+ *
+ * <p>A JVM runs one broker, except in tests that embed several. Each broker has its own
+ * {@link Guard}.
+ */
+public final class BrokerCallbacks {
+    private record Guarded(Object apis, Object quotaManagers, Guard guard) {}
+
+    private static volatile Generation generation;
+    /** Replaced as a whole, so that requests read it without a lock. */
+    private static volatile Guarded[] brokers = {};
+
+    private BrokerCallbacks() {}
+
+    static void use(Generation generation) {
+        BrokerCallbacks.generation = generation;
+    }
+
+    /**
+     * A broker has created its KafkaApis, and serves no client yet.
+     *
+     * @param quotaManagers identifies the broker in {@link QuotaCallbacks}
+     */
+    public static synchronized void created(Object apis, Object quotaManagers) {
+        // A constructor that calls another constructor gets here twice. And with
+        // control.plane.listener.name a broker makes a second KafkaApis, for its controller only.
+        if (Arrays.stream(brokers).anyMatch(one -> one.quotaManagers == quotaManagers)) {
+            return;
+        }
+        String node = "";
+        try {
+            LiveQuotas liveQuotas = QuotaCallbacks.of(quotaManagers);
+            BrokerAdapter broker = generation.adapter(apis);
+            node = brokers.length == 0
+                    ? ""
+                    : "; node.id = " + broker.properties().get("node.id");
+            refuseFork(apis.getClass());
+            Settings settings = Settings.read(broker.properties());
+            settings.warnings().forEach(AgentLog::warn);
+            if (settings.mode() == Mode.OFF) {
+                liveQuotas.disable();
+                AgentLog.info("Tollgate is off: " + Setting.MODE.key + " = off" + node);
+                listen(
+                        broker,
+                        settings,
+                        changed -> AgentLog.warn("Tollgate stays off, because this broker started with "
+                                + Setting.MODE.key + " = off. Restart it to apply the new settings"));
+                return;
+            }
+            if (!HookTransformer.checkHooks(apis.getClass().getClassLoader(), broker.properties())) {
+                liveQuotas.setUnavailable();
+            }
+            Tollgate engine = settings.engine();
+            UserRoom.warnIfShort(settings);
+            Guard guard = new Guard(broker, engine, settings, liveQuotas);
+            brokers = Stream.concat(Arrays.stream(brokers), Stream.of(new Guarded(apis, quotaManagers, guard)))
+                    .toArray(Guarded[]::new);
+            AgentLog.info("Tollgate guards this broker: " + settings
+                    + (node.isEmpty() ? "" : node + ", JMX " + guard.jmxName()));
+            listen(broker, settings, guard::change);
+        } catch (Throwable e) {
+            AgentLog.disabled(reason(e) + node);
+            QuotaCallbacks.of(quotaManagers).disable();
+        }
+    }
+
+    private static void listen(BrokerAdapter broker, Settings settings, Consumer<Settings> changed) {
+        try {
+            broker.listen(settings, changed);
+        } catch (Throwable e) {
+            AgentLog.error(
+                    "Tollgate cannot hear of changed settings. They need a restart of this broker."
+                            + " Please report this error",
+                    e);
+        }
+    }
+
+    /**
+     * The broker has stopped serving. Holds the lock until the guard is closed, so that the next
+     * broker finds its JMX names free.
+     */
+    public static synchronized void closed(Object apis) {
+        try {
+            Guard guard = guardOf(apis);
+            if (guard != null) {
+                brokers = Arrays.stream(brokers).filter(one -> one.apis != apis).toArray(Guarded[]::new);
+                guard.close();
+            }
+        } catch (Throwable e) {
+            AgentLog.error("Tollgate failed to stop. The broker stops all the same. Please report this error", e);
+        }
+    }
+
+    /** @return true: the agent answers the produce request, and KafkaApis must not handle it */
+    public static boolean interceptProduce(Object apis, Object request) {
+        Guard guard = guardOf(apis);
+        return guard != null && (request == null || guard.interceptProduce(request));
+    }
+
+    /**
+     * Whether KafkaApis still calls the agent. It gets no request here, so Kafka's own code fails at
+     * its first line if it runs.
+     */
+    static boolean isHooked() throws ReflectiveOperationException {
+        for (Guarded one : brokers) {
+            for (Method method : one.apis.getClass().getMethods()) {
+                if (method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE)) {
+                    try {
+                        method.invoke(one.apis, new Object[method.getParameterCount()]);
+                    } catch (InvocationTargetException notHooked) {
+                        return false;
+                    }
+                }
+            }
+        }
+        return true;
+    }
+
+    /** The same for a request that adds partitions or offsets to a transaction. */
+    public static boolean interceptAddToTransaction(Object apis, Object request) {
+        Guard guard = guardOf(apis);
+        return guard != null && guard.interceptAddToTransaction(request);
+    }
+
+    /** The same for a request that commits or aborts a transaction. */
+    public static boolean interceptEndTransaction(Object apis, Object request) {
+        Guard guard = guardOf(apis);
+        return guard != null && guard.interceptEndTransaction(request);
+    }
+
+    /** The same for a request for a producer ID. */
+    public static boolean interceptInit(Object apis, Object request) {
+        Guard guard = guardOf(apis);
+        return guard != null && guard.interceptInit(request);
+    }
+
+    /** This thread is done with its request for a producer ID, whatever became of it. */
+    public static void initHandled(Object apis) {
+        Guard guard = guardOf(apis);
+        if (guard != null) {
+            guard.initHandled();
+        }
+    }
+
+    /**
+     * Some forks of Kafka handle produce requests in a subclass of KafkaApis, which may never call
+     * the hooked method.
+     */
+    private static void refuseFork(Class<?> apis) {
+        for (Class<?> type = apis; !type.getName().equals(CompatibilityCheck.KAFKA_APIS); type = type.getSuperclass()) {
+            if (Arrays.stream(type.getDeclaredMethods())
+                    .anyMatch(method -> method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE))) {
+                throw new IllegalStateException(
+                        "unsupported fork of Kafka, which handles produce requests in " + type.getName());
+            }
+        }
+    }
+
+    /** Runs for each request, so it takes no lock and allocates nothing. */
+    private static Guard guardOf(Object apis) {
+        for (Guarded one : brokers) {
+            if (one.apis == apis) {
+                return one.guard;
+            }
+        }
+        return null;
+    }
+
+    private static String reason(Throwable e) {
+        return e instanceof Settings.Refused || e instanceof RuntimeException && e.getMessage() != null
+                ? e.getMessage()
+                : e.toString();
+    }
+}

@@ -1,0 +1,39 @@
+package io.tollgate.kafka.hooks;
+
+import java.util.List;
+import net.bytebuddy.asm.AsmVisitorWrapper;
+
+/**
+ * One thing that the agent adds to a class of Kafka: the methods, their advice, and what an operator
+ * loses without it. A hook is applied as a whole or not at all.
+ *
+ * <p>Advice is copied into Kafka's method. So it can call only what is public, and must suppress
+ * whatever that throws.
+ */
+interface Hook {
+    /** This Kafka version lacks something. The message says what. */
+    final class Unsupported extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        Unsupported(String message) {
+            super(message);
+        }
+    }
+
+    /** The names that the hooked class has in the supported Kafka versions, the newest first. */
+    List<String> owners();
+
+    /** Each advice with the methods that get it. */
+    List<AsmVisitorWrapper> advice(KafkaClassFile owner) throws Unsupported;
+
+    /** The agent's classes that call Kafka for this hook. Kafka must have all that they use. */
+    default List<Class<?>> adapters(KafkaClassFile owner) throws Unsupported {
+        return List.of();
+    }
+
+    /** @param wasLoaded whether the JVM runs the class already */
+    default void onApplied(KafkaClassFile owner, boolean wasLoaded) throws Unsupported {}
+
+    /** Logs one line that says what does not work. */
+    void onLeftOut(String why);
+}

@@ -1,0 +1,132 @@
+package io.tollgate.kafka.hooks;
+
+import java.lang.instrument.ClassFileTransformer;
+import java.lang.instrument.Instrumentation;
+import java.lang.instrument.UnmodifiableClassException;
+import java.security.ProtectionDomain;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import net.bytebuddy.asm.AsmVisitorWrapper;
+
+/**
+ * Applies the hooks when their classes are loaded, and changes no other class. It stays registered:
+ * a JVM may load one of these classes and never another, and another tool may change them later.
+ */
+public final class HookTransformer implements ClassFileTransformer {
+    /**
+     * Of the hooks of one class, each needs those before it. The first that does not fit logs one
+     * line, and is left out with those behind it.
+     */
+    private static final List<Hook> HOOKS = List.of(
+            new ProduceHook(),
+            new TransactionHook(),
+            new TransactionalIdHook(),
+            new QuotaNameHook(),
+            new QuotaValueHook(),
+            new KraftQuotaHook(),
+            new ZooKeeperQuotaHook());
+
+    /** With slashes, as the JVM names a class. */
+    private static final Set<String> OWNERS = HOOKS.stream()
+            .flatMap(hook -> hook.owners().stream())
+            .map(owner -> owner.replace('.', '/'))
+            .collect(Collectors.toSet());
+
+    /** The owners that were loaded, and whether they got a hook. */
+    private static final Map<String, Boolean> HOOKED = new ConcurrentHashMap<>();
+
+    HookTransformer() {}
+
+    public static void install(Instrumentation instrumentation) throws UnmodifiableClassException {
+        instrumentation.addTransformer(new HookTransformer(), true);
+        // An agent that started earlier may have loaded some of Kafka's classes.
+        for (Class<?> loaded : instrumentation.getAllLoadedClasses()) {
+            if (OWNERS.contains(loaded.getName().replace('.', '/'))) {
+                instrumentation.retransformClasses(loaded);
+            }
+        }
+    }
+
+    @Override
+    public byte[] transform(ClassLoader loader, String name, Class<?> redefined, ProtectionDomain domain, byte[] code) {
+        if (name == null || !OWNERS.contains(name)) {
+            return null;
+        }
+        String owner = name.replace('/', '.');
+        List<Hook> hooks =
+                HOOKS.stream().filter(hook -> hook.owners().contains(owner)).toList();
+        byte[] hooked = null;
+        try {
+            hooked = apply(hooks, new KafkaClassFile(owner, code, loader), redefined != null);
+        } catch (Throwable e) {
+            hooks.get(0).onLeftOut(e.toString());
+        }
+        HOOKED.put(owner, hooked != null);
+        return hooked;
+    }
+
+    /** @return null if no hook fits */
+    private static byte[] apply(List<Hook> hooks, KafkaClassFile owner, boolean wasLoaded) throws Hook.Unsupported {
+        List<Hook> fitting = new ArrayList<>();
+        List<AsmVisitorWrapper> advice = new ArrayList<>();
+        for (Hook hook : hooks) {
+            try {
+                List<AsmVisitorWrapper> ofHook = hook.advice(owner);
+                owner.requireAllUsedBy(hook.adapters(owner));
+                advice.addAll(ofHook);
+                fitting.add(hook);
+            } catch (Hook.Unsupported e) {
+                hook.onLeftOut(e.getMessage());
+                break;
+            }
+        }
+        if (fitting.isEmpty()) {
+            return null;
+        }
+        byte[] hooked = owner.with(advice);
+        for (Hook hook : fitting) {
+            hook.onApplied(owner, wasLoaded);
+        }
+        return hooked;
+    }
+
+    /**
+     * Logs what does not work on a new broker, because Kafka has renamed a class or runs in a mode
+     * in which it uses another one. A class that differs has had its line when it was loaded.
+     *
+     * @param kafka loads the broker's classes
+     * @param properties the broker's own
+     * @return whether the broker hears of quotas that are set while it runs
+     */
+    static boolean checkHooks(ClassLoader kafka, Map<String, ?> properties) {
+        check(new QuotaNameHook(), kafka);
+        check(new QuotaValueHook(), kafka);
+        boolean hasZooKeeper = properties.get("process.roles") == null;
+        return check(hasZooKeeper ? new ZooKeeperQuotaHook() : new KraftQuotaHook(), kafka);
+    }
+
+    private static boolean check(Hook hook, ClassLoader kafka) {
+        List<String> owners = hook.owners().stream()
+                .filter(owner -> load(owner, kafka))
+                .filter(HOOKED::containsKey)
+                .toList();
+        if (owners.isEmpty()) {
+            hook.onLeftOut(hook.owners().get(0) + " is missing");
+        }
+        return owners.stream().anyMatch(HOOKED::get);
+    }
+
+    /** Loads the class, if the broker has it, and so has it hooked. The broker would load it next. */
+    private static boolean load(String owner, ClassLoader kafka) {
+        try {
+            Class.forName(owner, false, kafka);
+            return true;
+        } catch (ClassNotFoundException | LinkageError e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,58 @@
+package io.tollgate.kafka.hooks;
+
+import io.tollgate.kafka.log.AgentLog;
+
+/**
+ * Says when another tool takes the agent's hooks out of {@code KafkaApis} in a running broker, and
+ * when they are back.
+ *
+ * <p>The agent hooks the class again each time it is changed. But the JVM asks the tools one after
+ * the other, in the order in which they were loaded. One that came after the agent can return the
+ * class without hooks, as Arthas' {@code retransform} does, until it is told to undo that.
+ */
+final class HookWatch {
+    private static final int LOOK_EVERY_MS = 1_000;
+    /** The JVM does not tell when a change is complete. That can take long on a busy machine. */
+    private static final long LOOK_FOR_NS = 30_000_000_000L;
+
+    private boolean isLooking;
+    private long changedNs;
+    private boolean isLost;
+
+    /** KafkaApis is being changed. */
+    synchronized void changed() {
+        changedNs = System.nanoTime();
+        if (!isLooking) {
+            Thread thread = new Thread(this::look, "tollgate-hook-watch");
+            thread.setDaemon(true);
+            thread.start();
+            isLooking = true;
+        }
+    }
+
+    private synchronized boolean mustLook() {
+        isLooking = System.nanoTime() - changedNs < LOOK_FOR_NS;
+        return isLooking;
+    }
+
+    private void look() {
+        try {
+            while (mustLook()) {
+                Thread.sleep(LOOK_EVERY_MS);
+                boolean isLostNow = !BrokerCallbacks.isHooked();
+                if (isLostNow && !isLost) {
+                    AgentLog.disabled("another tool has replaced kafka.server.KafkaApis. Undo that in the tool,"
+                            + " or restart the broker");
+                } else if (!isLostNow && isLost) {
+                    AgentLog.info("Tollgate guards this broker again: its hooks are back in kafka.server.KafkaApis");
+                }
+                isLost = isLostNow;
+            }
+        } catch (Throwable e) {
+            AgentLog.error(
+                    "Tollgate cannot tell whether it still guards this broker, after another tool has changed"
+                            + " kafka.server.KafkaApis",
+                    e);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package io.tollgate.kafka.hooks;
+
+import static net.bytebuddy.matcher.ElementMatchers.hasDescriptor;
+import static net.bytebuddy.matcher.ElementMatchers.named;
+import static net.bytebuddy.matcher.ElementMatchers.takesArgument;
+
+import io.tollgate.kafka.broker.Generation;
+import java.util.List;
+import net.bytebuddy.ByteBuddy;
+import net.bytebuddy.asm.AsmVisitorWrapper;
+import net.bytebuddy.description.method.MethodDescription;
+import net.bytebuddy.description.type.TypeDescription;
+import net.bytebuddy.dynamic.ClassFileLocator;
+import net.bytebuddy.dynamic.scaffold.InstrumentedType;
+import net.bytebuddy.dynamic.scaffold.MethodGraph;
+import net.bytebuddy.dynamic.scaffold.TypeValidation;
+import net.bytebuddy.implementation.Implementation;
+import net.bytebuddy.matcher.ElementMatcher;
+import net.bytebuddy.pool.TypePool;
+
+/**
+ * A class of Kafka that the JVM is about to load. It gives a matcher only for a method that it
+ * declares, so no advice is dropped without a line in the log.
+ */
+final class KafkaClassFile {
+    private final ClassFileLocator files;
+    private final TypePool types;
+    private final TypeDescription type;
+    private Generation generation;
+
+    KafkaClassFile(String name, byte[] code, ClassLoader loader) {
+        files = new ClassFileLocator.Compound(
+                ClassFileLocator.Simple.of(name, code), ClassFileLocator.ForClassLoader.of(loader));
+        types = TypePool.Default.of(files);
+        type = types.describe(name).resolve();
+    }
+
+    String name() {
+        return type.getName();
+    }
+
+    /** Found only on demand: the quota hooks also work in a Kafka of no known generation. */
+    Generation generation() throws Hook.Unsupported {
+        if (generation == null) {
+            generation = CompatibilityCheck.generationOf(types);
+        }
+        return generation;
+    }
+
+    /** A method of KafkaApis that handles a request, and its overloads for the same request. */
+    ElementMatcher<MethodDescription> handler(String name) throws Hook.Unsupported {
+        return method(name, CompatibilityCheck.handlerDescriptor(generation()))
+                .or(named(name).and(takesArgument(0, named(generation().request()))));
+    }
+
+    /** @param descriptor as in class files */
+    ElementMatcher.Junction<MethodDescription> method(String name, String descriptor) throws Hook.Unsupported {
+        return declared(name, descriptor, false);
+    }
+
+    ElementMatcher<MethodDescription> staticMethod(String name, String descriptor) throws Hook.Unsupported {
+        return declared(name, descriptor, true);
+    }
+
+    private ElementMatcher.Junction<MethodDescription> declared(String name, String descriptor, boolean isStatic)
+            throws Hook.Unsupported {
+        require(CompatibilityCheck.notDeclared(type, name, descriptor, isStatic));
+        return named(name).and(hasDescriptor(descriptor));
+    }
+
+    void requireAllUsedBy(List<Class<?>> agentClasses) throws Hook.Unsupported {
+        require(CompatibilityCheck.missing(agentClasses, types));
+    }
+
+    private static void require(List<String> missing) throws Hook.Unsupported {
+        if (!missing.isEmpty()) {
+            throw new Hook.Unsupported(missing.get(0) + " is missing");
+        }
+    }
+
+    /**
+     * A copy with the advice. ByteBuddy is told to leave out everything that advice does not need,
+     * such as the class hierarchy and checks of Kafka's own code.
+     */
+    byte[] with(List<AsmVisitorWrapper> advice) {
+        return new ByteBuddy()
+                .with(TypeValidation.DISABLED)
+                .with(InstrumentedType.Factory.Default.FROZEN)
+                .with(MethodGraph.Compiler.ForDeclaredMethods.INSTANCE)
+                .with(Implementation.Context.Disabled.Factory.INSTANCE)
+                .redefine(type, files)
+                .visit(new AsmVisitorWrapper.Compound(advice))
+                .make()
+                .getBytes();
+    }
+}

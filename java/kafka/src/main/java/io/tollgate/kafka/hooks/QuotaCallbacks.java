@@ -1,0 +1,109 @@
+package io.tollgate.kafka.hooks;
+
+import io.tollgate.kafka.broker.KafkaQuotaChange;
+import io.tollgate.kafka.broker.KafkaQuotaNames;
+import io.tollgate.kafka.broker.ZooKeeperQuotas;
+import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.log.AgentLog;
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Called by the hooked methods of the quota classes. Public only because Kafka's packages call
+ * it. No method throws. A JVM without a broker, such as that of kafka-configs, only asks for names,
+ * and creates no engine.
+ */
+public final class QuotaCallbacks {
+    /** @param managers a weak reference, because nothing tells when a controller closes */
+    private record Node(WeakReference<Object> managers, LiveQuotas quotas) {}
+
+    /**
+     * The quotas of each broker and controller in this JVM, by Kafka's QuotaManagers: a broker's
+     * KafkaApis and its listener for quotas share this object. Not a map, because two QuotaManagers
+     * can be equal.
+     */
+    private static final List<Node> NODES = new ArrayList<>();
+
+    /** The agent does not support this Kafka version, and Kafka logs that it ignores the quota. */
+    static volatile boolean unsupported;
+
+    private QuotaCallbacks() {}
+
+    /** @param quotaManagers the broker's or controller's */
+    static LiveQuotas of(Object quotaManagers) {
+        synchronized (NODES) {
+            NODES.removeIf(node -> node.managers.refersTo(null));
+            for (Node node : NODES) {
+                if (node.managers.refersTo(quotaManagers)) {
+                    return node.quotas;
+                }
+            }
+            Node node = new Node(new WeakReference<>(quotaManagers), new LiveQuotas());
+            NODES.add(node);
+            return node.quotas;
+        }
+    }
+
+    /** Adds the agent's quota to the list of quotas that Kafka has just built. */
+    public static void addName(Object names) {
+        try {
+            KafkaQuotaNames.add(names);
+        } catch (Throwable e) {
+            AgentLog.error(
+                    "Tollgate could not add the quota " + LiveQuotas.KEY
+                            + " to Kafka, so it cannot be set. Please report this error",
+                    e);
+        }
+    }
+
+    /** Whether this is the name of the agent's quota. */
+    public static boolean isOurs(String name) {
+        return LiveQuotas.KEY.equals(name);
+    }
+
+    /**
+     * A quota in the cluster's metadata was set or removed.
+     *
+     * @param quotaManagers those of the broker or controller that got the change
+     * @return true: the quota is the agent's, and Kafka must not handle the change
+     */
+    public static boolean interceptChange(Object quotaManagers, Object entity, String key, Object value) {
+        if (!isOurs(key) || unsupported) {
+            return false;
+        }
+        try {
+            LiveQuotas quotas = of(quotaManagers);
+            if (quotas.isDisabled()) {
+                return false;
+            }
+            KafkaQuotaChange.apply(entity, value, quotas);
+        } catch (Throwable e) {
+            AgentLog.error(
+                    "Tollgate could not apply " + LiveQuotas.KEY + " of " + entity
+                            + ". The change has no effect. Please report this error",
+                    e);
+        }
+        return true;
+    }
+
+    /**
+     * One of a user's quotas in ZooKeeper was set or removed. Kafka applies its own, and ignores
+     * the agent's.
+     *
+     * @param quotas all that the user now has
+     */
+    public static void changed(Object quotaManagers, Object user, Object clientId, Object quotas) {
+        if (unsupported) {
+            return;
+        }
+        try {
+            ZooKeeperQuotas.apply(user, clientId, quotas, of(quotaManagers));
+        } catch (Throwable e) {
+            AgentLog.error(
+                    "Tollgate could not apply " + LiveQuotas.KEY + " of " + user
+                            + ". The change has no effect. Please report this error",
+                    e);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package io.tollgate.kafka.hooks;
+
+import io.tollgate.kafka.log.AgentLog;
+import java.util.List;
+import net.bytebuddy.asm.Advice;
+import net.bytebuddy.asm.AsmVisitorWrapper;
+
+/** Shows the guard each request that adds partitions or offsets to a transaction, or ends it. */
+final class TransactionHook implements Hook {
+    @Override
+    public List<String> owners() {
+        return List.of(CompatibilityCheck.KAFKA_APIS);
+    }
+
+    @Override
+    public List<AsmVisitorWrapper> advice(KafkaClassFile apis) throws Unsupported {
+        return List.of(
+                Advice.to(AddToTransactionAdvice.class).on(apis.handler("handleAddPartitionsToTxnRequest")),
+                Advice.to(AddToTransactionAdvice.class).on(apis.handler("handleAddOffsetsToTxnRequest")),
+                Advice.to(EndTransactionAdvice.class).on(apis.handler("handleEndTxnRequest")));
+    }
+
+    private static final class AddToTransactionAdvice {
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class, suppress = Throwable.class)
+        static boolean enter(@Advice.This Object apis, @Advice.Argument(0) Object request) {
+            return BrokerCallbacks.interceptAddToTransaction(apis, request);
+        }
+    }
+
+    private static final class EndTransactionAdvice {
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class, suppress = Throwable.class)
+        static boolean enter(@Advice.This Object apis, @Advice.Argument(0) Object request) {
+            return BrokerCallbacks.interceptEndTransaction(apis, request);
+        }
+    }
+
+    @Override
+    public List<Class<?>> adapters(KafkaClassFile apis) throws Unsupported {
+        return apis.generation().transactionCode();
+    }
+
+    @Override
+    public void onLeftOut(String why) {
+        AgentLog.error(
+                "Tollgate does not check transactions: unsupported Kafka version (" + why
+                        + "). Produce requests are checked, but users can exceed their quota by aborting transactions",
+                null);
+    }
+}

@@ -1,0 +1,45 @@
+package io.tollgate.kafka.hooks;
+
+import io.tollgate.kafka.log.AgentLog;
+import java.util.List;
+import net.bytebuddy.asm.Advice;
+import net.bytebuddy.asm.AsmVisitorWrapper;
+
+/** Shows the guard each request for a producer ID, which may bring a new transactional ID. */
+final class TransactionalIdHook implements Hook {
+    @Override
+    public List<String> owners() {
+        return List.of(CompatibilityCheck.KAFKA_APIS);
+    }
+
+    @Override
+    public List<AsmVisitorWrapper> advice(KafkaClassFile apis) throws Unsupported {
+        return List.of(Advice.to(InitAdvice.class).on(apis.handler("handleInitProducerIdRequest")));
+    }
+
+    /** At the method's end, a new transactional ID has a producer ID. */
+    private static final class InitAdvice {
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class, suppress = Throwable.class)
+        static boolean enter(@Advice.This Object apis, @Advice.Argument(0) Object request) {
+            return BrokerCallbacks.interceptInit(apis, request);
+        }
+
+        @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
+        static void exit(@Advice.This Object apis) {
+            BrokerCallbacks.initHandled(apis);
+        }
+    }
+
+    @Override
+    public List<Class<?>> adapters(KafkaClassFile apis) throws Unsupported {
+        return List.of(apis.generation().acls());
+    }
+
+    @Override
+    public void onLeftOut(String why) {
+        AgentLog.error(
+                "Tollgate does not check new transactional IDs: unsupported Kafka version (" + why
+                        + "). They are charged only when their producers write",
+                null);
+    }
+}

@@ -1,0 +1,48 @@
+package io.tollgate.kafka.hooks;
+
+import io.tollgate.kafka.broker.ZooKeeperQuotas;
+import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.log.AgentLog;
+import java.util.List;
+import net.bytebuddy.asm.Advice;
+import net.bytebuddy.asm.AsmVisitorWrapper;
+
+/** Hears of each quota that is set or removed in ZooKeeper, until Kafka 3.9. */
+final class ZooKeeperQuotaHook implements Hook {
+    @Override
+    public List<String> owners() {
+        return List.of("kafka.server.QuotaConfigHandler");
+    }
+
+    @Override
+    public List<AsmVisitorWrapper> advice(KafkaClassFile owner) throws Unsupported {
+        String descriptor = "(Lscala/Option;Lscala/Option;Ljava/util/Properties;)V";
+        return List.of(Advice.to(ZooKeeperQuotasAdvice.class).on(owner.method("updateQuotaConfig", descriptor)));
+    }
+
+    /** Kafka's code then runs for its own quotas. */
+    private static final class ZooKeeperQuotasAdvice {
+        @Advice.OnMethodEnter(suppress = Throwable.class)
+        static void enter(
+                @Advice.FieldValue("quotaManagers") Object quotaManagers,
+                @Advice.Argument(0) Object user,
+                @Advice.Argument(1) Object clientId,
+                @Advice.Argument(2) Object quotas) {
+            QuotaCallbacks.changed(quotaManagers, user, clientId, quotas);
+        }
+    }
+
+    @Override
+    public List<Class<?>> adapters(KafkaClassFile owner) {
+        return List.of(ZooKeeperQuotas.class);
+    }
+
+    @Override
+    public void onLeftOut(String why) {
+        AgentLog.error(
+                "Tollgate ignores the quota " + LiveQuotas.KEY + ": unsupported Kafka version with ZooKeeper (" + why
+                        + "). " + Setting.RATE.key + " applies to all users",
+                null);
+    }
+}

@@ -1,0 +1,140 @@
+package io.tollgate.kafka.log;
+
+import java.math.BigDecimal;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.helpers.NOPLogger;
+
+/**
+ * Logs through slf4j into the broker's own log, or to standard error if there is no slf4j or it has
+ * no provider. No method throws.
+ *
+ * <p>A message is always one line, even if it contains a user name with a line break.
+ */
+public final class AgentLog {
+    private interface Sink {
+        void info(String line);
+
+        void warn(String line);
+
+        void error(String line, Throwable cause);
+    }
+
+    /** Begins each line that says why a broker runs without Tollgate. */
+    private static final String DISABLED =
+            "Tollgate is disabled, so producer ID quotas are not enforced on this broker: ";
+
+    private static final Sink SINK = sink();
+
+    private AgentLog() {}
+
+    public static void info(String line) {
+        try {
+            SINK.info(oneLine(line));
+        } catch (Throwable ignored) {
+            // There is no other place to log it.
+        }
+    }
+
+    public static void warn(String line) {
+        try {
+            SINK.warn(oneLine(line));
+        } catch (Throwable ignored) {
+            // There is no other place to log it.
+        }
+    }
+
+    /** The broker runs without Tollgate. */
+    public static void disabled(String reason) {
+        error(DISABLED + reason, null);
+    }
+
+    /** @param cause logged with its stack trace, or null */
+    public static void error(String line, Throwable cause) {
+        try {
+            SINK.error(oneLine(line), cause);
+        } catch (Throwable ignored) {
+            // There is no other place to log it.
+        }
+    }
+
+    /**
+     * Escapes control characters, line separators, and invisible characters, among them those that
+     * change the reading direction: {@code \\n}, {@code \\u202e}. Otherwise a user could forge a
+     * log line through its name.
+     */
+    public static String oneLine(String text) {
+        if (text.chars().noneMatch(AgentLog::isHidden)) {
+            return text;
+        }
+        StringBuilder line = new StringBuilder(text.length() + 16);
+        text.chars().forEach(c -> {
+            switch (c) {
+                case '\n' -> line.append("\\n");
+                case '\r' -> line.append("\\r");
+                case '\t' -> line.append("\\t");
+                default -> line.append(isHidden(c) ? String.format("\\u%04x", c) : Character.toString(c));
+            }
+        });
+        return line.toString();
+    }
+
+    /** A number without an exponent, and without a fraction if it is whole. */
+    public static String plain(double number) {
+        return BigDecimal.valueOf(number).stripTrailingZeros().toPlainString();
+    }
+
+    private static boolean isHidden(int c) {
+        return Character.isISOControl(c)
+                || switch (Character.getType(c)) {
+                    case Character.FORMAT, Character.LINE_SEPARATOR, Character.PARAGRAPH_SEPARATOR -> true;
+                    default -> false;
+                };
+    }
+
+    private static Sink sink() {
+        try {
+            Logger logger = LoggerFactory.getLogger("io.tollgate.kafka");
+            return logger instanceof NOPLogger ? new StandardError() : new Slf4j(logger);
+        } catch (Throwable e) {
+            return new StandardError();
+        }
+    }
+
+    private record Slf4j(Logger logger) implements Sink {
+        @Override
+        public void info(String line) {
+            logger.info(line);
+        }
+
+        @Override
+        public void warn(String line) {
+            logger.warn(line);
+        }
+
+        @Override
+        public void error(String line, Throwable cause) {
+            logger.error(line, cause);
+        }
+    }
+
+    private static final class StandardError implements Sink {
+        @Override
+        public void info(String line) {
+            System.err.println(line);
+        }
+
+        @Override
+        public void warn(String line) {
+            System.err.println(line);
+        }
+
+        @Override
+        public void error(String line, Throwable cause) {
+            System.err.println(line);
+            if (cause != null) {
+                cause.printStackTrace();
+            }
+        }
+    }
+}

@@ -1,0 +1,263 @@
+package io.tollgate.kafka.report;
+
+import io.tollgate.kafka.config.CurrentMode;
+import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.log.Faults;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+
+/**
+ * Writes who is throttled into the broker's log. A user's first throttled request is logged at
+ * once, and after that at most one line per minute. The line has the number of requests since the
+ * last one, the quota, the command that raises it, and the user's {@link TopClients}.
+ *
+ * <p>Bounds: each minute at most {@value #LINES} users get a line, those with the most requests
+ * first, and one more line sums up the others. It keeps {@value #USERS} users at a time, and only
+ * counts the requests of further ones.
+ *
+ * <p>{@link #add} can be called by any number of threads. It allocates only for a user's first
+ * request and for a line. {@link #tick} is for one thread. Neither throws, because the request has
+ * already been answered.
+ */
+public final class ThrottleLog {
+    public static final int LINES = 20;
+    static final int USERS = 1_000;
+    static final long MINUTE_MS = 60_000;
+    /** Proposed for a user that has none. Producers that are known already pass it untouched. */
+    private static final double FIRST_QUOTA = 100;
+    /** How often {@link #tick} is called, and so how much later than a minute a line may come. */
+    public static final long TICK_MS = 5_000;
+
+    /**
+     * A user that was throttled recently. It is removed when it has no unlogged requests and its
+     * minute is over. A thread may have found it just before, and then gets false from
+     * {@link #count}, so that no request is lost or logged twice.
+     */
+    private static final class User {
+        private static final long REMOVED = Long.MIN_VALUE;
+
+        /** Requests that are in no line yet, or {@link #REMOVED}. */
+        private final AtomicLong unlogged = new AtomicLong(1);
+
+        private final AtomicLong nextLineMs;
+        /** Since when the unlogged requests were counted. */
+        private volatile long sinceMs;
+        /** The quota at that time. */
+        private volatile LiveQuotas.InForce quota;
+
+        User(long nowMs, LiveQuotas.InForce quota) {
+            nextLineMs = new AtomicLong(nowMs);
+            sinceMs = nowMs;
+            this.quota = quota;
+        }
+
+        /** @return false if the user was removed; the request is not counted here then */
+        boolean count() {
+            return unlogged.incrementAndGet() > 0;
+        }
+
+        boolean mayHaveLine(long nowMs) {
+            return nextLineMs.get() <= nowMs;
+        }
+
+        /** @return true for one caller per minute */
+        boolean claimLine(long nowMs) {
+            long from = nextLineMs.get();
+            return from <= nowMs && nextLineMs.compareAndSet(from, nowMs + MINUTE_MS);
+        }
+
+        /** @return the requests that the caller now logs; none if the user was removed meanwhile */
+        long takeUnlogged(long nowMs) {
+            sinceMs = nowMs;
+            return Math.max(0, unlogged.getAndUpdate(requests -> Math.min(requests, 0)));
+        }
+
+        /** @return false if there are unlogged requests */
+        boolean remove() {
+            return unlogged.compareAndSet(0, REMOVED);
+        }
+    }
+
+    private final CurrentMode mode;
+    private final LiveQuotas quotas;
+    private final TopClients clients;
+    private final RaiseCommand raise;
+    private final Faults faults;
+    private final Map<String, User> users = new ConcurrentHashMap<>();
+    /** Unlogged requests of users that are not in the map. */
+    private final AtomicLong othersUnlogged = new AtomicLong();
+
+    private final AtomicInteger linesLeft = new AtomicInteger(LINES);
+    private long minuteEndsMs = MINUTE_MS;
+
+    /** In mode observe nobody is throttled, and the lines say who would have been. */
+    public ThrottleLog(Context context, LiveQuotas quotas, TopClients clients, RaiseCommand raise) {
+        this.mode = context.mode();
+        this.quotas = quotas;
+        this.clients = clients;
+        this.raise = raise;
+        this.faults = context.faults();
+    }
+
+    /** A request of the user was throttled, or would have been. */
+    public void add(String userName, long nowMs) {
+        try {
+            User known = users.get(userName);
+            if (known == null || !known.count()) {
+                addFirst(userName, nowMs);
+            }
+        } catch (Throwable e) {
+            faults.add(e);
+        }
+    }
+
+    /** One of the user's clients creates producers in a loop. Only a user without a quota needs a line. */
+    public void addFlood(String userName, long nowMs) {
+        if (Double.isNaN(quotas.of(userName).perHour())) {
+            AgentLog.warn("Tollgate sees a flood of new producer IDs from user " + userName
+                    + ", who has no quota. It brought "
+                    + clients.describe(userName, nowMs)
+                    + ". They fill the broker's heap. Let the client keep its producers open, or set a"
+                    + " quota, with the agent in KAFKA_OPTS: " + raise.of(userName, FIRST_QUOTA / 2));
+        }
+    }
+
+    private void addFirst(String userName, long nowMs) {
+        if (users.size() >= USERS) {
+            othersUnlogged.incrementAndGet();
+            return;
+        }
+        User added = new User(nowMs, quotas.of(userName));
+        User other;
+        while ((other = users.putIfAbsent(userName, added)) != null) {
+            if (other.count()) {
+                return;
+            }
+            // Marked as removed, and about to leave the map.
+            users.remove(userName, other);
+        }
+        if (takeLine() && added.claimLine(nowMs)) {
+            log(userName, added, nowMs);
+        }
+    }
+
+    /** Writes the lines that are due, and removes users that are no longer throttled. */
+    public void tick(long nowMs) {
+        try {
+            boolean minuteOver = nowMs >= minuteEndsMs;
+            if (minuteOver) {
+                minuteEndsMs = nowMs + MINUTE_MS;
+                linesLeft.set(LINES);
+            }
+            long others = 0;
+            long othersRequests = othersUnlogged.getAndSet(0);
+            boolean hasUncountedUsers = othersRequests > 0;
+            for (Map.Entry<String, User> entry : due(nowMs)) {
+                User user = entry.getValue();
+                if (user.remove()) {
+                    users.remove(entry.getKey(), user);
+                } else if (takeLine()) {
+                    if (user.claimLine(nowMs)) {
+                        log(entry.getKey(), user, nowMs);
+                    }
+                } else if (minuteOver) {
+                    others++;
+                    othersRequests += user.takeUnlogged(nowMs);
+                }
+            }
+            if (minuteOver) {
+                logOthers(others, hasUncountedUsers, othersRequests);
+            } else {
+                othersUnlogged.addAndGet(othersRequests);
+            }
+        } catch (Throwable e) {
+            faults.add(e);
+        }
+    }
+
+    /** The users that were throttled within the last minute or two. */
+    public Stream<String> recentUsers() {
+        return users.keySet().stream();
+    }
+
+    /** Users in the map. */
+    int size() {
+        return users.size();
+    }
+
+    /** The users that may have a line, those with the most requests first. */
+    private List<Map.Entry<String, User>> due(long nowMs) {
+        record Due(Map.Entry<String, User> entry, long unlogged) {}
+        List<Due> due = new ArrayList<>();
+        users.entrySet().forEach(entry -> {
+            if (entry.getValue().mayHaveLine(nowMs)) {
+                // Read once, because it changes while this is sorted.
+                due.add(new Due(entry, entry.getValue().unlogged.get()));
+            }
+        });
+        due.sort(Comparator.comparingLong(Due::unlogged).reversed());
+        return due.stream().map(Due::entry).toList();
+    }
+
+    private boolean takeLine() {
+        return linesLeft.get() > 0 && linesLeft.getAndDecrement() > 0;
+    }
+
+    private void log(String userName, User user, long nowMs) {
+        // Another thread may have a later time.
+        long overMs = Math.max(0, nowMs - user.sinceMs);
+        long requests = user.takeUnlogged(nowMs);
+        if (requests == 0) {
+            // Another thread has just logged them.
+            return;
+        }
+        LiveQuotas.InForce quota = quotas.of(userName);
+        boolean isChanged = !quota.equals(user.quota);
+        user.quota = quota;
+        String counted =
+                requests == 1 ? " (1 request)" : " (" + requests + " requests in " + (overMs + 999) / 1_000 + " s)";
+        String who = clients.describe(userName, nowMs);
+        String tried = who.isEmpty() ? "" : ". It tried " + who;
+        if (Double.isNaN(quota.perHour())) {
+            write("user " + userName + counted + tried + ". Meanwhile its quota was removed");
+            return;
+        }
+        String terms = AgentLog.plain(quota.perHour()) + " new producer IDs per hour (" + quota.from() + ")";
+        if (isChanged) {
+            // Perhaps nobody exceeds the new quota, so it would be wrong to name that one.
+            write("user " + userName + counted + tried + ". Meanwhile its quota was changed to " + terms);
+        } else {
+            write("user " + userName + counted + ". It exceeded its quota of " + terms + tried
+                    + ". Let the client keep its producers open, or "
+                    + (quotas.isAvailable()
+                            ? "raise the quota, with the agent in KAFKA_OPTS: " + raise.of(userName, quota.perHour())
+                            : "raise " + Setting.RATE.key + " with kafka-configs.sh --entity-type brokers"));
+        }
+    }
+
+    private void logOthers(long users, boolean hasUncountedUsers, long requests) {
+        if (requests > 0) {
+            String whom = hasUncountedUsers
+                    ? "at least " + (users + 1) + " more users"
+                    : users == 1 ? "1 more user" : users + " more users";
+            write(whom + " (" + requests + " requests in the last minute)");
+        }
+    }
+
+    /** Not a warning when observing, because nobody is throttled then. */
+    private void write(String whom) {
+        if (mode.enforces()) {
+            AgentLog.warn("Tollgate throttled " + whom);
+        } else {
+            AgentLog.info("Tollgate in mode observe would have throttled " + whom);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package io.tollgate.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Reads the sources, because class files do not show each use of a constant. */
+class PackagesTest {
+    private static final Path SOURCES = Path.of("src/main/java/io/tollgate/kafka");
+    private static final List<String> ORDER = List.of("kafka", "hooks", "guard", "report", "broker", "config", "log");
+
+    @Test
+    void each_package_has_a_place_in_the_order() throws IOException {
+        assertEquals(Set.copyOf(ORDER), packagesWith("^package "));
+    }
+
+    @Test
+    void a_package_is_used_only_by_those_before_it() throws IOException {
+        for (String used : ORDER) {
+            Set<String> users = packagesWith("io.tollgate.(kafka.)?" + used + "\\.[A-Z*]");
+            users.removeAll(ORDER.subList(0, ORDER.indexOf(used) + 1));
+            assertEquals(Set.of(), users, "must not use " + used);
+        }
+    }
+
+    @Test
+    void one_package_uses_kafka_and_one_bytebuddy() throws IOException {
+        assertEquals(Set.of("broker"), packagesWith("^import (static )?(kafka|org.apache.kafka|scala)\\."));
+        assertEquals(Set.of("hooks"), packagesWith("^import (static )?net.bytebuddy\\."));
+    }
+
+    private static Set<String> packagesWith(String regex) throws IOException {
+        Pattern pattern = Pattern.compile(regex, Pattern.MULTILINE);
+        Set<String> packages = new TreeSet<>();
+        try (Stream<Path> files = Files.walk(SOURCES)) {
+            for (Path file :
+                    files.filter(one -> one.toString().endsWith(".java")).toList()) {
+                if (pattern.matcher(Files.readString(file)).find()) {
+                    packages.add(file.getParent().getFileName().toString());
+                }
+            }
+        }
+        return packages;
+    }
+}

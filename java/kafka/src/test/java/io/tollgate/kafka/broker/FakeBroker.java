@@ -1,0 +1,63 @@
+package io.tollgate.kafka.broker;
+
+import io.tollgate.kafka.config.Settings;
+import java.net.InetAddress;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * By default every request comes from a librdkafka client of alice, and none can be resubmitted.
+ */
+public abstract class FakeBroker implements BrokerAdapter {
+    public final Map<String, Object> properties = new HashMap<>();
+    public String software = "librdkafka";
+    public int bytes = 100;
+    /** Thrown by the first look at a request, unless null. */
+    public RuntimeException failure;
+
+    @Override
+    public Map<String, ?> properties() {
+        return properties;
+    }
+
+    @Override
+    public void listen(Settings atStart, Consumer<Settings> changed) {
+        throw new AssertionError("only BrokerCallbacks listens");
+    }
+
+    @Override
+    public String user(Object request) {
+        return "alice";
+    }
+
+    @Override
+    public Client client(Object request) {
+        return new Client(InetAddress.getLoopbackAddress(), "rdkafka", software, "2.16.0");
+    }
+
+    @Override
+    public int version(Object request) {
+        return 9;
+    }
+
+    @Override
+    public int sizeInBytes(Object request) {
+        return bytes;
+    }
+
+    @Override
+    public boolean canResubmit(Object request) {
+        return false;
+    }
+
+    @Override
+    public void resubmit(Object request) {
+        throw new AssertionError("canResubmit is false");
+    }
+
+    @Override
+    public TransactionAdapter transactions() {
+        return null;
+    }
+}

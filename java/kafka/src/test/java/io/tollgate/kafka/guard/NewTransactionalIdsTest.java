@@ -1,0 +1,63 @@
+package io.tollgate.kafka.guard;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Orders of events that a real broker rarely shows. TransactionalIdsIT has the others. */
+class NewTransactionalIdsTest extends GuardRig<TransactionGuardTest.FakeCoordinator> {
+    NewTransactionalIdsTest() {
+        super(new TransactionGuardTest.FakeCoordinator());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void a_client_that_writes_before_kafkas_handler_has_returned_pays_once(boolean adds) throws Exception {
+        guard(2, "enforce");
+        assertFalse(guard.interceptInit("quick"));
+        broker.producerIds.put("quick", 7L);
+        assertFalse(CompletableFuture.supplyAsync(
+                        () -> adds ? guard.interceptAddToTransaction(7L) : guard.interceptProduce(7L))
+                .get());
+        guard.initHandled();
+        assertEquals(1, total("Admitted"));
+        assertEquals(0, total("Faults"));
+    }
+
+    @Test
+    void a_client_that_asks_again_because_kafka_had_no_producer_id_pays_once() throws Exception {
+        guard(1, "enforce");
+        assertFalse(guard.interceptInit("again"));
+        guard.initHandled();
+        assertFalse(guard.interceptInit("again"));
+        broker.producerIds.put("again", 7L);
+        guard.initHandled();
+        assertFalse(guard.interceptAddToTransaction(7L));
+        assertEquals(1, total("Admitted"));
+    }
+
+    @Test
+    void names_with_the_same_hash_code_are_two_ids() throws Exception {
+        guard(1, "enforce");
+        assertFalse(guard.interceptInit("Aa"));
+        guard.initHandled();
+        assertTrue(guard.interceptInit("BB"));
+    }
+
+    @Test
+    void a_failure_is_counted_and_leaves_no_credit() throws Exception {
+        guard(1, "enforce");
+        assertFalse(guard.interceptInit("failed"));
+        broker.failure = new IllegalStateException("on purpose");
+        guard.initHandled();
+        assertEquals(1, total("Faults"));
+        broker.failure = null;
+        broker.producerIds.put("failed", 7L);
+        assertTrue(guard.interceptAddToTransaction(7L));
+    }
+}

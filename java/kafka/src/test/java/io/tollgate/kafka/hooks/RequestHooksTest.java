@@ -1,0 +1,269 @@
+package io.tollgate.kafka.hooks;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.broker.Generation;
+import io.tollgate.kafka.log.Lines;
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.lang.reflect.Modifier;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import net.bytebuddy.ByteBuddy;
+import net.bytebuddy.asm.MemberRemoval;
+import net.bytebuddy.dynamic.ClassFileLocator;
+import net.bytebuddy.implementation.StubMethod;
+import net.bytebuddy.matcher.ElementMatchers;
+import net.bytebuddy.pool.TypePool;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Hooks the real KafkaApis, and leaves a different class with that name alone. */
+class RequestHooksTest {
+    private static final ClassLoader KAFKA = RequestHooksTest.class.getClassLoader();
+    private static final Generation NEWEST = Generation.ALL.get(0);
+
+    /** Defines one class from given bytes and leaves all others to its parent. */
+    private static final class Single extends ClassLoader {
+        private final byte[] code;
+
+        Single(byte[] code) {
+            super(KAFKA);
+            this.code = code;
+        }
+
+        @Override
+        protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+            if (!name.equals(CompatibilityCheck.KAFKA_APIS)) {
+                return super.loadClass(name, resolve);
+            }
+            Class<?> loaded = findLoadedClass(name);
+            return loaded != null ? loaded : defineClass(name, code, 0, code.length);
+        }
+    }
+
+    private record Outcome(byte[] code, List<String> log) {}
+
+    private static Outcome transform(String internalName, byte[] code) {
+        try (Lines lines = new Lines()) {
+            byte[] result = new HookTransformer().transform(KAFKA, internalName, null, null, code);
+            return new Outcome(result, lines.soFar());
+        }
+    }
+
+    private static byte[] realKafkaApis() throws Exception {
+        return ClassFileLocator.ForClassLoader.of(KAFKA)
+                .locate(CompatibilityCheck.KAFKA_APIS)
+                .resolve();
+    }
+
+    private static byte[] otherKafkaApis(Class<?>... parameters) {
+        return new ByteBuddy()
+                .subclass(Object.class)
+                .name(CompatibilityCheck.KAFKA_APIS)
+                .defineMethod(CompatibilityCheck.HANDLE_PRODUCE, void.class, Modifier.PUBLIC)
+                .withParameters((java.lang.reflect.Type[]) parameters)
+                .intercept(StubMethod.INSTANCE)
+                .make()
+                .getBytes();
+    }
+
+    @Test
+    void the_real_kafka_belongs_to_one_generation() {
+        TypePool pool = TypePool.Default.of(ClassFileLocator.ForClassLoader.of(KAFKA));
+        List<String> matching = Generation.ALL.stream()
+                .filter(generation ->
+                        CompatibilityCheck.missing(generation, pool).isEmpty())
+                .map(Generation::name)
+                .toList();
+        assertEquals(List.of(NEWEST.name()), matching);
+    }
+
+    @Test
+    void the_real_kafka_apis_is_hooked_and_passes_the_verifier() throws Exception {
+        Outcome outcome = transform("kafka/server/KafkaApis", realKafkaApis());
+        assertEquals(List.of(), outcome.log);
+        assertNotNull(outcome.code);
+        Class<?> hooked = Class.forName(CompatibilityCheck.KAFKA_APIS, true, new Single(outcome.code));
+        assertTrue(hooked.getDeclaredMethods().length > 100);
+        String text = new String(outcome.code, StandardCharsets.ISO_8859_1);
+        for (String call : List.of(
+                "io/tollgate/kafka/hooks/BrokerCallbacks",
+                "created",
+                "closed",
+                "interceptProduce",
+                "interceptAddToTransaction",
+                "interceptEndTransaction",
+                "interceptInit",
+                "initHandled")) {
+            assertTrue(text.contains(call), call);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"handleAddPartitionsToTxnRequest", "handleAddOffsetsToTxnRequest", "handleEndTxnRequest"})
+    void without_a_method_of_transactions_the_rest_is_hooked_with_one_line(String absent) throws Exception {
+        ClassFileLocator real = ClassFileLocator.ForClassLoader.of(KAFKA);
+        byte[] without = new ByteBuddy()
+                .redefine(
+                        TypePool.Default.of(real)
+                                .describe(CompatibilityCheck.KAFKA_APIS)
+                                .resolve(),
+                        real)
+                .visit(new MemberRemoval().stripMethods(ElementMatchers.named(absent)))
+                .make()
+                .getBytes();
+        Outcome outcome = transform("kafka/server/KafkaApis", without);
+        assertEquals(
+                List.of("Tollgate does not check transactions: unsupported Kafka version (kafka.server.KafkaApis."
+                        + absent
+                        + "(Lorg/apache/kafka/network/Request;Lorg/apache/kafka/server/common/RequestLocal;)V is"
+                        + " missing). Produce requests are checked, but users can exceed their quota by aborting"
+                        + " transactions"),
+                outcome.log);
+        String text = new String(outcome.code, StandardCharsets.ISO_8859_1);
+        assertTrue(text.contains("interceptProduce"));
+        assertFalse(text.contains("interceptAddToTransaction"));
+        assertFalse(text.contains("interceptEndTransaction"));
+        assertFalse(text.contains("interceptInit"));
+    }
+
+    @Test
+    void without_the_method_that_gives_producer_ids_the_rest_is_hooked_with_one_line() throws Exception {
+        ClassFileLocator real = ClassFileLocator.ForClassLoader.of(KAFKA);
+        byte[] without = new ByteBuddy()
+                .redefine(
+                        TypePool.Default.of(real)
+                                .describe(CompatibilityCheck.KAFKA_APIS)
+                                .resolve(),
+                        real)
+                .visit(new MemberRemoval().stripMethods(ElementMatchers.named("handleInitProducerIdRequest")))
+                .make()
+                .getBytes();
+        Outcome outcome = transform("kafka/server/KafkaApis", without);
+        assertEquals(
+                List.of("Tollgate does not check new transactional IDs"),
+                outcome.log.stream().map(line -> line.split(":")[0]).toList());
+        assertTrue(new String(outcome.code, StandardCharsets.ISO_8859_1).contains("interceptAddToTransaction"));
+    }
+
+    @Test
+    void a_missing_method_of_the_transaction_coordinator_is_reported() {
+        String owner = "kafka.coordinator.transaction.TransactionCoordinator";
+        byte[] empty = new ByteBuddy().subclass(Object.class).name(owner).make().getBytes();
+        ClassFileLocator real = ClassFileLocator.ForClassLoader.of(KAFKA);
+        TypePool pool =
+                TypePool.Default.of(new ClassFileLocator.Compound(ClassFileLocator.Simple.of(owner, empty), real));
+        assertEquals(List.of(), CompatibilityCheck.missing(NEWEST, pool));
+        assertEquals(
+                List.of(owner + ".handleDescribeTransactions(Ljava/lang/String;)"
+                        + "Lorg/apache/kafka/common/message/DescribeTransactionsResponseData$TransactionState;"),
+                CompatibilityCheck.missing(NEWEST.transactionCode(), pool));
+        assertEquals(List.of(), CompatibilityCheck.missing(NEWEST.transactionCode(), TypePool.Default.of(real)));
+    }
+
+    @Test
+    void a_hook_is_left_out_if_kafka_lacks_what_its_adapter_uses() throws Exception {
+        byte[] empty = new ByteBuddy()
+                .subclass(Object.class)
+                .name("kafka.coordinator.transaction.TransactionCoordinator")
+                .make()
+                .getBytes();
+        ClassLoader without = new ClassLoader(KAFKA) {
+            @Override
+            public InputStream getResourceAsStream(String name) {
+                return name.endsWith("/TransactionCoordinator.class")
+                        ? new ByteArrayInputStream(empty)
+                        : super.getResourceAsStream(name);
+            }
+        };
+        try (Lines lines = new Lines()) {
+            byte[] code =
+                    new HookTransformer().transform(without, "kafka/server/KafkaApis", null, null, realKafkaApis());
+            assertEquals(
+                    List.of("Tollgate does not check transactions"),
+                    lines.soFar().stream().map(line -> line.split(":")[0]).toList());
+            String text = new String(code, StandardCharsets.ISO_8859_1);
+            assertTrue(text.contains("interceptProduce"));
+            assertFalse(text.contains("interceptAddToTransaction"));
+        }
+    }
+
+    @Test
+    void no_other_class_is_touched() throws Exception {
+        Outcome outcome = transform("kafka/server/ReplicaManager", realKafkaApis());
+        assertNull(outcome.code);
+        assertEquals(List.of(), outcome.log);
+    }
+
+    @Test
+    void a_kafka_apis_with_another_produce_method_is_left_alone_with_one_line() throws Exception {
+        for (byte[] code :
+                List.of(otherKafkaApis(), otherKafkaApis(Object.class), otherKafkaApis(String.class, Object.class))) {
+            Outcome outcome = transform("kafka/server/KafkaApis", code);
+            assertNull(outcome.code);
+            assertEquals(1, outcome.log.size(), outcome.log.toString());
+            String line = outcome.log.get(0).replaceFirst("and [1-9][0-9]* more", "and N more");
+            assertEquals(
+                    "Tollgate is disabled, so producer ID quotas are not enforced on this broker:"
+                            + " unsupported Kafka version. Use a Tollgate release that supports it (compared with"
+                            + " Kafka 4.4 it lacks"
+                            + " kafka.server.KafkaApis.handleProduceRequest(Lorg/apache/kafka/network/Request;"
+                            + "Lorg/apache/kafka/server/common/RequestLocal;)V and N more)",
+                    line);
+        }
+    }
+
+    @Test
+    void a_damaged_class_file_is_left_alone_with_one_line() throws Exception {
+        Outcome outcome = transform("kafka/server/KafkaApis", new byte[] {1, 2, 3});
+        assertNull(outcome.code);
+        assertEquals(1, outcome.log.size(), outcome.log.toString());
+        assertTrue(outcome.log.get(0).startsWith("Tollgate is disabled"), outcome.log.get(0));
+    }
+
+    @Test
+    void each_missing_class_that_the_adapter_uses_is_reported() throws Exception {
+        ClassFileLocator real = ClassFileLocator.ForClassLoader.of(KAFKA);
+        Set<CompatibilityCheck.Member> used = NEWEST.code().stream()
+                .flatMap(code -> CompatibilityCheck.usedBy(code.getName()).stream())
+                .collect(Collectors.toSet());
+        assertTrue(used.size() > 30, used.toString());
+        for (String owner : List.of(
+                "kafka.server.ReplicaManager",
+                "org.apache.kafka.storage.internals.log.UnifiedLog",
+                "org.apache.kafka.server.quota.ThrottleCallback",
+                "org.apache.kafka.common.record.internal.MemoryRecords")) {
+            assertTrue(used.stream().anyMatch(member -> member.owner().equals(owner)), owner);
+            byte[] empty =
+                    new ByteBuddy().subclass(Object.class).name(owner).make().getBytes();
+            TypePool pool =
+                    TypePool.Default.of(new ClassFileLocator.Compound(ClassFileLocator.Simple.of(owner, empty), real));
+            List<String> missing = CompatibilityCheck.missing(NEWEST, pool);
+            if (used.stream().anyMatch(member -> member.owner().equals(owner) && member.name() != null)) {
+                assertTrue(!missing.isEmpty() && missing.get(0).startsWith(owner), owner + ": " + missing);
+            }
+        }
+    }
+
+    @Test
+    void a_log_without_its_lock_is_reported() throws Exception {
+        String owner = "org.apache.kafka.storage.internals.log.UnifiedLog";
+        ClassFileLocator real = ClassFileLocator.ForClassLoader.of(KAFKA);
+        byte[] renamed = new ByteBuddy()
+                .redefine(TypePool.Default.of(real).describe(owner).resolve(), real)
+                .visit(new MemberRemoval().stripFields(ElementMatchers.named("lock")))
+                .make()
+                .getBytes();
+        TypePool pool =
+                TypePool.Default.of(new ClassFileLocator.Compound(ClassFileLocator.Simple.of(owner, renamed), real));
+        assertEquals(List.of(owner + ".lock Ljava/lang/Object;"), CompatibilityCheck.missing(NEWEST, pool));
+    }
+}
