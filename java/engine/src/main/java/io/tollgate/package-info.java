@@ -5,7 +5,8 @@
  * <ol>
  *   <li>A call never harms its host: it does not crash, and memory is bounded.
  *   <li>A key that was let through stays known until the window has passed.
- *   <li>A call is fast: no allocation, no lock, and no shared write on the Java side.
+ *   <li>A call is fast. The Java side allocates nothing, takes no lock, and writes nothing shared.
+ *       The engine may allocate when it records a key, and then wait for memory.
  * </ol>
  *
  * <p>Vocabulary:

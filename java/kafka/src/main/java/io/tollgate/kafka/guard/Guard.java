@@ -34,7 +34,8 @@ import java.util.stream.Collectors;
  * <ol>
  *   <li>The request has no producer ID: pass.
  *   <li>The engine knows the producer ID, and none of its batches was refused recently: pass. This
- *       is one native call, without allocation or lock.
+ *       is one native call, without allocation in Java. Once a layer period the engine records
+ *       the ID again, and may wait for memory then.
  *   <li>A batch would overtake one that was refused ({@link RefusedBatches}): refuse, without a
  *       charge.
  *   <li>One of its partitions has the producer ID already, so that it costs the broker nothing

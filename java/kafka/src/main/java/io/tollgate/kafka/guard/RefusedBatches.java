@@ -32,8 +32,8 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
  * client of the same user at another address. Sequence numbers wrap around after 2^31 records; a
  * batch refused right there is not waited for.
  *
- * <p>{@link #mayContain} takes no lock, and is all that runs for a known producer ID. The other
- * methods take one lock for a few map operations.
+ * <p>{@link #mayContain} takes no lock, and is all that runs for a known producer ID, unless a
+ * refused one shares its bucket. The other methods take one lock for a few map operations.
  */
 final class RefusedBatches {
     static final int MAX_BATCHES = 16_384;

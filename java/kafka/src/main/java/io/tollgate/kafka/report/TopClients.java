@@ -23,8 +23,8 @@ import java.util.regex.Pattern;
  * per text. A new client replaces the one with the fewest producer IDs. Counts cover the current
  * period of {@value #MINUTES} minutes and the one before.
  *
- * <p>{@link #add} never blocks. If another thread is counting for the same user, it counts nothing,
- * which leaves the shares as they are.
+ * <p>{@link #add} does not wait for a user's lock. If another thread holds it, the call counts
+ * nothing, which leaves the shares as they are.
  */
 public final class TopClients {
     static final int USERS = 1_000;
