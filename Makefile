@@ -19,7 +19,7 @@ TEST_WAITS := test-java test-demo
 TEST_ALONE := test-compat
 ALL_COMPUTES := lint docs test-rust test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
-ALL_ALONE := test-compat test-cost test-start-cost test-cluster test-clients test-platforms test-flood test-release
+ALL_ALONE := test-compat test-cost test-start-cost test-clients test-platforms test-flood test-release
 
 # All targets are commands, except the two files that are built.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
@@ -95,9 +95,9 @@ $(CLI): $(shell find src cli/src -type f) Cargo.toml cli/Cargo.toml Cargo.lock s
 engine-jni:
 	$(CARGO) build --locked --release --features jni --target-dir target/jni
 
-# Leaves out the benchmarks and the comparison with Pulsar, which no other target needs.
+# Leaves out the benchmarks, which no other target needs.
 java: engine-jni
-	scripts/maven package -DskipTests -pl '!bench,!pulsar-it'
+	scripts/maven package -DskipTests -pl '!bench'
 
 # The program that writes measured results into docs/.
 reports:
@@ -229,14 +229,6 @@ bench-java: engine-jni
 		-rff target/bench/jmh.part.json $(if $(QUICK),-wi 1 -w 100ms -i 2 -r 200ms -p perLayer=1000) $(JMH)
 	mv target/bench/jmh.part.json target/bench/jmh.json
 
-dispatch: ## docs/dispatch.md: what the estimate of messages per entry saves, simulated
-	$(CARGO) run --locked --release -q -p tollgate-reports -- dispatch docs
-
-rates: engine-jni reports ## docs/rates.md: Kafka's 600 connections under each policy and quota, simulated
-	scripts/maven package -DskipTests -pl engine,bench
-	$(JAVA) -cp 'java/bench/target/classes:java/bench/target/lib/*' io.tollgate.bench.rates.RatesMain docs/rates.json
-	target/release/tollgate-reports rates docs
-
 test-clients: engine-jni reports ## docs/clients.md: each client library over the quota; CLIENTS=sarama,kafkajs tests only these, KAFKA=3.5.2 an older broker
 	scripts/build-clients $(subst $(comma), ,$(CLIENTS))
 	$(if $(KAFKA),scripts/broker-jars $(KAFKA))
@@ -248,10 +240,12 @@ test-cost: engine-jni reports ## docs/cost.md: a broker's throughput, latency an
 test-start-cost: engine-jni ## Prints the table of docs/cost.md: a broker's start and memory with and without the agent
 	$(IT) -Dit.test=StartCost
 
-test-cluster: engine-jni reports ## docs/cluster.md: three brokers restarted under 5,000 producers; KAFKA=3.9.1 tests another version
-	scripts/broker-jars $(KAFKA)
-	$(IT) -Dit.test=ThreeBrokers,ControllerNode $(if $(KAFKA),-Dtollgate.cluster.version=$(KAFKA))
-
 test-kafka-suite: engine-jni reports ## docs/kafka-suite.md: Kafka's own tests with the agent, in an hour; KAFKA=4.0.0 and CLASSES=a,b select some
 	scripts/maven package -DskipTests -am -pl kafka
 	scripts/kafka-suite
+
+# Finished experiments. They run in the last commit that has their programs, and write its docs/.
+dispatch rates test-cluster:
+	test -d target/experiments || git clone --quiet . target/experiments
+	git -C target/experiments checkout --quiet f1eaa35
+	$(MAKE) -C target/experiments $@

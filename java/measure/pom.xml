@@ -11,7 +11,7 @@
 
   <artifactId>tollgate-measure</artifactId>
   <name>Measurements on real brokers</name>
-  <description>Measures what pages under docs/ say of clusters, client libraries and costs, and writes it there.</description>
+  <description>Measures what pages under docs/ say of client libraries and costs, and writes it there.</description>
 
   <dependencies>
     <dependency>

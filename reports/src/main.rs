@@ -2,8 +2,6 @@
 
 mod benchmarks;
 mod demo;
-mod dispatch;
-mod rates;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -22,16 +20,6 @@ enum Command {
         /// Directory with report.json and samples.json; report.html and demo.svg are written there
         directory: PathBuf,
     },
-    /// Simulate a dispatcher with and without the estimate, for docs/dispatch.md
-    Dispatch {
-        /// Directory with dispatch.md, which is updated, and where dispatch.svg is written
-        docs: PathBuf,
-    },
-    /// Write the results of the experiment with Kafka's connection quota, for docs/rates.md
-    Rates {
-        /// Directory with rates.json and rates.md; rates.md is updated, and rates.svg written there
-        docs: PathBuf,
-    },
     /// Write docs/benchmarks.md from what the benchmarks left in target/
     Benchmarks,
     /// Write a part of a page from Markdown on standard input, and align its tables
@@ -45,8 +33,6 @@ enum Command {
 fn main() -> ExitCode {
     let done = match Command::parse() {
         Command::Demo { directory } => demo::write(&directory),
-        Command::Dispatch { docs } => dispatch::write(&docs),
-        Command::Rates { docs } => rates::write(&docs),
         Command::Benchmarks => benchmarks::write(),
         Command::Part { page, command } => io::read_to_string(io::stdin())
             .map_err(|e| format!("can't read standard input: {e}"))

@@ -4,10 +4,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-fn docs(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(name)
-}
-
 /// A new directory with copies of these files.
 fn directory(test: &str, files: &[PathBuf]) -> PathBuf {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
@@ -19,40 +15,28 @@ fn directory(test: &str, files: &[PathBuf]) -> PathBuf {
     directory
 }
 
-fn run(command: &str, directory: &Path) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_tollgate-reports")).arg(command).arg(directory).output().unwrap()
-}
-
-#[test]
-fn the_committed_pages_and_pictures_are_what_the_commands_write() {
-    for (command, files) in [
-        ("dispatch", &["dispatch.md", "dispatch.svg"][..]),
-        ("rates", &["rates.md", "rates.svg", "rates.json"]),
-    ] {
-        let directory = directory(command, &files.iter().map(|file| docs(file)).collect::<Vec<_>>());
-        let output = run(command, &directory);
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        for file in files {
-            let is_same = fs::read(directory.join(file)).unwrap() == fs::read(docs(file)).unwrap();
-            assert!(is_same, "docs/{file} is out of date: run `make {command}`");
-        }
-    }
+fn run(arguments: &[&str], directory: &Path) -> Output {
+    Command::new(env!("CARGO_BIN_EXE_tollgate-reports"))
+        .args(arguments)
+        .current_dir(directory)
+        .output()
+        .unwrap()
 }
 
 #[test]
 fn a_page_without_markers_is_an_error_and_does_not_change() {
     let directory = directory("markers", &[]);
-    fs::write(directory.join("dispatch.md"), "# A page\n").unwrap();
-    let message = String::from_utf8(run("dispatch", &directory).stderr).unwrap();
-    assert!(message.contains("dispatch.md lacks the lines <!-- made by `make dispatch`"), "{message}");
-    assert_eq!(fs::read_to_string(directory.join("dispatch.md")).unwrap(), "# A page\n");
+    fs::write(directory.join("page.md"), "# A page\n").unwrap();
+    let message = String::from_utf8(run(&["part", "page.md", "make it"], &directory).stderr).unwrap();
+    assert!(message.contains("page.md lacks the lines <!-- made by `make it`"), "{message}");
+    assert_eq!(fs::read_to_string(directory.join("page.md")).unwrap(), "# A page\n");
 }
 
 #[test]
 fn the_demo_gets_a_page_with_its_results_and_a_picture() {
     let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures");
     let directory = directory("demo", &["report.json", "samples.json"].map(|file| fixtures.join(file)));
-    let output = run("demo", &directory);
+    let output = run(&["demo", "."], &directory);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let page = fs::read_to_string(directory.join("report.html")).unwrap();
     for text in ["out of memory", "so nothing restarts it", "574,943", "18.1 ms", "Kafka 4.4.0", "90 of 90"] {
@@ -61,6 +45,6 @@ fn the_demo_gets_a_page_with_its_results_and_a_picture() {
     assert_eq!(page.matches("<svg ").count(), 3);
     assert!(fs::read_to_string(directory.join("demo.svg")).unwrap().contains("which failed after 92 s"));
     fs::write(directory.join("samples.json"), "{").unwrap();
-    let message = String::from_utf8(run("demo", &directory).stderr).unwrap();
+    let message = String::from_utf8(run(&["demo", "."], &directory).stderr).unwrap();
     assert!(message.contains("samples.json does not have the expected fields"), "{message}");
 }

@@ -6,14 +6,14 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-
 import org.junit.jupiter.api.Test;
 
 /** docs/library.md shows the lines between the markers. */
 class JavaPageTest {
     private static void program() {
         // page-start
-        TollgateConfig config = TollgateConfig.builder().windowMs(600_000).defaultQuota(3, 0.0).build();
+        TollgateConfig config =
+                TollgateConfig.builder().windowMs(600_000).defaultQuota(3, 0.0).build();
         try (Tollgate gate = Tollgate.create(config)) {
             long nowMs = 1_000; // any clock that only goes forward
             int alice = gate.intern("alice", nowMs);
@@ -39,7 +39,10 @@ class JavaPageTest {
         } finally {
             System.setOut(before);
         }
-        List<String> lines = printed.toString(StandardCharsets.UTF_8).lines().map(line -> line.replaceAll("[0-9]+", "N")).toList();
+        List<String> lines = printed.toString(StandardCharsets.UTF_8)
+                .lines()
+                .map(line -> line.replaceAll("[0-9]+", "N"))
+                .toList();
         assertEquals(List.of("welcome", "welcome", "refused, again in N ms"), lines);
     }
 }

@@ -1,15 +1,14 @@
-package io.tollgate.measure;
+package io.tollgate.it.quotas;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tollgate.it.TakesLong;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
 import io.tollgate.it.broker.BrokerBuilder;
-import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.broker.BrokerProcess;
-import io.tollgate.it.client.ClientRun;
 import io.tollgate.it.client.RawProducer;
 import java.util.List;
 import java.util.Map;
@@ -18,13 +17,9 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests a controller and a broker in separate processes, as in large clusters. Part of
- * {@code make test-cluster}.
- */
-class ControllerNode {
-    private static final String VERSION = System.getProperty("tollgate.cluster.version", BrokerBuilder.NEWEST);
-
+/** Tests a controller and a broker in separate processes, as in large clusters. */
+@TakesLong
+class ControllerNodeIT {
     /** How many new producer IDs pass until one is refused. */
     private static int admits(BrokerProcess broker, long firstPid) throws Exception {
         try (RawProducer raw = new RawProducer(broker, "", 30_000)) {
@@ -40,21 +35,31 @@ class ControllerNode {
     @Test
     void a_controller_without_a_broker_checks_and_keeps_quotas() throws Exception {
         String clusterId = Uuid.randomUuid().toString();
-        BrokerBuilder settings = Guarded.broker("controller").kafka(VERSION).heapMb(256).roles("controller").clusterId(clusterId)
+        BrokerBuilder settings = Guarded.broker("controller")
+                .heapMb(256)
+                .roles("controller")
+                .clusterId(clusterId)
                 .property("node.id", "10");
         try (BrokerProcess controller = settings.build()) {
             settings.property("controller.quorum.voters", "10@127.0.0.1:" + controller.controllerPort());
-            try (BrokerProcess broker = Guarded.broker("broker").kafka(VERSION).heapMb(384).clusterId(clusterId).roles("broker")
+            try (BrokerProcess broker = Guarded.broker("broker")
+                    .heapMb(384)
+                    .clusterId(clusterId)
+                    .roles("broker")
                     .property("controller.quorum.voters", "10@127.0.0.1:" + controller.controllerPort())
-                    .property(Guarded.MAX_THROTTLE, "20").build()) {
-                BrokerCluster.startTogether(List.of(controller, broker));
+                    .property(Guarded.MAX_THROTTLE, "20")
+                    .build()) {
+                controller.start();
+                broker.start();
                 broker.createTopic("live", 1);
                 QuotaAdmin quotas = new QuotaAdmin(broker);
                 quotas.set(QuotaAdmin.DEFAULT_USER, 5);
                 Eventually.assertEquals(5.0, () -> broker.attribute(Guarded.TOTALS, "DefaultQuotaPerHour"));
                 assertEquals(5, admits(broker, 1_000_000));
-                assertEquals("Quota producer_ids_rate must be greater than 0", assertThrows(InvalidRequestException.class,
-                        () -> quotas.set(QuotaAdmin.DEFAULT_USER, 0)).getMessage());
+                assertEquals(
+                        "Quota producer_ids_rate must be greater than 0",
+                        assertThrows(InvalidRequestException.class, () -> quotas.set(QuotaAdmin.DEFAULT_USER, 0))
+                                .getMessage());
 
                 // Restart each without the other. Both read what the controller has stored.
                 broker.stop();
@@ -65,18 +70,19 @@ class ControllerNode {
                 assertEquals(5, admits(broker, 2_000_000));
                 assertEquals(0, Guarded.total(broker, "Faults"));
                 assertEquals(List.of(), Guarded.lines(controller), "the agent logs nothing on a controller");
-                ClientRun.tell("  a separate controller accepted, checked and kept the quota");
 
                 // Without the agent, the controller refuses the name, whatever the broker has.
                 broker.stop();
                 controller.stop();
                 settings.agent(null);
-                BrokerCluster.startTogether(List.of(controller, broker));
-                assertEquals("Invalid configuration key producer_ids_rate", assertThrows(InvalidRequestException.class,
-                        () -> quotas.set(QuotaAdmin.DEFAULT_USER, 6)).getMessage());
+                controller.start();
+                broker.start();
+                assertEquals(
+                        "Invalid configuration key producer_ids_rate",
+                        assertThrows(InvalidRequestException.class, () -> quotas.set(QuotaAdmin.DEFAULT_USER, 6))
+                                .getMessage());
                 Eventually.assertEquals(5.0, () -> broker.attribute(Guarded.TOTALS, "DefaultQuotaPerHour"));
                 assertEquals(5, admits(broker, 3_000_000));
-                ClientRun.tell("  without the agent it refused the name, and the broker kept what was stored");
             }
         }
     }
