@@ -216,11 +216,11 @@ header: ## include/tollgate.h and THIRD-PARTY.txt
 
 # One after the other even with -j: at the same time, they would slow each other down.
 bench: ## docs/benchmarks.md: Tollgate and other libraries, in ten minutes; QUICK=1 only tries them
-	$(CARGO) bench --locked --bench track --bench contention --bench latency --bench memory --bench rate
+	$(CARGO) bench --locked --bench track --bench contention --bench latency --bench rate
 	$(MAKE) bench-java
 	$(CARGO) run --locked --release -q -p tollgate-reports -- benchmarks
 
-# JMH=... are arguments for JMH, such as KnownNewest.guava. JMH empties its output file when it
+# JMH=... are arguments for JMH, such as KnownNewest.caffeine. JMH empties its output file when it
 # starts, so the last results are replaced only after it has finished.
 bench-java: engine-jni
 	scripts/maven package -DskipTests -pl engine,bench

@@ -45,12 +45,6 @@
       <artifactId>commons-codec</artifactId>
       <version>1.23.0</version>
     </dependency>
-    <!-- The usual Bloom filter of the JVM. -->
-    <dependency>
-      <groupId>com.google.guava</groupId>
-      <artifactId>guava</artifactId>
-      <version>33.8.0-jre</version>
-    </dependency>
     <!-- The usual cache with expiry. -->
     <dependency>
       <groupId>com.github.ben-manes.caffeine</groupId>
@@ -68,12 +62,6 @@
       <artifactId>slf4j-nop</artifactId>
       <version>${slf4j.version}</version>
       <scope>runtime</scope>
-    </dependency>
-
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
     </dependency>
   </dependencies>
 

@@ -1,7 +1,6 @@
 //! Writes the results of the benchmarks into docs/benchmarks.md.
 //!
-//! If a row with a target was not measured, docs/benchmarks.md stays as it is, and the page goes to
-//! target/bench/benchmarks.md.
+//! If a row with a target was not measured, docs/benchmarks.md stays as it is.
 
 mod machine;
 mod results;
@@ -9,33 +8,10 @@ mod rows;
 
 use machine::Fact;
 use results::{Results, Source};
-use rows::{Row, Target, FURTHER, TARGETS, WHY};
-use std::fmt::Write;
+use rows::{Row, Target, FURTHER, TARGETS};
 use std::path::Path;
 use tollgate_cli::output;
 use tollgate_cli::report::Table;
-
-const INTRO: &str = "\
-# Benchmarks
-
-`make bench` writes this page. The head of each file in `benches/` and `java/bench/` says what it measures, and how.
-
-Compare numbers only within this page, and look at the ratios: both numbers of a row come from the same run on the same machine.
-A time is the median of its samples. The IDs come in random order. Each benchmark checks its answers, and fails if it does not
-measure what its name says.
-
-The engine has four full layers, as after some hours of use, and a false-positive rate of 0.001 over all of them. \"4 x 250,000\"
-means 250,000 IDs in each live layer. These are the peers:
-
-- **fastbloom** is an atomic Bloom filter with the same capacity and false-positive rate. It never forgets.
-- **A dependent cache miss** is one step of a pointer chase over as many bytes as the newest layer has.
-- **governor** reads a clock that costs it one relaxed load.
-- **commons LayeredBloomFilter**, from Apache commons-collections, gets a Hasher, as its documentation recommends. For that, it
-  creates a filter of full size in each call. In the further measurements it gets hashes that were computed in advance, or is asked
-  layer by layer, which is the practical way.
-
-The engine is built without special flags, as users build it, and does not choose code by processor at run time.
-";
 
 /// A row with its numbers.
 struct Measured {
@@ -57,18 +33,15 @@ impl Measured {
     fn met(&self) -> Option<bool> {
         match self.row.target? {
             Target::TimesPeer(times) => self.ratio().map(|ratio| ratio <= times),
-            Target::AtMost(limit) => self.ours.map(|ours| ours <= limit),
             Target::AtLeastTimesPeer(times) => self.ratio().map(|ratio| ratio >= times),
         }
     }
 
     fn target(&self) -> String {
-        let unit = self.row.unit;
         match self.row.target {
             None => String::new(),
             Some(Target::TimesPeer(times)) if times < 1.0 => format!("≤ 1/{:.0} x peer", 1.0 / times),
             Some(Target::TimesPeer(times)) => format!("≤ {times} x peer"),
-            Some(Target::AtMost(limit)) => format!("≤ {limit} {unit}"),
             Some(Target::AtLeastTimesPeer(times)) => format!("≥ {times} x peer"),
         }
     }
@@ -122,27 +95,15 @@ fn table(words: usize, head: &[&str], rows: impl IntoIterator<Item = Vec<String>
 }
 
 fn page(machine: &[Fact], targets: &[Measured], further: &[Measured]) -> String {
-    let mut out = INTRO.to_owned();
     let head = ["what", "Tollgate", "peer", "peer's", "ratio", "target", "met"];
-    let _ = write!(out, "\n## Targets\n\n{}", table(1, &head, targets.iter().map(|row| row.cells(true))));
-    let mut missed: Vec<_> = targets.iter().filter(|row| row.met() == Some(false)).collect();
-    // A row with several peers has one reason.
-    missed.dedup_by_key(|row| row.row.name);
-    if !missed.is_empty() {
-        out.push_str("\nMissed, and why:\n\n");
-        for row in missed {
-            let why = WHY.iter().find(|(name, _)| *name == row.row.name);
-            let _ = writeln!(out, "- {}: {}.", row.row.name, why.map_or("not explained yet", |why| why.1));
-        }
-    }
+    let targets = table(1, &head, targets.iter().map(|row| row.cells(true)));
     let further = table(1, &head[..5], further.iter().map(|row| row.cells(false)));
     let machine = table(
         2,
         &["what", "is"],
         machine.iter().map(|(name, value)| vec![(*name).to_owned(), value.clone()]),
     );
-    let _ = write!(out, "\n## Further measurements\n\n{further}\n## Machine\n\n{machine}");
-    out
+    format!("## Targets\n\n{targets}\n## Further measurements\n\n{further}\n## Machine\n\n{machine}")
 }
 
 pub fn write() -> Result<(), String> {
@@ -155,17 +116,9 @@ pub fn write() -> Result<(), String> {
     // A quick run only shows that the benchmarks work. Its numbers are not good enough for the
     // page.
     let is_quick = std::env::var_os("QUICK").is_some_and(|value| value != "0" && !value.is_empty());
-    let file = if missing == 0 && !is_quick {
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/benchmarks.md")
-    } else {
-        results.dir().join("benchmarks.md")
-    };
-    output::write(&file, &page)?;
+    if missing == 0 && !is_quick {
+        crate::replace_part(Path::new("docs/benchmarks.md"), "make bench", &page)?;
+    }
     let met = targets.iter().filter(|row| row.met() == Some(true)).count();
-    let table = page.strip_prefix(INTRO).unwrap_or(&page);
-    output::print(format!(
-        "{table}\nwritten: {}\n{met} of {} targets met, {missing} not measured\n",
-        file.display(),
-        targets.len()
-    ))
+    output::print(format!("{page}\n{met} of {} targets met, {missing} not measured\n", targets.len()))
 }

@@ -44,11 +44,6 @@ impl Results {
         Self { criterion, ours, jmh }
     }
 
-    /// The directory of our own results.
-    pub fn dir(&self) -> &Path {
-        &self.ours
-    }
-
     /// The JVM that ran JMH: its name and version.
     pub fn jvm(&self) -> Option<String> {
         let run = self.jmh.first()?;

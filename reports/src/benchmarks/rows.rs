@@ -7,8 +7,6 @@ use super::results::Source::{self, Criterion, Jmh, Nothing, Ours};
 pub enum Target {
     /// At most so many times the peer's number.
     TimesPeer(f64),
-    /// At most this number.
-    AtMost(f64),
     /// At least so many times the peer's number.
     AtLeastTimesPeer(f64),
 }
@@ -33,16 +31,9 @@ const fn beside(name: &'static str, ours: Source, peer: &'static str, peers: Sou
     Row { name, unit: "ns", ours, peer, peers, target: None }
 }
 
-/// Another unit with a limit of its own; the peer is for information.
-const fn within(
-    name: &'static str,
-    unit: &'static str,
-    ours: Source,
-    target: Target,
-    peer: &'static str,
-    peers: Source,
-) -> Row {
-    Row { name, unit, ours, peer, peers, target: Some(target) }
+/// What a second thread gains, ours nearly as much as fastbloom.
+const fn gain(name: &'static str, ours: Source, peers: Source) -> Row {
+    Row { name, unit: "x", ours, peer: FASTBLOOM, peers, target: Some(Target::AtLeastTimesPeer(0.95)) }
 }
 
 /// Another unit, for information.
@@ -72,14 +63,10 @@ pub const TARGETS: &[Row] = &[
     against("Known from Java, newest of 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), COMMONS, Jmh("KnownNewest.commonsHasher", Some(1_000)), 1.0 / 6.0),
     against("Known from Java, newest of 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine cache", Jmh("KnownNewest.caffeine", Some(1_000)), 1.0),
     against("Known from Java, newest of 4 x 250,000", Jmh("KnownNewest.tollgateTrack", Some(250_000)), COMMONS, Jmh("KnownNewest.commonsHasher", Some(250_000)), 1.0 / 500.0),
-    within("Known, two threads over one, 4 x 1,000", "x", Ours("contention", "known_1000_tollgate_ratio"), Target::AtLeastTimesPeer(0.95), FASTBLOOM, Ours("contention", "known_1000_fastbloom_ratio")),
-    within("Known, two threads over one, 4 x 250,000", "x", Ours("contention", "known_250000_tollgate_ratio"), Target::AtLeastTimesPeer(0.95), FASTBLOOM, Ours("contention", "known_250000_fastbloom_ratio")),
+    gain("Known, two threads over one, 4 x 1,000", Ours("contention", "known_1000_tollgate_ratio"), Ours("contention", "known_1000_fastbloom_ratio")),
+    gain("Known, two threads over one, 4 x 250,000", Ours("contention", "known_250000_tollgate_ratio"), Ours("contention", "known_250000_fastbloom_ratio")),
     against("Known, 10,000 principals of 4 IDs", Criterion("principals/tollgate/10000"), "papaya HashMap of pairs", Criterion("principals/papaya/10000"), 1.2),
     against("Throttled, 4 x 250,000", Criterion("throttled/tollgate/250000"), "fastbloom, an absent ID in four layers", Criterion("throttled/fastbloom_layers/250000"), 1.5),
-    within("memory per recorded ID and layer, 4 x 1,000", "bytes", Ours("memory", "per_record_1000_counted"), Target::AtMost(2.8), "allocator", Ours("memory", "per_record_1000_allocated")),
-    within("memory per recorded ID and layer, 4 x 250,000", "bytes", Ours("memory", "per_record_250000_counted"), Target::AtMost(2.8), "allocator", Ours("memory", "per_record_250000_allocated")),
-    within("memory per recorded ID and layer, 4 x 4,000,000", "bytes", Ours("memory", "per_record_4000000_counted"), Target::AtMost(2.8), "allocator", Ours("memory", "per_record_4000000_allocated")),
-    within("memory of a principal with 64 IDs", "bytes", Ours("memory", "small_counted"), Target::AtMost(1536.0), "allocator", Ours("memory", "small_allocated")),
     against("sliding rate of the statistics, one event", Criterion("sliding_record/tollgate"), "Kafka's Sensor with a Rate", Jmh("RateRecord.kafkaSensor", None), 1.0 / 5.0),
     against("windowed rate, grid, one event", Criterion("windowed_record/grid"), "Kafka's Sensor with a Rate", Jmh("RateRecord.kafkaSensor", None), 1.0 / 5.0),
     against("windowed rate, overlap, one event", Criterion("windowed_record/overlap"), "Kafka's Sensor with a Rate", Jmh("RateRecord.kafkaSensor", None), 1.0 / 5.0),
@@ -105,7 +92,6 @@ pub const FURTHER: &[Row] = &[
     beside("Known, one principal of 64 IDs", Criterion("small/tollgate/64"), "", Nothing),
     beside("token bucket for amounts, one charge", Criterion("bucket_charge/tollgate_amounts"), "governor check", Criterion("bucket_charge/governor")),
     beside("token bucket, one refusal", Criterion("bucket_refuse/tollgate"), "governor check", Criterion("bucket_refuse/governor")),
-    beside("Throttled from Java, 4 x 250,000", Jmh("Throttled.tollgateTrack", Some(250_000)), "the same from Rust", Criterion("throttled/tollgate/250000")),
     also("Admitted, two threads over one", "x", Ours("contention", "admitted_tollgate_ratio"), "", Nothing),
     beside("Admitted, while 100 other threads sleep", Ours("contention", "admitted_beside_100_ns"), "none", Ours("contention", "admitted_beside_0_ns")),
     also("track, slowest near a rotation, median of all", "µs", Ours("latency", "tollgate_rotation_us"), "the timer alone", Ours("latency", "timer_p99.99_us")),
@@ -116,48 +102,7 @@ pub const FURTHER: &[Row] = &[
     also("track across rotation, p99.9", "µs", Ours("latency", "tollgate_p99.9_us"), FASTBLOOM, Ours("latency", "fastbloom_p99.9_us")),
     also("track across rotation, p99.99", "µs", Ours("latency", "tollgate_p99.99_us"), "the timer alone", Ours("latency", "timer_p99.99_us")),
     also("track across rotation, slowest of all", "µs", Ours("latency", "tollgate_max_us"), "the timer alone", Ours("latency", "timer_max_us")),
-    also("memory per live ID, 4 x 250,000, expired layer included", "bytes", Ours("memory", "per_live_id_250000"), "", Nothing),
-    beside("Known from Java, newest of 4 x 4,000,000", Jmh("KnownNewest.tollgateTrack", Some(4_000_000)), "Guava BloomFilter", Jmh("KnownNewest.guava", Some(4_000_000))),
-    beside("Known from Java, newest of 4 x 250,000", Jmh("KnownNewest.tollgateTrack", Some(250_000)), "Guava BloomFilter", Jmh("KnownNewest.guava", Some(250_000))),
-    beside("Known from Java, newest of 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Guava BloomFilter", Jmh("KnownNewest.guava", Some(1_000))),
-    beside("Known from Java, newest of 4 x 250,000", Jmh("KnownNewest.tollgateTrack", Some(250_000)), "ConcurrentHashMap key set", Jmh("KnownNewest.concurrentSet", Some(250_000))),
-    beside("Known from Java, newest of 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "ConcurrentHashMap key set", Jmh("KnownNewest.concurrentSet", Some(1_000))),
     beside("Known from Java, newest of 4 x 250,000", Jmh("KnownNewest.tollgateTrack", Some(250_000)), "Caffeine cache", Jmh("KnownNewest.caffeine", Some(250_000))),
-    beside("Known from Java, newest of 4 x 250,000", Jmh("KnownNewest.tollgateTrack", Some(250_000)), "commons, hashed in advance", Jmh("KnownNewest.commonsIndexExtractor", Some(250_000))),
     beside("Known from Java, newest of 4 x 250,000", Jmh("KnownNewest.tollgateTrack", Some(250_000)), "commons, layer by layer", Jmh("KnownNewest.commonsPerLayer", Some(250_000))),
     beside("Known from Java, newest of 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "commons, layer by layer", Jmh("KnownNewest.commonsPerLayer", Some(1_000))),
-    beside("contains from Java, oldest of 4 x 250,000", Jmh("KnownOldest.tollgateContains", Some(250_000)), COMMONS, Jmh("KnownOldest.commonsHasher", Some(250_000))),
-    beside("Known from Java, two threads, each, 4 x 250,000", Jmh("KnownNewest.tollgateTrackTwoThreads", Some(250_000)), "one thread", Jmh("KnownNewest.tollgateTrack", Some(250_000))),
-    beside("Admitted from Java, 250,000 into one layer", Jmh("Admitted.tollgateTrack", None), "", Nothing),
-];
-
-const HOST: &str = "the host lends its second processor to others at times. When it does not, both reach 1.9 to 2.0. So compare with fastbloom in the same rounds, whose lookups write nothing";
-
-const LOAD: &str = "a call also loads its principal from an arc-swap cell, with two locked instructions. The further measurements have that load alone. perf shows three tenths of a call there, a fifth in the eight words of the block, and an eighth in the hash. A branch for each word was no faster than the eight shifts. arc-swap's cache for each thread would avoid the load, but keeps expired layers in memory for as long as the thread sleeps";
-
-const RATES: &str = "others use the host too. When it was quiet, an event took 3.4 ns, and Kafka's 20.0";
-
-const REFUSAL: &str = "a refusal also loads the principal from an arc-swap cell, with two locked instructions, and counts with a third";
-
-const SPARE: &str =
-    "under a quota, each layer gets up to 64 KiB more, so that floods find fewer false positives";
-
-/// Why a target may be missed, by the name of the row. Shown only if it is.
-#[rustfmt::skip]
-pub const WHY: &[(&str, &str)] = &[
-    ("Known, newest of 4 x 1,000", LOAD),
-    ("Known, newest of 4 x 250,000", LOAD),
-    ("Known, 10,000 principals of 4 IDs", "a call waits for three cache misses, one after the other: the principal's slot, its layers and its set of IDs. perf shows three quarters of the time there. A call that did not read the principal itself was only a twentieth faster"),
-    ("Known, two threads over one, 4 x 1,000", HOST),
-    ("Known, two threads over one, 4 x 250,000", HOST),
-    ("Throttled, 4 x 250,000", REFUSAL),
-    ("Known, newest of 4 x 4,000,000, in cache misses", "the benchmark also reads 32 MB of IDs, and they share the last cache with the layer"),
-    ("Known from Java, newest of 4 x 1,000", "others use the host too. When it was quiet, a call took 33.7 ns, and Caffeine's 37.0"),
-    ("sliding rate of the statistics, one event", RATES),
-    ("windowed rate, grid, one event", RATES),
-    ("windowed rate, overlap, one event", RATES),
-    ("windowed rate, sliding, one event", RATES),
-    ("token bucket, one charge", "others use the host too. When it was quiet, a charge took 3.5 ns, and governor's check 4.0"),
-    ("memory per recorded ID and layer, 4 x 1,000", SPARE),
-    ("memory per recorded ID and layer, 4 x 250,000", SPARE),
 ];

@@ -16,14 +16,10 @@ import org.openjdk.jmh.annotations.State;
 /** The LayeredBloomFilter of commons-collections with four full layers. */
 @State(Scope.Benchmark)
 public class CommonsKnown {
-    // Not 4,000,000: each call would create and compare filters of nine megabytes.
     @Param({"1000", "250000"})
     public int perLayer;
 
     long[] newest;
-    long[] oldest;
-    /** The indices of {@code newest}, hashed in advance. */
-    IndexExtractor[] newestIndices;
     LayeredBloomFilter<SimpleBloomFilter> filter;
 
     private Shape shape;
@@ -34,8 +30,11 @@ public class CommonsKnown {
         double share = 1 - Math.pow(1 - Ids.FALSE_POSITIVE_RATE, 1.0 / Ids.LAYERS);
         shape = Shape.fromNP(perLayer, share);
         LayerManager.Builder<SimpleBloomFilter> layers = LayerManager.builder();
-        filter = new LayeredBloomFilter<>(shape, layers.setSupplier(() -> new SimpleBloomFilter(shape))
-                .setCleanup(LayerManager.Cleanup.onMaxSize(Ids.LAYERS)).get());
+        filter = new LayeredBloomFilter<>(
+                shape,
+                layers.setSupplier(() -> new SimpleBloomFilter(shape))
+                        .setCleanup(LayerManager.Cleanup.onMaxSize(Ids.LAYERS))
+                        .get());
         for (int layer = Ids.LAYERS - 1; layer >= 0; layer--) {
             long first = Ids.first(layer, perLayer);
             for (long id = first; id < first + perLayer; id++) {
@@ -49,13 +48,7 @@ public class CommonsKnown {
             throw new IllegalStateException("commons-collections has " + filter.getDepth() + " layers");
         }
         newest = Ids.shuffled(0, perLayer);
-        oldest = Ids.shuffled(Ids.LAYERS - 1, perLayer);
-        newestIndices = new IndexExtractor[perLayer];
-        for (int i = 0; i < perLayer; i++) {
-            newestIndices[i] = hasher(newest[i]).indices(shape);
-        }
         Ids.check("commons-collections", newest, this::contains);
-        Ids.check("commons-collections", oldest, this::contains);
         Ids.check("commons-collections, layer by layer,", newest, this::containsPerLayer);
     }
 

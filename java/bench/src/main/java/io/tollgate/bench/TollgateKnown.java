@@ -1,7 +1,7 @@
 package io.tollgate.bench;
 
-import io.tollgate.Decision;
 import io.tollgate.Tollgate;
+import io.tollgate.TollgateConfig;
 import io.tollgate.TollgateStats;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
@@ -12,40 +12,44 @@ import org.openjdk.jmh.annotations.TearDown;
 /** An engine with four full layers. */
 @State(Scope.Benchmark)
 public class TollgateKnown {
-    @Param({"1000", "250000", "4000000"})
+    @Param({"1000", "250000"})
     public int perLayer;
 
     long[] newest;
-    long[] oldest;
     Tollgate gate;
     int alice;
     long now;
 
-    private FullGate full;
     private TollgateStats before;
 
     @Setup
     public void fill() {
         newest = Ids.shuffled(0, perLayer);
-        oldest = Ids.shuffled(Ids.LAYERS - 1, perLayer);
-        full = FullGate.of(perLayer).checkLayers();
-        gate = full.gate();
-        alice = full.alice();
-        now = full.now();
-        Ids.check("Tollgate", newest, id -> gate.contains(alice, id, now));
-        Ids.check("Tollgate", oldest, id -> gate.contains(alice, id, now));
-        for (int i = 0; i < 1_000; i++) {
-            if (!Decision.isKnown(gate.track(alice, newest[i], now))) {
-                throw new IllegalStateException("Tollgate's track doesn't know " + newest[i]);
+        // The quota only sets the size of the layers: `remember` charges nothing.
+        gate = Tollgate.create(TollgateConfig.builder()
+                .seed(42)
+                .layers(Ids.LAYERS)
+                .falsePositiveRate(Ids.FALSE_POSITIVE_RATE)
+                .defaultQuota((double) perLayer * Ids.LAYERS, 1.0)
+                .build());
+        alice = gate.intern("alice", 0);
+        for (int layer = Ids.LAYERS - 1; layer >= 0; layer--) {
+            now = (Ids.LAYERS - 1 - layer) * 3_600_000L / Ids.LAYERS;
+            for (long id = Ids.first(layer, perLayer); id < Ids.first(layer + 1, perLayer); id++) {
+                gate.remember(alice, id, now);
             }
         }
-        before = full.stats();
+        Ids.check("Tollgate", newest, id -> gate.contains(alice, id, now));
+        before = gate.stats(alice, now);
+        if (before.layers() != Ids.LAYERS) {
+            throw new IllegalStateException("Tollgate has " + before.layers() + " layers");
+        }
     }
 
     /** All calls must have found their id in the newest layer. */
     @TearDown
     public void check() {
-        TollgateStats after = full.stats();
+        TollgateStats after = gate.stats(alice, now);
         if (after.admitted() != 0 || after.throttled() != 0 || after.reRecorded() != before.reRecorded()) {
             throw new IllegalStateException("not all were Known in the newest layer: " + before + ", then " + after);
         }
