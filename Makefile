@@ -75,7 +75,7 @@ release: tools ## dist/: all files of a release, for x86-64 and ARM64; GPG_KEY=I
 
 clean:
 	$(CARGO) clean
-	rm -rf dist java/*/target java/*/*/target java/target clients/java/target
+	rm -rf dist java/*/target java/*/*/target java/target
 
 uninstall:
 	@scripts/install --uninstall

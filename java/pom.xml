@@ -25,7 +25,6 @@
     <module>measure</module>
     <module>demo</module>
     <module>bench</module>
-    <module>../clients/java</module>
   </modules>
 
   <properties>

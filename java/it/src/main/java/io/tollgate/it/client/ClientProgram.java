@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A running program from {@code clients/}, which creates many producers. It is built into
+ * A running program from {@code client-tests/}, which creates many producers. It is built into
  * {@code target/clients}.
  */
 public final class ClientProgram implements AutoCloseable {
@@ -40,7 +40,13 @@ public final class ClientProgram implements AutoCloseable {
      * @param failed the library's error for each message that failed
      * @param retried messages sent again; null if the library does not tell
      */
-    public record Result(String client, String version, int acknowledged, Map<String, String> failed, Integer retried, double seconds) {}
+    public record Result(
+            String client,
+            String version,
+            int acknowledged,
+            Map<String, String> failed,
+            Integer retried,
+            double seconds) {}
 
     private final String name;
     private final Path output;
@@ -59,7 +65,13 @@ public final class ClientProgram implements AutoCloseable {
         Path log = Files.createTempFile("tollgate-it", ".log");
         try {
             ChildProcess build = ChildProcess.start(
-                    List.of(BuildTree.repository().resolve("scripts/build-clients").toString(), name), BuildTree.repository(), log);
+                    List.of(
+                            BuildTree.repository()
+                                    .resolve("scripts/build-clients")
+                                    .toString(),
+                            name),
+                    BuildTree.repository(),
+                    log);
             if (!build.waitFor(Duration.ofMinutes(5))) {
                 build.signal("KILL");
                 throw new AssertionError("building " + name + " took more than five minutes: " + Files.readString(log));
@@ -72,8 +84,9 @@ public final class ClientProgram implements AutoCloseable {
         }
     }
 
-    /** @param mode one of those in clients/README.md */
-    static ClientProgram start(String name, String mode, BrokerProcess broker, String topic, Load load) throws IOException {
+    /** @param mode one of those in client-tests/README.md */
+    static ClientProgram start(String name, String mode, BrokerProcess broker, String topic, Load load)
+            throws IOException {
         Path program = HOME.resolve(name);
         if (!Files.isExecutable(program)) {
             throw new IllegalStateException(program + " has not been built (scripts/build-clients " + name + ")");
@@ -83,9 +96,18 @@ public final class ClientProgram implements AutoCloseable {
         Path errors = logs.resolve(name + "-" + mode + ".err");
         Files.deleteIfExists(output);
         Files.deleteIfExists(errors);
-        List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", "exec \"$@\" 2> \"$0\"", errors.toString(),
-                program.toString(), broker.bootstrap(), topic, Integer.toString(load.producers()),
-                Integer.toString(load.messages()), Integer.toString(load.atOnce()), mode));
+        List<String> command = new ArrayList<>(List.of(
+                "/bin/sh",
+                "-c",
+                "exec \"$@\" 2> \"$0\"",
+                errors.toString(),
+                program.toString(),
+                broker.bootstrap(),
+                topic,
+                Integer.toString(load.producers()),
+                Integer.toString(load.messages()),
+                Integer.toString(load.atOnce()),
+                mode));
         return new ClientProgram(name, output, errors, ChildProcess.start(command, logs, output));
     }
 
@@ -108,8 +130,13 @@ public final class ClientProgram implements AutoCloseable {
         for (Map.Entry<String, JsonNode> field : line.get("failed").properties()) {
             failed.put(field.getKey(), field.getValue().asText());
         }
-        return new Result(line.get("client").asText(), line.get("version").asText(), line.get("acknowledged").asInt(), failed,
-                line.hasNonNull("retried") ? line.get("retried").asInt() : null, line.get("seconds").asDouble());
+        return new Result(
+                line.get("client").asText(),
+                line.get("version").asText(),
+                line.get("acknowledged").asInt(),
+                failed,
+                line.hasNonNull("retried") ? line.get("retried").asInt() : null,
+                line.get("seconds").asDouble());
     }
 
     @Override

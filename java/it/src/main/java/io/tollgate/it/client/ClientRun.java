@@ -19,7 +19,7 @@ import javax.management.JMException;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Runs a program from {@code clients/} against a guarded broker. Compares what the program
+ * Runs a program from {@code client-tests/} against a guarded broker. Compares what the program
  * reported, what the broker counted, and what a Java consumer reads from the topic.
  *
  * @param program its name under target/clients
@@ -33,16 +33,31 @@ import org.apache.kafka.common.protocol.Errors;
  * @param unknown messages in the log that were never sent, or that were aborted
  * @param inLog messages that a read_committed consumer gets
  */
-public record ClientRun(String program, String mode, ClientProgram.Load load, ClientProgram.Result result, Map<String, Long> errors,
-        long admitted, double overQuotaS, List<String> lost, List<String> twice, List<Integer> disordered, List<String> unknown,
+public record ClientRun(
+        String program,
+        String mode,
+        ClientProgram.Load load,
+        ClientProgram.Result result,
+        Map<String, Long> errors,
+        long admitted,
+        double overQuotaS,
+        List<String> lost,
+        List<String> twice,
+        List<Integer> disordered,
+        List<String> unknown,
         int inLog) {
     private static final Duration LIMIT = Duration.ofMinutes(8);
     private static final Duration LOOK_EVERY = Duration.ofMillis(250);
     private static final int TELL_EVERY = 40;
-    private static final List<Errors> WATCHED = List.of(Errors.THROTTLING_QUOTA_EXCEEDED, Errors.REQUEST_TIMED_OUT,
-            Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, Errors.UNKNOWN_PRODUCER_ID, Errors.INVALID_PRODUCER_EPOCH);
+    private static final List<Errors> WATCHED = List.of(
+            Errors.THROTTLING_QUOTA_EXCEEDED,
+            Errors.REQUEST_TIMED_OUT,
+            Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+            Errors.UNKNOWN_PRODUCER_ID,
+            Errors.INVALID_PRODUCER_EPOCH);
 
-    public static ClientRun of(BrokerProcess broker, String program, String mode, ClientProgram.Load load) throws Exception {
+    public static ClientRun of(BrokerProcess broker, String program, String mode, ClientProgram.Load load)
+            throws Exception {
         return of(broker, program, mode, program + "-" + mode, load);
     }
 
@@ -69,11 +84,18 @@ public record ClientRun(String program, String mode, ClientProgram.Load load, Cl
                         last = now;
                     }
                     if (look % TELL_EVERY == 0) {
-                        tell("  %s, %s, %.0f s: %d of %d producers admitted, %,d requests refused", program, mode, (now - start) / 1e9,
-                                count(jmx, "Admitted") - admitted, load.producers(), counted - throttled);
+                        tell(
+                                "  %s, %s, %.0f s: %d of %d producers admitted, %,d requests refused",
+                                program,
+                                mode,
+                                (now - start) / 1e9,
+                                count(jmx, "Admitted") - admitted,
+                                load.producers(),
+                                counted - throttled);
                     }
                     if (now - start > LIMIT.toNanos()) {
-                        throw new AssertionError(program + ", " + mode + " has not ended after " + LIMIT.toMinutes() + " minutes");
+                        throw new AssertionError(
+                                program + ", " + mode + " has not ended after " + LIMIT.toMinutes() + " minutes");
                     }
                 }
                 result = running.result();
@@ -81,8 +103,21 @@ public record ClientRun(String program, String mode, ClientProgram.Load load, Cl
             Map<String, Long> refused = errors(jmx);
             before.forEach((name, count) -> refused.merge(name, -count, Long::sum));
             refused.values().removeIf(count -> count == 0);
-            return read(Log.read(broker, topic, 1), new ClientRun(program, mode, load, result, refused, count(jmx, "Admitted") - admitted,
-                    (last - first) / 1e9, List.of(), List.of(), List.of(), List.of(), 0));
+            return read(
+                    Log.read(broker, topic, 1),
+                    new ClientRun(
+                            program,
+                            mode,
+                            load,
+                            result,
+                            refused,
+                            count(jmx, "Admitted") - admitted,
+                            (last - first) / 1e9,
+                            List.of(),
+                            List.of(),
+                            List.of(),
+                            List.of(),
+                            0));
         }
     }
 
@@ -120,8 +155,19 @@ public record ClientRun(String program, String mode, ClientProgram.Load load, Cl
                 }
             }
         }
-        return new ClientRun(run.program, run.mode, run.load, run.result, run.errors, run.admitted, run.overQuotaS, lost, twice,
-                disordered.stream().sorted().toList(), unknown, log.size());
+        return new ClientRun(
+                run.program,
+                run.mode,
+                run.load,
+                run.result,
+                run.errors,
+                run.admitted,
+                run.overQuotaS,
+                lost,
+                twice,
+                disordered.stream().sorted().toList(),
+                unknown,
+                log.size());
     }
 
     /** Must hold for every run, even if the library gave up on messages and said so. */
@@ -148,16 +194,30 @@ public record ClientRun(String program, String mode, ClientProgram.Load load, Cl
 
     /** A summary in one line. */
     public String line() {
-        return String.format(Locale.ROOT, "  %s, %s: %,d of %,d acknowledged, %,d in the log, errors %s, retried %s, over the quota for"
-                + " %.0f s, %.0f s in all, failed %s", program, mode, result.acknowledged(), load.all(), inLog, errors,
-                result.retried() == null ? "-" : result.retried(), overQuotaS, result.seconds(), failures());
+        return String.format(
+                Locale.ROOT,
+                "  %s, %s: %,d of %,d acknowledged, %,d in the log, errors %s, retried %s, over the quota for"
+                        + " %.0f s, %.0f s in all, failed %s",
+                program,
+                mode,
+                result.acknowledged(),
+                load.all(),
+                inLog,
+                errors,
+                result.retried() == null ? "-" : result.retried(),
+                overQuotaS,
+                result.seconds(),
+                failures());
     }
 
     /** The errors with which the agent refuses a producer ID. */
     public Map<String, Long> refused() {
         Map<String, Long> refused = new TreeMap<>(errors);
-        refused.keySet().retainAll(Set.of(Errors.THROTTLING_QUOTA_EXCEEDED.name(), Errors.REQUEST_TIMED_OUT.name(),
-                Errors.CONCURRENT_TRANSACTIONS.name()));
+        refused.keySet()
+                .retainAll(Set.of(
+                        Errors.THROTTLING_QUOTA_EXCEEDED.name(),
+                        Errors.REQUEST_TIMED_OUT.name(),
+                        Errors.CONCURRENT_TRANSACTIONS.name()));
         return refused;
     }
 
@@ -182,7 +242,8 @@ public record ClientRun(String program, String mode, ClientProgram.Load load, Cl
         return errors;
     }
 
-    private static void addAnswers(Jmx jmx, String request, Errors error, Map<String, Long> errors) throws IOException, JMException {
+    private static void addAnswers(Jmx jmx, String request, Errors error, Map<String, Long> errors)
+            throws IOException, JMException {
         String bean = "kafka.network:type=RequestMetrics,name=ErrorsPerSec,request=" + request + ",error=" + error;
         if (jmx.has(bean)) {
             errors.put(error.name(), ((Number) jmx.attribute(bean, "Count")).longValue());

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests librdkafka with a program of {@code clients/} that uses the Python package confluent-kafka.
+ * Tests librdkafka with a program of {@code client-tests/} that uses the Python package confluent-kafka.
  */
 @NeedsTools
 class LibrdkafkaIT {
@@ -30,7 +30,9 @@ class LibrdkafkaIT {
     @BeforeAll
     static void start() throws Exception {
         ClientProgram.build(PROGRAM);
-        broker = QUOTA.on(Guarded.broker("librdkafka")).property(Guarded.MAX_THROTTLE, "5000").start();
+        broker = QUOTA.on(Guarded.broker("librdkafka"))
+                .property(Guarded.MAX_THROTTLE, "5000")
+                .start();
     }
 
     @AfterAll
@@ -57,7 +59,9 @@ class LibrdkafkaIT {
         assertEquals(load.producers(), broker.producerIdCount() - producerIds);
         assertTrue(run.overQuotaS() > 0);
         assertEquals(0, Guarded.total(broker, "Faults"));
-        assertTrue(run.refused().get(Errors.REQUEST_TIMED_OUT.name()) > 0, "refused with the code that librdkafka retries");
+        assertTrue(
+                run.refused().get(Errors.REQUEST_TIMED_OUT.name()) > 0,
+                "refused with the code that librdkafka retries");
     }
 
     @Test
@@ -68,7 +72,10 @@ class LibrdkafkaIT {
         run.assertDelivered();
         assertTrue(run.overQuotaS() > 0);
         assertEquals(run.load().producers(), Log.producerIds(broker, PROGRAM + "-transactions"));
-        assertEquals(Set.of(Errors.CONCURRENT_TRANSACTIONS.name()), run.refused().keySet(), "each waited before its transaction began");
+        assertEquals(
+                Set.of(Errors.CONCURRENT_TRANSACTIONS.name()),
+                run.refused().keySet(),
+                "each waited before its transaction began");
         assertEquals(0, Guarded.total(broker, "Faults"));
     }
 

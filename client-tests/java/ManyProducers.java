@@ -20,7 +20,7 @@ import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Runs many producers of kafka-clients. clients/README.md describes the arguments and the output.
+ * Runs many producers of kafka-clients. client-tests/README.md describes the arguments and the output.
  */
 public final class ManyProducers {
     private final String bootstrap;
@@ -128,7 +128,8 @@ public final class ManyProducers {
 
     private static Object metric(KafkaProducer<?, ?> producer, String group, String name) {
         for (Metric metric : producer.metrics().values()) {
-            if (metric.metricName().name().equals(name) && metric.metricName().group().equals(group)) {
+            if (metric.metricName().name().equals(name)
+                    && metric.metricName().group().equals(group)) {
                 return metric.metricValue();
             }
         }
@@ -138,8 +139,14 @@ public final class ManyProducers {
     private void report(double seconds) {
         StringJoiner failures = new StringJoiner(", ", "{", "}");
         failed.forEach((message, error) -> failures.add('"' + message + "\": \"" + error + '"'));
-        System.out.printf(Locale.ROOT,
-                "{\"client\": \"kafka-clients\", \"version\": \"%s\", \"acknowledged\": %d, \"failed\": %s, \"retried\": %d, \"seconds\": %.1f}%n",
-                version, acknowledged.get(), failures, retried.get(), seconds);
+        System.out.printf(
+                Locale.ROOT,
+                "{\"client\": \"kafka-clients\", \"version\": \"%s\", \"acknowledged\": %d,"
+                        + " \"failed\": %s, \"retried\": %d, \"seconds\": %.1f}%n",
+                version,
+                acknowledged.get(),
+                failures,
+                retried.get(),
+                seconds);
     }
 }

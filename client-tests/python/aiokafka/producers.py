@@ -1,4 +1,4 @@
-"""Runs many producers of aiokafka. clients/README.md describes the arguments and the output."""
+"""Runs many producers of aiokafka. client-tests/README.md describes the arguments and the output."""
 import asyncio
 
 import aiokafka

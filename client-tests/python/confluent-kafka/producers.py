@@ -1,6 +1,6 @@
 """Runs many producers of librdkafka through confluent-kafka.
 
-clients/README.md describes the arguments and the output.
+client-tests/README.md describes the arguments and the output.
 """
 import importlib.metadata
 

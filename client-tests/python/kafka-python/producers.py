@@ -1,4 +1,4 @@
-"""Runs many producers of kafka-python. clients/README.md describes the arguments and the output."""
+"""Runs many producers of kafka-python. client-tests/README.md describes the arguments and the output."""
 import time
 
 import kafka

@@ -1,4 +1,4 @@
-// Runs many producers of franz-go. clients/README.md describes the arguments and the output.
+// Runs many producers of franz-go. client-tests/README.md describes the arguments and the output.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Runs many producers of sarama. clients/README.md describes the arguments and the output.
+// Runs many producers of sarama. client-tests/README.md describes the arguments and the output.
 package main
 
 import (

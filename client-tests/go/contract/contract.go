@@ -1,5 +1,5 @@
 // Package contract has what the Go programs share: the arguments, and the line of JSON that
-// clients/README.md describes.
+// client-tests/README.md describes.
 package contract
 
 import (

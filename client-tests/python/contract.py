@@ -1,4 +1,4 @@
-"""What the Python programs share: the arguments and the output of clients/README.md."""
+"""What the Python programs share: the arguments and the output of client-tests/README.md."""
 import json
 import sys
 import threading

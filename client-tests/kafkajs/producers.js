@@ -1,4 +1,4 @@
-// Runs many producers of kafkajs. clients/README.md describes the arguments and the output.
+// Runs many producers of kafkajs. client-tests/README.md describes the arguments and the output.
 'use strict';
 
 const { Kafka, logLevel } = require('kafkajs');
