@@ -33,18 +33,6 @@
       <artifactId>tollgate-engine</artifactId>
     </dependency>
 
-    <!-- The compared libraries, all under Apache-2.0. KIP-936 names this one. -->
-    <dependency>
-      <groupId>org.apache.commons</groupId>
-      <artifactId>commons-collections4</artifactId>
-      <version>4.6.0</version>
-    </dependency>
-    <!-- A hash function: commons-collections has none. -->
-    <dependency>
-      <groupId>commons-codec</groupId>
-      <artifactId>commons-codec</artifactId>
-      <version>1.23.0</version>
-    </dependency>
     <!-- The usual cache with expiry. -->
     <dependency>
       <groupId>com.github.ben-manes.caffeine</groupId>

@@ -49,7 +49,6 @@ const fn also(
 
 const FASTBLOOM: &str = "fastbloom contains";
 const CHASE: &str = "a dependent cache miss";
-const COMMONS: &str = "commons LayeredBloomFilter";
 
 /// Rows with a target.
 #[rustfmt::skip]
@@ -60,9 +59,7 @@ pub const TARGETS: &[Row] = &[
     against("Known, newest of 4 x 250,000", Criterion("newest/tollgate/250000"), "fastbloom with XXH3", Criterion("newest/fastbloom_xxh3/250000"), 1.0),
     against("Known, newest of 4 x 4,000,000", Criterion("newest/tollgate/4000000"), FASTBLOOM, Criterion("newest/fastbloom/4000000"), 1.0),
     against("Known, newest of 4 x 4,000,000, in cache misses", Criterion("newest/tollgate/4000000"), CHASE, Criterion("newest/pointer_chase/4000000"), 1.5),
-    against("Known from Java, newest of 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), COMMONS, Jmh("KnownNewest.commonsHasher", Some(1_000)), 1.0 / 6.0),
     against("Known from Java, newest of 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine cache", Jmh("KnownNewest.caffeine", Some(1_000)), 1.0),
-    against("Known from Java, newest of 4 x 250,000", Jmh("KnownNewest.tollgateTrack", Some(250_000)), COMMONS, Jmh("KnownNewest.commonsHasher", Some(250_000)), 1.0 / 500.0),
     gain("Known, two threads over one, 4 x 1,000", Ours("contention", "known_1000_tollgate_ratio"), Ours("contention", "known_1000_fastbloom_ratio")),
     gain("Known, two threads over one, 4 x 250,000", Ours("contention", "known_250000_tollgate_ratio"), Ours("contention", "known_250000_fastbloom_ratio")),
     against("Known, 10,000 principals of 4 IDs", Criterion("principals/tollgate/10000"), "papaya HashMap of pairs", Criterion("principals/papaya/10000"), 1.2),
@@ -103,6 +100,4 @@ pub const FURTHER: &[Row] = &[
     also("track across rotation, p99.99", "µs", Ours("latency", "tollgate_p99.99_us"), "the timer alone", Ours("latency", "timer_p99.99_us")),
     also("track across rotation, slowest of all", "µs", Ours("latency", "tollgate_max_us"), "the timer alone", Ours("latency", "timer_max_us")),
     beside("Known from Java, newest of 4 x 250,000", Jmh("KnownNewest.tollgateTrack", Some(250_000)), "Caffeine cache", Jmh("KnownNewest.caffeine", Some(250_000))),
-    beside("Known from Java, newest of 4 x 250,000", Jmh("KnownNewest.tollgateTrack", Some(250_000)), "commons, layer by layer", Jmh("KnownNewest.commonsPerLayer", Some(250_000))),
-    beside("Known from Java, newest of 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "commons, layer by layer", Jmh("KnownNewest.commonsPerLayer", Some(1_000))),
 ];

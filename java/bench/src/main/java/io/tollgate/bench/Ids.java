@@ -16,8 +16,7 @@ final class Ids {
 
     private static final int SAMPLE = 1_000;
 
-    private Ids() {
-    }
+    private Ids() {}
 
     static long first(int layer, int perLayer) {
         return (long) layer * perLayer;
@@ -36,8 +35,7 @@ final class Ids {
     }
 
     /**
-     * Checks that {@code contains} knows the IDs, and no others. It takes a sample, because all of
-     * them would take commons-collections a minute.
+     * Checks that {@code contains} knows the IDs, and no others. It takes a sample.
      *
      * @throws IllegalStateException if not
      */
