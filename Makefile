@@ -216,7 +216,7 @@ header: ## include/tollgate.h and THIRD-PARTY.txt
 
 # One after the other even with -j: at the same time, they would slow each other down.
 bench: ## docs/benchmarks.md: Tollgate and other libraries, in ten minutes; QUICK=1 only tries them
-	$(CARGO) bench --locked --bench track --bench contention --bench latency --bench rate
+	$(CARGO) bench --locked -p tollgate-benches
 	$(MAKE) bench-java
 	$(CARGO) run --locked --release -q -p tollgate-reports -- benchmarks
 
