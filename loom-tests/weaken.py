@@ -27,7 +27,7 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      "racers_on_one_new_id_across_a_rotation re_record_against_rotation a_known_id_against_a_sweep "
      "a_quota_set_while_the_default_is_followed_holds"),
     ("the pending ID is not settled before a swap", "engine/slot.rs",
-     r"old.ids.settle\(\)", "()",
+     r"old.keys.settle\(\)", "()",
      "racers_on_one_new_id"),
     ("a sweep reads the time of the last call before the value", "engine/slot.rs",
      r"(let held = .*)\s+(let is_idle = .*)", r"\2 \1",

@@ -5,15 +5,15 @@
 
 /// The answer of [`Engine::track`](crate::Engine::track).
 ///
-/// The first three are about the producer ID, [`Stale`](Decision::Stale) is about the handle.
+/// The first three are about the key, [`Stale`](Decision::Stale) is about the handle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Decision {
-    /// The ID was seen within the window. Nothing was charged.
+    /// The key was seen within the window. Nothing was charged.
     Known,
-    /// The ID is new. One token was charged, and the ID is remembered from now on.
+    /// The key is new. One token was charged, and the key is remembered from now on.
     Admitted,
-    /// The ID is new, and the quota is spent. Nothing was charged or remembered.
+    /// The key is new, and the quota is spent. Nothing was charged or remembered.
     Throttled {
         /// Milliseconds to wait before the next try, at least 1.
         retry_after_ms: u32,
@@ -27,9 +27,9 @@ pub enum Decision {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Touch {
-    /// The ID was seen within the window. It was recorded again if that was due.
+    /// The key was seen within the window. It was recorded again if that was due.
     Known,
-    /// The ID is new. Nothing changed.
+    /// The key is new. Nothing changed.
     New,
     /// The handle is stale: see [`Decision::Stale`].
     Stale,

@@ -1,23 +1,24 @@
-//! Limits how many new keys each owner may bring, such as new producer IDs of a Kafka user.
+//! Limits how many new keys each principal may bring, such as new producer IDs of a Kafka user.
 //!
 //! For each call the engine decides, in nanoseconds and in bounded memory: is this key new to its
-//! owner, and if so, may another new one pass?
+//! principal, and if so, may another new one pass?
 //!
 //! It was written to protect Apache Kafka brokers. Each idempotent producer has a producer ID, and
 //! for each ID and partition the broker keeps state for a day. A client that creates producers in a
 //! loop fills the heap until the broker dies. KIP-936 proposes a quota for that. This crate is the
-//! engine of such a quota, and any program can use it that admits keys for owners.
+//! engine of such a quota, and any program can use it that admits keys for principals.
 //!
 //! # Vocabulary
-//! - *Principal*: an owner of IDs, such as a Kafka user or a tenant.
-//! - *Window* (W): how long an ID is remembered.
-//! - *Layer*: a Bloom filter for the IDs of one *layer period*, W/L. L is the layer count.
-//! - *Quota*: how many new IDs may pass per hour.
-//! - *Ghost*: a new ID that was forgotten less than a layer period ago.
+//! - *Principal*: an owner of keys, such as a Kafka user or a tenant.
+//! - *Key*: a 64-bit number, such as a producer ID. Some public names call it `pid`.
+//! - *Window* (W): how long a key is remembered.
+//! - *Layer*: a Bloom filter for the keys of one *layer period*, W/L. L is the layer count.
+//! - *Quota*: how many new keys may pass per hour.
+//! - *Ghost*: a new key that was forgotten less than a layer period ago.
 //!
 //! # Where things are
 //! `engine` has the public calls. It finds a principal by its handle and decides. `filter` knows
-//! whether an ID is new, `quota` whether a new one may pass. The types in [`rate`] also work without
+//! whether a key is new, `quota` whether a new one may pass. The types in [`rate`] work without
 //! an engine. docs/architecture.md lists the rules that the engine keeps, and the file that keeps
 //! each.
 //!
@@ -25,7 +26,7 @@
 //!
 //! | call | progress |
 //! |---|---|
-//! | `track`, `touch`: ID recorded within the last layer period | wait-free |
+//! | `track`, `touch`: key recorded within the last layer period | wait-free |
 //! | `contains`, `is_live`, `intern` of a known name | wait-free |
 //! | all others | lock-free |
 //!
@@ -33,12 +34,12 @@
 //! and a call that needs memory waits up to a tenth of a second for it, while a reader still holds
 //! it or another thread makes the first layer of a period.
 //!
-//! Each thread that has used an engine makes it a little slower to admit an ID, with a quota or
+//! Each thread that has used an engine makes it a little slower to admit a key, with a quota or
 //! without: see docs/engine.md.
 //!
 //! # `fork()`
 //! The child has a copy of each engine and may use it, even if other threads of the parent were in
-//! a call. What these threads held never comes free. So if the memory was full, new names and IDs
+//! a call. What these threads held never comes free. So if the memory was full, new names and keys
 //! can go on waiting for it. To avoid that, create the child's engine after the fork, with
 //! [`Engine::restore`] if it should know what the parent's engine knew.
 //!

@@ -11,7 +11,7 @@
 //!               known admitted throttled re_recorded ghost_hits u64,
 //!               tokens f64 (NaN: no quota), reserve f64,
 //!               taken: [ last_ms u64, count u64 ] (of a windowed quota), open u8,
-//!               small: [ pid u64, recorded_ms u64 ],
+//!               small: [ key u64, recorded_ms u64 ],
 //!               layers: [ start_ms capacity growth recorded moved u64, words: [ u64 ] ] ]
 //! XXH3-64 of all before
 //! ```

@@ -1,6 +1,6 @@
 //! Reads random bytes as a producer snapshot: as they are, and with the right count and checksum.
 
-use tollgate_cli::kafka_log::snapshot::parse;
+use tollgate_cli::kafka_log::producer_snapshot::parse;
 
 const HEAD_BYTES: usize = 10;
 const ENTRY_BYTES: usize = 46;

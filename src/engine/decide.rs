@@ -1,21 +1,21 @@
-//! Decides about one ID.
+//! Decides about one key.
 //!
-//! A call loads its principal's value and looks for the ID. If it was recorded within the last
+//! A call loads its principal's value and looks for the key. If it was recorded within the last
 //! layer period, it is Known: that is the way of nearly all calls. If the quota refuses, the call
 //! only counts that. Otherwise it makes the next value and swaps it in. If another call was faster,
 //! it begins again.
 //!
-//! So to admit an ID and to charge it are one atomic step. A thread that is stopped in between holds
-//! up nobody: either its swap has not come, and nothing is charged; or it has, and the value holds
-//! all that others need. What takes memory comes before, with a swap of its own (room.rs).
+//! So to admit a key and to charge it are one atomic step. A thread that is stopped in between
+//! holds up nobody: either its swap has not come, and nothing is charged; or it has, and the value
+//! holds all that others need. What takes memory comes before, with a swap of its own (room.rs).
 
 use super::slot::{Loaded, Slot};
 use super::{retry::retry_after, room::Growth, Engine, Principal, PrincipalId};
 use crate::decision::Decision;
-use crate::filter::{Found, Lookup, PidHash};
+use crate::filter::{Found, KeyHash, Lookup};
 use crate::sync::{step, Ordering::Relaxed};
 
-/// What a call wants to do with an ID that is not known.
+/// What a call wants to do with a key that is not known.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Ask {
     Charge { source: Option<u64> },
@@ -25,24 +25,24 @@ pub(super) enum Ask {
 
 impl Engine {
     #[inline]
-    pub(super) fn lookup(&self, pid: u64, now_ms: u64) -> Lookup {
-        Lookup { pid, hash: PidHash::new(pid, self.config.seed()), window: self.window(now_ms) }
+    pub(super) fn lookup(&self, key: u64, now_ms: u64) -> Lookup {
+        Lookup { key, hash: KeyHash::new(key, self.config.seed()), window: self.window(now_ms) }
     }
 
-    /// With [`Ask::Nothing`], Admitted only means that the ID is new.
+    /// With [`Ask::Nothing`], Admitted only means that the key is new.
     #[inline(always)]
-    pub(super) fn ask(&self, id: PrincipalId, pid: u64, ask: Ask, now_ms: u64) -> Decision {
+    pub(super) fn ask(&self, id: PrincipalId, key: u64, ask: Ask, now_ms: u64) -> Decision {
         let (now_ms, number) = (self.time.advance(now_ms), self.registry.slot_of(id));
         let Some(slot) = self.registry.slots.get(number) else { return Decision::Stale };
-        let (Lookup { hash, window, .. }, held) = (self.lookup(pid, now_ms), slot.load());
+        let (Lookup { hash, window, .. }, held) = (self.lookup(key, now_ms), slot.load());
         let Some(principal) = held.as_deref().filter(|held| held.id == id) else { return Decision::Stale };
         slot.note_call(now_ms);
-        let decision = match principal.ids.recent_layer(window) {
+        let decision = match principal.keys.recent_layer(window) {
             Some(newest) if newest.contains(hash) => Decision::Known,
-            None if principal.ids.small.recorded_ms(pid).is_some_and(|ms| window.is_recent(ms)) => {
+            None if principal.keys.small.recorded_ms(key).is_some_and(|ms| window.is_recent(ms)) => {
                 Decision::Known
             }
-            _ => self.decide(slot, held, id, &Lookup { pid, hash, window }, ask),
+            _ => self.decide(slot, held, id, &Lookup { key, hash, window }, ask),
         };
         if decision == Decision::Known && ask != Ask::Record {
             self.registry.known.add(number);
@@ -55,7 +55,7 @@ impl Engine {
         let (window, mut growth) = (lookup.window, Growth::default());
         let mut needs_sources = matches!(ask, Ask::Charge { source: Some(_) });
         while let Some(old) = held.as_deref().filter(|held| held.id == id) {
-            let found = old.ids.find(lookup);
+            let found = old.keys.find(lookup);
             let next = match (&found, ask) {
                 (Found::Recent, _) => return Decision::Known,
                 (Found::Absent, Ask::Nothing) => return Decision::Admitted,
@@ -73,7 +73,7 @@ impl Engine {
                         return Decision::Throttled { retry_after_ms: retry_after(refused, spread, most_ms) };
                     }
                 },
-                _ => match old.ids.writable(window, growth.overfill) {
+                _ => match old.keys.writable(window, growth.overfill) {
                     // No swap is needed to keep sweeps away: the call that added this layer noted its
                     // time, less than a period ago.
                     Some(newest) => {
@@ -83,15 +83,15 @@ impl Engine {
                     None => old.clone(),
                 },
             };
-            let Some(ids) = next.ids.with(lookup, growth.overfill) else {
+            let Some(keys) = next.keys.with(lookup, growth.overfill) else {
                 drop(held);
                 self.grow(slot, id, window, &mut growth);
                 held = slot.load();
                 continue;
             };
             let (pending_in, is_charged) =
-                (ids.pending.and(old.ids.layers.first()), next.admitted != old.admitted);
-            if slot.replace(&held, Some(Principal { ids, ..next })) {
+                (keys.pending.and(old.keys.layers.first()), next.admitted != old.admitted);
+            if slot.replace(&held, Some(Principal { keys, ..next })) {
                 step();
                 pending_in.inspect(|newest| newest.insert(lookup.hash, true));
                 if !is_charged {
@@ -106,7 +106,7 @@ impl Engine {
     }
 }
 
-/// Counts an ID that was recorded uncharged. `found` is its older record.
+/// Counts a key that was recorded uncharged. `found` is its older record.
 fn re_recorded(principal: &Principal, found: &Found<'_>) -> Decision {
     principal.life.re_recorded.fetch_add(1, Relaxed);
     if let Found::Older(Some(layer)) = found {

@@ -31,7 +31,7 @@ mod time;
 
 pub use principal::PrincipalId;
 
-/// Decides for each principal whether a producer ID is known, new and admitted, or over the quota.
+/// Decides for each principal whether a key is known, new and admitted, or over the quota.
 ///
 /// Any number of threads may call the methods at the same time. Times are milliseconds from any
 /// origin, and all calls must use the same clock. [`Totals::time_jumps`] counts times that cannot
@@ -146,21 +146,21 @@ impl Engine {
         self.registry.with(id, |_| ()).is_some()
     }
 
-    /// Decides about one producer ID.
+    /// Decides about one key.
     ///
-    /// An admitted ID is remembered. A known one is recorded again when that is due.
+    /// An admitted key is remembered. A known one is recorded again when that is due.
     ///
-    /// Wait-free if the ID was recorded within the last layer period, otherwise lock-free. A call
+    /// Wait-free if the key was recorded within the last layer period, otherwise lock-free. A call
     /// that needs a new layer may wait for memory, or for another thread that makes the layer.
     #[inline]
-    pub fn track(&self, id: PrincipalId, pid: u64, now_ms: u64) -> Decision {
-        self.ask(id, pid, Ask::Charge { source: None }, now_ms)
+    pub fn track(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
+        self.ask(id, key, Ask::Charge { source: None }, now_ms)
     }
 
-    /// Decides about one producer ID that comes from a source within the principal.
+    /// Decides about one key that comes from a source within the principal.
     ///
-    /// A source is any 64-bit key, such as a hash of the caller's address. Sources share the
-    /// principal's quota. The more new IDs a source brought recently, the more tokens it has to
+    /// A source is any 64-bit number, such as a hash of the caller's address. Sources share the
+    /// principal's quota. The more new keys a source brought recently, the more tokens it has to
     /// leave for the others. A source that brought none is refused only when all tokens are gone.
     ///
     /// To make that possible, the bucket holds up to twice as much. One source alone can have what
@@ -171,14 +171,14 @@ impl Engine {
     /// A call of [`track`](Self::track) gets the answer that it would get if no call named a
     /// source.
     #[inline]
-    pub fn track_from(&self, id: PrincipalId, source: u64, pid: u64, now_ms: u64) -> Decision {
-        self.ask(id, pid, Ask::Charge { source: Some(source) }, now_ms)
+    pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
+        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms)
     }
 
-    /// Looks for a producer ID, but does not admit it if it is new.
+    /// Looks for a key, but does not admit it if it is new.
     ///
-    /// This is for hosts that check something else before an ID is charged. After [`Touch::New`]
-    /// they go on with [`track`](Self::track) or [`remember`](Self::remember). A known ID is
+    /// This is for hosts that check something else before a key is charged. After [`Touch::New`]
+    /// they go on with [`track`](Self::track) or [`remember`](Self::remember). A known key is
     /// recorded again when that is due. Wait-free or lock-free, like `track`.
     ///
     /// # Examples
@@ -188,47 +188,48 @@ impl Engine {
     /// let engine = Engine::new(Config::builder().seed(0x5eed).build()?);
     /// let alice = engine.intern("alice", 0);
     /// assert_eq!(engine.touch(alice, 7, 0), Touch::New);
-    /// // The host finds the ID in its own records, so it must not be charged.
+    /// // The host finds the key in its own records, so it must not be charged.
     /// assert_eq!(engine.remember(alice, 7, 0), Decision::Known);
     /// assert_eq!(engine.touch(alice, 7, 0), Touch::Known);
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
     #[inline]
-    pub fn touch(&self, id: PrincipalId, pid: u64, now_ms: u64) -> Touch {
-        match self.ask(id, pid, Ask::Nothing, now_ms) {
+    pub fn touch(&self, id: PrincipalId, key: u64, now_ms: u64) -> Touch {
+        match self.ask(id, key, Ask::Nothing, now_ms) {
             Decision::Known => Touch::Known,
             Decision::Stale => Touch::Stale,
             _ => Touch::New,
         }
     }
 
-    /// Records a producer ID without charging it, because the host knows it already.
+    /// Records a key without charging it, because the host knows it already.
     ///
     /// Returns [`Decision::Known`] or [`Decision::Stale`]. The call only counts in
     /// [`Stats::re_recorded`], since it decides nothing.
-    pub fn remember(&self, id: PrincipalId, pid: u64, now_ms: u64) -> Decision {
-        self.ask(id, pid, Ask::Record, now_ms)
+    pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
+        self.ask(id, key, Ask::Record, now_ms)
     }
 
     /// Returns `true` if [`track`](Self::track) would answer Known, and `false` for a stale handle.
     /// Changes nothing. Wait-free.
     #[must_use]
-    pub fn contains(&self, id: PrincipalId, pid: u64, now_ms: u64) -> bool {
-        let lookup = self.lookup(pid, self.time.at(now_ms));
-        self.registry.with(id, |principal| matches!(principal.ids.find(lookup), Found::Absent)) == Some(false)
+    pub fn contains(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
+        let lookup = self.lookup(key, self.time.at(now_ms));
+        self.registry.with(id, |principal| matches!(principal.keys.find(lookup), Found::Absent))
+            == Some(false)
     }
 
-    /// Returns the milliseconds until [`track`](Self::track) would admit a new ID, or `None` for a
+    /// Returns the milliseconds until [`track`](Self::track) would admit a new key, or `None` for a
     /// stale handle.
     ///
-    /// 0 means at once. The result assumes that `ahead` other new IDs are admitted first, and that
+    /// 0 means at once. The result assumes that `ahead` other new keys are admitted first, and that
     /// no more come. Nothing is charged or counted. Lock-free.
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
         self.registry.with(id, |principal| principal.gate.wait_ms(None, ahead, self.time.at(now_ms)))
     }
 
-    /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new ID, or
+    /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key, or
     /// `None` for a stale handle.
     ///
     /// Like [`wait_ms`](Self::wait_ms), but the `ahead` others come from the same source. If there
@@ -239,12 +240,12 @@ impl Engine {
         self.registry.with(id, |it| it.gate.wait_ms(Some(it.count_of(source, window)), ahead, window.now_ms))
     }
 
-    /// Returns the sources that brought most of a principal's new IDs, the heaviest first, or
+    /// Returns the sources that brought most of a principal's new keys, the heaviest first, or
     /// `None` for a stale handle.
     ///
-    /// Only admitted IDs count. A count falls to 1/e in the time in which the quota's burst
+    /// Only admitted keys count. A count falls to 1/e in the time in which the quota's burst
     /// refills. Without a quota, and with [`Limiter::Windowed`](crate::Limiter::Windowed), that
-    /// time is a window. At most 64 sources are counted. Those with less than half an ID are left
+    /// time is a window. At most 64 sources are counted. Those with less than half a key are left
     /// out.
     #[must_use]
     pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
@@ -260,8 +261,8 @@ impl Engine {
         let (window, mut swept) = (self.window(self.time.advance(now_ms)), Swept::default());
         for slot in &self.registry.slots {
             let before =
-                slot.change(|old| (old.ids.expired(window) > 0).then(|| old.with(old.ids.pruned(window))));
-            swept.layers += before.map_or(0, |before| before.ids.expired(window) as u32);
+                slot.change(|old| (old.keys.expired(window) > 0).then(|| old.with(old.keys.pruned(window))));
+            swept.layers += before.map_or(0, |before| before.keys.expired(window) as u32);
             let Some(idle) = slot.retire(window) else { continue };
             self.registry.free(&idle);
             swept.principals += 1;

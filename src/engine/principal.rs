@@ -1,11 +1,11 @@
-//! One owner of IDs at one moment: what it remembers, its quota, and its counts of new IDs.
+//! One owner of keys at one moment: what it remembers, its quota, and its counts of new keys.
 //!
-//! All that decides about a new ID stands in this value. It never changes; src/engine/slot.rs
+//! All that decides about a new key stands in this value. It never changes; src/engine/slot.rs
 //! replaces it as a whole. What changes with nearly every call stands beside it, in [`Life`].
 
-use crate::filter::{Ids, Lookup, SmallSet, Window};
+use crate::filter::{Keys, Lookup, SmallSet, Window};
 use crate::quota::gate::{Gate, Refused};
-use crate::quota::{sources::Sources, window::SAMPLES_BYTES, Limiter};
+use crate::quota::{sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use crate::{memory::Held, rate::Sliding, stats::Stats};
 
@@ -64,9 +64,9 @@ pub(crate) struct Principal {
     /// Its name is not in the map yet, or its quota not applied. Sweeps leave it alone, and whoever
     /// finds it applies the quota first.
     pub(crate) is_new: bool,
-    pub(crate) ids: Ids,
+    pub(crate) keys: Keys,
     pub(crate) gate: Gate,
-    /// Made for the first new ID whose call names a source.
+    /// Made for the first new key whose call names a source.
     pub(crate) sources: Option<Arc<HeldSources>>,
     pub(crate) admitted: u64,
     pub(crate) ghost_hits: u64,
@@ -85,11 +85,11 @@ impl Principal {
     pub(crate) fn new(id: PrincipalId, name: Arc<str>, held: Held, known_before: u64) -> Self {
         let (throttled, re_recorded, rate, gate) = Default::default();
         let life = Arc::new(Life { name, held, known_before, throttled, re_recorded, rate });
-        Self { id, is_new: true, ids: Ids::new(), gate, sources: None, admitted: 0, ghost_hits: 0, life }
+        Self { id, is_new: true, keys: Keys::new(), gate, sources: None, admitted: 0, ghost_hits: 0, life }
     }
 
-    pub(crate) fn with(&self, ids: Ids) -> Self {
-        Self { ids, ..self.clone() }
+    pub(crate) fn with(&self, keys: Keys) -> Self {
+        Self { keys, ..self.clone() }
     }
 
     /// What a source brought recently. Without memory for the counts, each has brought nothing.
@@ -98,13 +98,13 @@ impl Principal {
         self.sources.as_deref().map_or(0.0, |(counts, _)| counts.count(source, period_ms, window.now_ms))
     }
 
-    /// The principal after it has paid for a new ID.
+    /// The principal after it has paid for a new key.
     #[inline(always)]
     pub(crate) fn charged(&self, source: Option<u64>, lookup: Lookup) -> Result<Self, Refused> {
         let Window { now_ms, window_ms, .. } = lookup.window;
         let gate = self.gate.charge(source.map(|source| self.count_of(source, lookup.window)), now_ms)?;
         let mut next = Self { gate, admitted: self.admitted.wrapping_add(1), ..self.clone() };
-        next.ghost_hits = self.ghost_hits.wrapping_add(self.ids.is_ghost(lookup).into());
+        next.ghost_hits = self.ghost_hits.wrapping_add(self.keys.is_ghost(lookup).into());
         if let (Some(source), Some((counts, held))) = (source, self.sources.as_deref()) {
             let counts = counts.with(source, self.gate.period_ms(window_ms), now_ms);
             next.sources = Some(Arc::new((counts, Arc::clone(held))));
@@ -121,11 +121,11 @@ impl Principal {
             throttled: self.life.throttled.load(Relaxed),
             re_recorded: self.life.re_recorded.load(Relaxed),
             ghost_hits: self.ghost_hits,
-            bytes: self.ids.layer_bytes() + self.life.held.1.bytes() + sources_bytes,
+            bytes: self.keys.layer_bytes() + self.life.held.1.bytes() + sources_bytes,
             rate_per_hour: self.life.rate.per_hour(window.now_ms, window.window_ms),
             tokens: self.gate.tokens(window.now_ms).unwrap_or(f64::NAN),
             quota_per_hour: self.gate.quota.map_or(f64::NAN, |quota| quota.rate_per_hour()),
-            ..self.ids.stats(window, seed)
+            ..self.keys.stats(window, seed)
         }
     }
 

@@ -5,7 +5,7 @@
 use super::{time::EngineTime, Engine, Principal, PrincipalId};
 use crate::snapshot::{Reader, Restored, SnapshotError, Writer};
 use crate::sync::Ordering::Relaxed;
-use crate::{config::Config, filter::Ids, memory::Budget, quota::gate::Gate};
+use crate::{config::Config, filter::Keys, memory::Budget, quota::gate::Gate};
 
 impl Engine {
     /// Creates an engine that knows what a snapshot holds, and returns it with what could be kept.
@@ -61,9 +61,9 @@ impl Engine {
         };
         let (window, nothing) = (self.window(self.time.latest_ms()), Budget::new(0));
         let gate = Gate::read(reader, taken_ms, window.now_ms + window.window_ms)?;
-        let (ids, saved) = Ids::read(reader, window, if id.is_some() { &self.budget } else { &nothing })?;
-        restored.layers += ids.layers.len() as u64;
-        restored.layers_left_out += (saved - ids.layers.len()) as u64;
+        let (keys, saved) = Keys::read(reader, window, if id.is_some() { &self.budget } else { &nothing })?;
+        restored.layers += keys.layers.len() as u64;
+        restored.layers_left_out += (saved - keys.layers.len()) as u64;
         let Some(id) = id else {
             restored.principals_left_out += 1;
             return Some(());
@@ -73,7 +73,7 @@ impl Engine {
         self.registry.known.restore(slot, known);
         empty.life.throttled.store(throttled, Relaxed);
         empty.life.re_recorded.store(re_recorded, Relaxed);
-        let principal = Principal { ids, gate, admitted, ghost_hits, ..empty };
+        let principal = Principal { keys, gate, admitted, ghost_hits, ..empty };
         self.registry.slots[slot].store(Some(principal), last_call_ms);
         self.apply_quota(id);
         Some(())
@@ -81,7 +81,7 @@ impl Engine {
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
     ///
-    /// Calls may go on. An ID that is admitted meanwhile may or may not be in the snapshot. The
+    /// Calls may go on. A key that is admitted meanwhile may or may not be in the snapshot. The
     /// quotas of names are not in it, because the host keeps them. The seed is in it, so keep the
     /// bytes secret.
     #[must_use]
@@ -98,7 +98,7 @@ impl Engine {
             writer.numbers([self.registry.slots[slot].last_call_ms.load(Relaxed), stats.known]);
             writer.numbers([stats.admitted, stats.throttled, stats.re_recorded, stats.ghost_hits]);
             principal.gate.write(writer, window.now_ms);
-            principal.ids.write(writer, window);
+            principal.keys.write(writer, window);
         });
         writer.finish()
     }

@@ -2,7 +2,7 @@
 
 use crate::quota::gate::Refused;
 
-/// Returns a wait that ends between the next token and the one after it. The ID decides where, so
+/// Returns a wait that ends between the next token and the one after it. The key decides where, so
 /// that a crowd comes back one after the other.
 ///
 /// If `most_ms` is too short for that, the wait ends within half an interval before the limit. A

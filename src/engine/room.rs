@@ -40,13 +40,13 @@ impl Engine {
             let rate = principal.gate.quota.map(|quota| quota.rate_per_hour());
             let sizing = if rate.is_some() { &self.sizing.under_quota() } else { &self.sizing };
             let least = sizing.start_capacity(rate, window.window_ms, self.config.layers());
-            principal.ids.next_layer(sizing, least, window)
+            principal.keys.next_layer(sizing, least, window)
         };
         if let Some((start_ms, shape)) = self.registry.with(id, next_layer).flatten() {
             // A full layer of this period will do for a while, so only the first one is waited for.
             let memory = self.reserve(Layer::bytes_for(shape), shape.growth == 0);
             let add =
-                |layer| self.registry.change(id, |old| Some(old.with(old.ids.with_layer(&layer, window)?)));
+                |layer| self.registry.change(id, |old| Some(old.with(old.keys.with_layer(&layer, window)?)));
             if memory.is_none_or(|memory| add(Layer::new(start_ms, shape, memory))) {
                 growth.overfill = Overfill::Any;
             }
@@ -88,14 +88,14 @@ impl Engine {
         let wanted = bytes.saturating_add(self.budget.limit / FREE_AFTER_EVICTION);
         let slots = &self.registry.slots;
         let size =
-            |n: usize| Some((slots[n].load().as_ref()?.ids.layer_bytes(), n)).filter(|size| size.0 > 0);
+            |n: usize| Some((slots[n].load().as_ref()?.keys.layer_bytes(), n)).filter(|size| size.0 > 0);
         let mut largest: Option<BinaryHeap<_>> = None;
         // Other threads may evict, too.
         while !self.budget.will_fit(wanted) {
             let largest = largest.get_or_insert_with(|| (0..slots.len()).filter_map(size).collect());
             let Some((_, n)) = largest.pop() else { break };
-            let before = slots[n].change(|old| Some(old.with(old.ids.without_oldest(1))));
-            if let Some(oldest) = before.as_ref().and_then(|before| before.ids.layers.last()) {
+            let before = slots[n].change(|old| Some(old.with(old.keys.without_oldest(1))));
+            if let Some(oldest) = before.as_ref().and_then(|before| before.keys.layers.last()) {
                 oldest.info.memory.leave();
                 self.evicted_layers.fetch_add(1, Relaxed);
             }

@@ -45,10 +45,10 @@ impl Slot {
     }
 
     /// Publishes `next`, unless another thread was faster. It first sets the bits of the pending
-    /// ID, so that no value follows that misses an admitted one.
+    /// key, so that no value follows that misses an admitted one.
     #[must_use]
     pub(super) fn replace(&self, held: &Loaded, next: Option<Principal>) -> bool {
-        held.iter().for_each(|old| old.ids.settle());
+        held.iter().for_each(|old| old.keys.settle());
         self.principal.replace(held, next)
     }
 
@@ -66,7 +66,7 @@ impl Slot {
     /// Takes the principal out if it had no call for a window, and a new one would equal it.
     ///
     /// The time of the last call is read after the value, and a call notes its time before it swaps.
-    /// So if an ID was admitted meanwhile, this sees the call's time, or fails with its swap.
+    /// So if a key was admitted meanwhile, this sees the call's time, or fails with its swap.
     pub(super) fn retire(&self, window: Window) -> Option<Arc<Principal>> {
         let held = self.load();
         let is_idle = !window.is_live(self.last_call_ms.load(Relaxed));

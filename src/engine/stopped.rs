@@ -19,14 +19,14 @@ fn quota(per_hour: f64) -> Option<Quota> {
 fn engine() -> Engine {
     let config = Config::builder().seed(7).default_quota(quota(400.0)).max_principals(8);
     let engine = Engine::new(config.build().unwrap());
-    for (name, pids) in [("alice", 399), ("bob", 64), ("carol", 0)] {
+    for (name, keys) in [("alice", 399), ("bob", 64), ("carol", 0)] {
         let id = engine.intern(name, 0);
-        (0..pids).for_each(|pid| assert_eq!(engine.track(id, pid, 0), Decision::Admitted));
+        (0..keys).for_each(|key| assert_eq!(engine.track(id, key, 0), Decision::Admitted));
     }
     engine
 }
 
-/// Brings the ID 1,000 for each name. 1 stands for Admitted.
+/// Brings the key 1,000 for each name. 1 stands for Admitted.
 fn track_all(engine: &Engine, now: u64) -> [u8; 3] {
     let track = |name| engine.track_from(engine.intern(name, now), 5, 1000, now);
     ["alice", "bob", "carol"].map(|name| (track(name) == Decision::Admitted).into())
@@ -54,7 +54,7 @@ fn all_calls(engine: &Engine) -> [u8; 3] {
     for name in ["alice", "bob", "carol", "dave", "erin"] {
         let id = engine.intern(name, HOUR / 4);
         assert_ne!(id, PrincipalId::OVERFLOW);
-        (2000..2200).for_each(|pid| assert_ne!(engine.track(id, pid, HOUR / 4), Decision::Stale));
+        (2000..2200).for_each(|key| assert_ne!(engine.track(id, key, HOUR / 4), Decision::Stale));
         engine.set_quota(name, quota(1000.0), HOUR / 4).unwrap();
         assert_eq!(engine.stats(id, HOUR / 4).unwrap().quota_per_hour, 1000.0);
     }

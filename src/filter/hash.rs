@@ -1,15 +1,15 @@
-//! Turns producer IDs into well-mixed bits.
+//! Turns keys into well-mixed bits.
 //!
-//! Kafka hands out IDs in blocks of a thousand, one after the other. Without mixing, they would
-//! fill neighbouring places, and a Bloom filter could call every ID of the next block known. So
-//! every ID goes through seeded XXH3. Each engine has a secret seed: whoever does not know it
-//! cannot choose IDs that collide.
+//! Kafka hands out keys in blocks of a thousand, one after the other. Without mixing, they would
+//! fill neighbouring places, and a Bloom filter could call every key of the next block known. So
+//! every key goes through seeded XXH3. Each engine has a secret seed: whoever does not know it
+//! cannot choose keys that collide.
 
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
-/// An ID's 128 bits: its block in any layer, and its bit in each word of the block.
+/// A key's 128 bits: its block in any layer, and its bit in each word of the block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct PidHash {
+pub(crate) struct KeyHash {
     /// A layer scales this number to the number of its blocks. So a layer of any size uses all its
     /// blocks.
     pub(crate) block: u64,
@@ -17,10 +17,10 @@ pub(crate) struct PidHash {
     pub(crate) bits: u64,
 }
 
-impl PidHash {
+impl KeyHash {
     #[inline]
-    pub(crate) fn new(pid: u64, seed: u64) -> Self {
-        let hash = xxh3_128_with_seed(&pid.to_le_bytes(), seed);
+    pub(crate) fn new(key: u64, seed: u64) -> Self {
+        let hash = xxh3_128_with_seed(&key.to_le_bytes(), seed);
         Self { block: (hash >> 64) as u64, bits: hash as u64 }
     }
 
@@ -30,7 +30,7 @@ impl PidHash {
         (self.bits >> (6 * word)) as u32 & 63
     }
 
-    /// A number that does not depend on the ID's place in a filter: the 16 bits that no word uses.
+    /// A number that does not depend on the key's place in a filter: the 16 bits that no word uses.
     pub(crate) fn spread(self) -> u16 {
         (self.bits >> 48) as u16
     }
@@ -41,11 +41,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sequential_ids_spread_over_blocks_and_bits() {
+    fn sequential_keys_spread_over_blocks_and_bits() {
         let mut blocks = [0u32; 64];
         let mut bits = [[0u32; 64]; 8];
-        for pid in 0..64_000u64 {
-            let hash = PidHash::new(pid, 7);
+        for key in 0..64_000u64 {
+            let hash = KeyHash::new(key, 7);
             blocks[(hash.block >> 58) as usize] += 1;
             for (word, seen) in bits.iter_mut().enumerate() {
                 seen[hash.bit(word) as usize] += 1;
@@ -59,6 +59,6 @@ mod tests {
 
     #[test]
     fn another_seed_gives_other_places() {
-        assert!((0..1000).all(|pid| PidHash::new(pid, 1) != PidHash::new(pid, 2)));
+        assert!((0..1000).all(|key| KeyHash::new(key, 1) != KeyHash::new(key, 2)));
     }
 }

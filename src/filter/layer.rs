@@ -1,9 +1,9 @@
-//! One Bloom filter, for the IDs that were recorded during one stretch of time.
+//! One Bloom filter, for the keys that were recorded during one stretch of time.
 //!
-//! A layer is a row of 512-bit blocks. An ID has one bit in each of the eight words of its block,
+//! A layer is a row of 512-bit blocks. A key has one bit in each of the eight words of its block,
 //! which is one cache line. Bits are only ever set; a layer is forgotten as a whole.
 //!
-//! Each layer puts an ID into another block. Otherwise false positives would feed themselves: an ID
+//! Each layer puts a key into another block. Otherwise false positives would feed themselves: a key
 //! that an overfull block wrongly calls known is recorded again in the next layer, and would
 //! overfill the same block there.
 //!
@@ -11,7 +11,7 @@
 //! of all earlier admissions are set, and read with acquire (src/engine/slot.rs). So whoever sees a
 //! value sees these bits.
 
-use super::hash::PidHash;
+use super::hash::KeyHash;
 use super::shape::Shape;
 use crate::memory::Reservation;
 use crate::snapshot::{Reader, Writer};
@@ -35,7 +35,7 @@ struct Block([AtomicU64; WORDS]);
 pub(crate) struct Layer {
     /// The start of its layer period. All layers of a period have the same.
     pub(crate) start_ms: u64,
-    /// Odd, and different in each new layer. It moves IDs to other blocks.
+    /// Odd, and different in each new layer. It moves keys to other blocks.
     salt: u64,
     blocks: Arc<[Block]>,
     pub(crate) info: Arc<Info>,
@@ -46,7 +46,7 @@ pub(crate) struct Layer {
 pub(crate) struct Info {
     pub(crate) shape: Shape,
     pub(crate) memory: Reservation,
-    /// IDs recorded here.
+    /// Keys recorded here.
     recorded: AtomicU64,
     /// How many of them were recorded again in a newer layer. They must not count as live twice.
     pub(crate) moved: AtomicU64,
@@ -94,7 +94,7 @@ impl Layer {
         self.info.recorded.load(Relaxed)
     }
 
-    /// The share of never-seen IDs that this layer calls known, measured on its bits. IDs spread
+    /// The share of never-seen keys that this layer calls known, measured on its bits. Keys spread
     /// over the blocks at random, so the first blocks are a fair sample.
     pub(crate) fn false_positive_rate(&self) -> f64 {
         let sample = &self.blocks[..self.blocks.len().min(SAMPLED_BLOCKS)];
@@ -104,20 +104,20 @@ impl Layer {
     }
 
     #[inline]
-    fn block_of(&self, hash: PidHash) -> usize {
+    fn block_of(&self, hash: KeyHash) -> usize {
         ((u128::from(hash.block.wrapping_mul(self.salt)) * self.blocks.len() as u128) >> 64) as usize
     }
 
     /// Reads one cache line. Wait-free.
     #[inline]
-    pub(crate) fn contains(&self, hash: PidHash) -> bool {
+    pub(crate) fn contains(&self, hash: KeyHash) -> bool {
         // Reads all eight without a branch: they share a cache line, and a hit needs all of them.
         let words = self.blocks[self.block_of(hash)].0.iter().enumerate();
         words.fold(1, |found, (word, bits)| found & (bits.load(Relaxed) >> hash.bit(word))) != 0
     }
 
-    /// Sets the ID's bits. Returns whether one of them was unset. Wait-free.
-    pub(crate) fn set(&self, hash: PidHash) -> bool {
+    /// Sets the key's bits. Returns whether one of them was unset. Wait-free.
+    pub(crate) fn set(&self, hash: KeyHash) -> bool {
         let mut flipped = false;
         for (word, bits) in self.blocks[self.block_of(hash)].0.iter().enumerate() {
             let mask = 1 << hash.bit(word);
@@ -129,8 +129,8 @@ impl Layer {
         flipped
     }
 
-    /// Records an ID, and counts it if it was not here. A pending one counts whoever set its bits.
-    pub(crate) fn insert(&self, hash: PidHash, is_pending: bool) {
+    /// Records a key, and counts it if it was not here. A pending one counts whoever set its bits.
+    pub(crate) fn insert(&self, hash: KeyHash, is_pending: bool) {
         if self.set(hash) || is_pending {
             self.info.recorded.fetch_add(1, Relaxed);
         }
@@ -142,7 +142,7 @@ impl Layer {
 const UNSALTED: u32 = u32::MAX;
 
 /// The period and the growth step tell a layer from its neighbours. Multiplying by an odd number
-/// loses nothing of the hash, and a random one moves two IDs of one block far apart.
+/// loses nothing of the hash, and a random one moves two keys of one block far apart.
 fn salt(start_ms: u64, growth: u32) -> u64 {
     if growth == UNSALTED {
         return 1;
@@ -155,49 +155,49 @@ mod tests {
     use super::*;
     use crate::{filter::Sizing, memory::Budget};
 
-    fn hash(pid: u64) -> PidHash {
-        PidHash::new(pid, 3)
+    fn hash(key: u64) -> KeyHash {
+        KeyHash::new(key, 3)
     }
 
     fn shape(capacity: u64) -> Shape {
         Sizing::new(0.001, 4, u64::MAX).shape(capacity, 0)
     }
 
-    fn layer(shape: Shape, pids: impl IntoIterator<Item = u64>) -> Layer {
+    fn layer(shape: Shape, keys: impl IntoIterator<Item = u64>) -> Layer {
         let layer = Layer::new(7, shape, Budget::new(0).reserve(0).unwrap());
-        pids.into_iter().for_each(|pid| layer.insert(hash(pid), false));
+        keys.into_iter().for_each(|key| layer.insert(hash(key), false));
         layer
     }
 
     /// The bits depend on the hash, the salt and the layout of a block. A snapshot has only them.
     #[test]
-    fn ids_keep_their_bits_from_version_to_version() {
+    fn keys_keep_their_bits_from_version_to_version() {
         let layer = layer(Shape { capacity: 100, blocks: 50, growth: 1 }, 0..100);
         let bits: Vec<u8> = layer.words().flat_map(|word| word.load(Relaxed).to_le_bytes()).collect();
-        let why = "layers of older snapshots do not know their ids any more: raise snapshot::VERSION";
+        let why = "layers of older snapshots do not know their keys any more: raise snapshot::VERSION";
         assert_eq!(xxh3_64(&bits), 0x5d29_8c1d_1faa_40f6, "{why}");
     }
 
     #[test]
-    fn distinct_ids_count_once() {
+    fn distinct_keys_count_once() {
         assert_eq!(layer(shape(10), [7; 9]).recorded(), 1);
     }
 
     #[test]
     fn bits_of_two_threads_in_one_word_add_up() {
         let layer = &layer(shape(1), []);
-        std::thread::scope(|scope| (0..2).for_each(|pid| _ = scope.spawn(move || layer.set(hash(pid)))));
+        std::thread::scope(|scope| (0..2).for_each(|key| _ = scope.spawn(move || layer.set(hash(key)))));
         let both = (0..WORDS).map(|word| 1 << hash(0).bit(word) | 1 << hash(1).bit(word));
         assert!(layer.words().map(|bits| bits.load(Relaxed)).eq(both));
     }
 
     #[test]
-    fn sequential_ids_are_contained_and_stay_within_the_layers_rate() {
-        let pids = 0..shape(250_000).capacity;
-        let layer = layer(shape(250_000), pids.clone());
-        assert!(pids.map(hash).all(|hash| layer.contains(hash)));
+    fn sequential_keys_are_contained_and_stay_within_the_layers_rate() {
+        let keys = 0..shape(250_000).capacity;
+        let layer = layer(shape(250_000), keys.clone());
+        assert!(keys.map(hash).all(|hash| layer.contains(hash)));
         // The first layer of a period gets three quarters of a quarter of 0.001.
-        let wrong = (1_000_000..2_000_000).filter(|&pid| layer.contains(hash(pid))).count() as f64;
+        let wrong = (1_000_000..2_000_000).filter(|&key| layer.contains(hash(key))).count() as f64;
         assert!(wrong <= 187.6 + 4.0 * f64::sqrt(187.6), "{wrong} of a million");
     }
 

@@ -1,26 +1,26 @@
-//! Remembers the IDs of one principal, and knows whether an ID is new.
+//! Remembers the keys of one principal, and knows whether a key is new.
 //!
 //! | file | holds |
 //! |---|---|
-//! | ids | what a principal remembers at one moment, and the rules of growth and expiry |
-//! | layer | one Bloom filter, for the IDs of one stretch of time |
-//! | small | the exact set of a principal with up to 64 IDs |
+//! | keys | what a principal remembers at one moment, and the rules of growth and expiry |
+//! | layer | one Bloom filter, for the keys of one stretch of time |
+//! | small | the exact set of a principal with up to 64 keys |
 //! | shape, size | how large a layer must be for its false-positive rate |
-//! | hash | a producer ID's place in a layer |
+//! | hash | a key's place in a layer |
 //! | window | what an age means |
 //!
 //! All are plain values, except the bits and counts of a layer.
 
 mod hash;
-mod ids;
+mod keys;
 mod layer;
 mod shape;
 mod size;
 mod small;
 mod window;
 
-pub(crate) use hash::PidHash;
-pub(crate) use ids::{Found, Ids, Lookup, Overfill};
+pub(crate) use hash::KeyHash;
+pub(crate) use keys::{Found, Keys, Lookup, Overfill};
 pub(crate) use layer::Layer;
 pub(crate) use shape::Sizing;
 pub use size::FilterSize;

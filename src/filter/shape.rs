@@ -1,7 +1,7 @@
-//! Calculates how large a layer must be for a number of IDs and a false-positive rate.
+//! Calculates how large a layer must be for a number of keys and a false-positive rate.
 //!
-//! A layer is a row of 512-bit blocks. An ID has one bit in each of the eight 64-bit words of its
-//! block. With `j` IDs in a block, a new one finds its eight bits set with probability `(1 -
+//! A layer is a row of 512-bit blocks. A key has one bit in each of the eight 64-bit words of its
+//! block. With `j` keys in a block, a new one finds its eight bits set with probability `(1 -
 //! (63/64)^j)^8`. `j` varies from block to block as a Poisson number around the mean load `m`. So
 //! the rate of a layer is
 //!
@@ -25,26 +25,26 @@ const WORD_BITS: f64 = 64.0;
 /// The first layer's share of its period's rate.
 const FIRST_SHARE: f64 = 0.75;
 /// Spare blocks for each block that the rate needs, under a quota. They make false positives
-/// thousands of times rarer. That matters under a quota: a refused ID costs its sender nothing, so
+/// thousands of times rarer. That matters under a quota: a refused key costs its sender nothing, so
 /// millions may come in an hour, and each false positive passes uncharged.
 const SPARE_TIMES: u64 = 3;
 /// The most spare blocks of a layer: 64 KiB. A large quota needs no more, because it admits far
-/// more IDs than its filter lets through by mistake.
+/// more keys than its filter lets through by mistake.
 const MOST_SPARE: u64 = 1024;
 /// A principal may start with this part of the largest layer.
 const START_PART: f64 = 1.0 / 8.0;
 /// Growth steps for which a load is computed. Later ones, beyond a millionfold, use the last one.
 const GROWTH_STEPS: usize = 21;
 
-/// The rate of a layer whose blocks hold `load` IDs on average, above 0.
+/// The rate of a layer whose blocks hold `load` keys on average, above 0.
 pub(crate) fn rate_of_load(load: f64) -> f64 {
     let last = (load + 20.0 * load.sqrt() + 40.0) as u32;
     let mut rate = 0.0;
     // A logarithm, because e^-m underflows for very full blocks.
     let mut ln_probability = -load;
-    for ids in 1..=last {
-        ln_probability += (load / f64::from(ids)).ln();
-        let missing = (1.0 - 1.0 / WORD_BITS).powi(ids as i32);
+    for keys in 1..=last {
+        ln_probability += (load / f64::from(keys)).ln();
+        let missing = (1.0 - 1.0 / WORD_BITS).powi(keys as i32);
         rate += ln_probability.exp() * (1.0 - missing).powi(WORDS);
     }
     rate.min(1.0)
@@ -64,7 +64,7 @@ fn load_of_rate(rate: f64) -> f64 {
 /// The size of one layer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Shape {
-    /// Distinct IDs that it takes until it is full.
+    /// Distinct keys that it takes until it is full.
     pub(crate) capacity: u64,
     /// 512-bit blocks.
     pub(crate) blocks: u64,
@@ -81,11 +81,11 @@ impl Shape {
 /// Sizes layers for one engine.
 #[derive(Clone, Debug)]
 pub(crate) struct Sizing {
-    /// IDs per block, by growth step.
+    /// Keys per block, by growth step.
     loads: [f64; GROWTH_STEPS],
     /// The largest layer, so that one layer cannot take all of the memory.
     most_blocks: u64,
-    /// The most IDs with which a principal starts, whatever its quota allows.
+    /// The most keys with which a principal starts, whatever its quota allows.
     most_at_start: u64,
     /// Blocks that a layer may get beyond those that its rate needs.
     most_spare: u64,
@@ -113,17 +113,17 @@ impl Sizing {
         Self { most_spare, ..self.clone() }
     }
 
-    /// A layer for at least `capacity` IDs, or the largest one allowed.
+    /// A layer for at least `capacity` keys, or the largest one allowed.
     pub(crate) fn shape(&self, capacity: u64, growth: u32) -> Shape {
         let load = self.loads[(growth as usize).min(GROWTH_STEPS - 1)];
         let blocks = ((capacity.max(1) as f64 / load).ceil() as u64).clamp(1, self.most_blocks);
-        // What the whole blocks hold. With a load below one ID per block, still one.
+        // What the whole blocks hold. With a load below one key per block, still one.
         let holds = ((blocks as f64 * load) as u64).max(1);
         let spare = blocks.saturating_mul(SPARE_TIMES).min(self.most_spare).min(self.most_blocks - blocks);
         Shape { capacity: holds, blocks: blocks + spare, growth }
     }
 
-    /// The first capacity of a principal under `rate_per_hour`: the IDs of one layer period, at
+    /// The first capacity of a principal under `rate_per_hour`: the keys of one layer period, at
     /// least 1, and at most an eighth of the largest layer. A quota may be far above what is used
     /// ("a billion: no limit"). What it would take must not push out what others have recorded. A
     /// principal that does use it grows.
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn ten_million_ids_get_at_least_the_textbook_size() {
+    fn ten_million_keys_get_at_least_the_textbook_size() {
         // The textbook says 143,775,876 bits for one layer at 0.001.
         let load = load_of_rate(0.001);
         assert!((1e7 / load).ceil() * 512.0 >= 143_775_876.0);
@@ -184,8 +184,8 @@ mod tests {
     }
 
     #[test]
-    fn bytes_per_id_meet_the_target() {
-        // At most 2.8 bytes per ID and layer at P = 0.001 and L = 4.
+    fn bytes_per_key_meet_the_target() {
+        // At most 2.8 bytes per key and layer at P = 0.001 and L = 4.
         let shape = sizing(0.001, 4).shape(250_000, 0);
         let bytes = shape.bytes() as f64 / shape.capacity as f64;
         assert!(bytes <= 2.8, "{bytes}");

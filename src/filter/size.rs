@@ -5,11 +5,11 @@ use crate::config::Config;
 
 /// The calculated size of one principal's filter, from [`Config::size_of_filter`].
 ///
-/// It holds once the principal has outgrown the exact set of 64 IDs. [`Stats`](crate::Stats) say
+/// It holds once the principal has outgrown the exact set of 64 keys. [`Stats`](crate::Stats) say
 /// what an engine really uses.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct FilterSize {
-    /// IDs for which one layer has room, at least as many as were asked for.
+    /// Keys for which one layer has room, at least as many as were asked for.
     pub layer_pids: u64,
     /// Size of one layer in bits.
     pub layer_bits: u64,
@@ -19,16 +19,16 @@ pub struct FilterSize {
     pub layers: u64,
     /// Size of all these layers in bytes.
     pub bytes: u64,
-    /// The share of never-seen IDs that is called Known when L layers are full. It is at most the
+    /// The share of never-seen keys that is called Known when L layers are full. It is at most the
     /// config's rate, and far below that for a quota of up to 100,000 an hour.
     pub false_positive_rate: f64,
 }
 
 impl Config {
-    /// Returns the size of a filter that remembers `pids` IDs at once, for a principal with a
+    /// Returns the size of a filter that remembers `keys` keys at once, for a principal with a
     /// quota.
     ///
-    /// The IDs are expected to come evenly over a window. The size is not limited to
+    /// The keys are expected to come evenly over a window. The size is not limited to
     /// `max_memory_bytes`.
     ///
     /// src/filter/shape.rs has the formula. docs/sizing.md compares calculated and measured sizes.
@@ -40,10 +40,10 @@ impl Config {
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
     #[must_use]
-    pub fn size_of_filter(&self, pids: u64) -> FilterSize {
+    pub fn size_of_filter(&self, keys: u64) -> FilterSize {
         let layers = self.layers();
         let sizing = Sizing::new(self.false_positive_rate(), layers, u64::MAX).under_quota();
-        let shape = sizing.shape(pids.div_ceil(u64::from(layers)), 0);
+        let shape = sizing.shape(keys.div_ceil(u64::from(layers)), 0);
         let passes = 1.0 - rate_of_load(shape.capacity as f64 / shape.blocks as f64);
         let held = u64::from(layers) + 1;
         FilterSize {
@@ -62,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_thousand_ids_an_hour() {
+    fn a_thousand_keys_an_hour() {
         let config = Config::builder().seed(1).build().unwrap();
         let size = config.size_of_filter(1000);
         assert!((250..275).contains(&size.layer_pids), "{size:?}");

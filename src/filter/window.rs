@@ -6,7 +6,7 @@
 pub(crate) struct Window {
     pub(crate) now_ms: u64,
     pub(crate) window_ms: u64,
-    /// W/L rounded up, so that an ID is known for at least W(L-1)/L in whole milliseconds.
+    /// W/L rounded up, so that a key is known for at least W(L-1)/L in whole milliseconds.
     pub(crate) period_ms: u64,
 }
 

@@ -20,9 +20,9 @@
 //!   limiter in force.
 
 use super::bucket::Refill;
-use super::shared::{Level, SharedBucket};
+use super::shared_bucket::{Level, SharedBucket};
 use super::terms::{Limiter, Quota, Terms};
-use super::window::{SampleCount, Span, Window};
+use super::windowed_limiter::{SampleCount, Span, WindowedLimiter};
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
 
@@ -42,7 +42,7 @@ const FULL: Left = Left { since_ms: 0, until_ms: u64::MAX, level: Level::FULL, t
 #[derive(Clone)]
 enum Meter {
     Bucket(SharedBucket),
-    Window(Window),
+    Window(WindowedLimiter),
 }
 
 fn refill(quota: Quota, terms: Terms) -> Refill {
@@ -65,7 +65,7 @@ impl Meter {
                 let count = span.limit.saturating_sub(left.level.bucket as u32);
                 let spent = [SampleCount { last_ms: left.since_ms, count }];
                 let taken = if left.taken.is_empty() && count > 0 { &spent } else { &left.taken[..] };
-                Self::Window(Window::after(span, taken))
+                Self::Window(WindowedLimiter::after(span, taken))
             }
         }
     }
@@ -88,7 +88,7 @@ impl Meter {
     }
 }
 
-/// The answer to a new ID without a token: the next one comes after `wait_ms`, and then one every
+/// The answer to a new key without a token: the next one comes after `wait_ms`, and then one every
 /// `interval_ms`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Refused {
@@ -139,7 +139,7 @@ impl Gate {
         self.meter.as_ref().filter(|_| self.quota.is_some())
     }
 
-    /// The gate after one new ID is charged. `count` is what the ID's source brought within
+    /// The gate after one new key is charged. `count` is what the key's source brought within
     /// [`period_ms`](Self::period_ms), if the call names a source.
     pub(crate) fn charge(&self, count: Option<f64>, now_ms: u64) -> Result<Self, Refused> {
         let Some(meter) = self.meter() else { return Ok(self.clone()) };
@@ -195,7 +195,7 @@ impl Gate {
         }
     }
 
-    /// The time for which a source's IDs count: in which the bucket fills, or the window.
+    /// The time for which a source's keys count: in which the bucket fills, or the window.
     pub(crate) fn period_ms(&self, window_ms: u64) -> f64 {
         match self.meter() {
             Some(Meter::Bucket(bucket)) => bucket.refill().period_ms(),

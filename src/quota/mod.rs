@@ -1,11 +1,11 @@
-//! Limits how many new IDs may pass per hour.
+//! Limits how many new keys may pass per hour.
 //!
 //! | file | holds |
 //! |---|---|
 //! | terms | a quota, and the kinds of limiter |
 //! | gate | a principal's quota in force with its limiter, and the rules of a change |
-//! | bucket, window | the two limiters |
-//! | shared, sources | a bucket that several sources share, and how many IDs each brought |
+//! | bucket, windowed_limiter | the two limiters |
+//! | shared_bucket, sources | a bucket that several sources share, and how many keys each brought |
 //! | gcra | a token bucket in one atomic word, for hosts |
 //!
 //! All but `gcra` are plain values. The engine publishes them as parts of a principal.
@@ -13,10 +13,10 @@
 mod bucket;
 pub(crate) mod gate;
 mod gcra;
-pub(crate) mod shared;
+pub(crate) mod shared_bucket;
 pub(crate) mod sources;
 mod terms;
-pub(crate) mod window;
+pub(crate) mod windowed_limiter;
 
 pub use bucket::Refill;
 pub use gcra::{Charge, Gcra};

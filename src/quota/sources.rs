@@ -1,4 +1,4 @@
-//! Counts how many new IDs each source of a principal brought recently.
+//! Counts how many new keys each source of a principal brought recently.
 //!
 //! A fixed number of counters holds the heaviest sources (Space-Saving: Metwally, Agrawal and El
 //! Abbadi, 2005). A source without a counter takes over the lightest one and starts at one. A count
@@ -11,12 +11,12 @@
 /// nobody is held back.
 const COUNTERS: usize = 64;
 
-/// How many new IDs a source brought recently.
+/// How many new keys a source brought recently.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct SourceCount {
-    /// The key that the host gave to the source.
+    /// The number that the host gave to the source.
     pub source: u64,
-    /// New IDs that were admitted recently. Each counts for less as time passes: see
+    /// New keys that were admitted recently. Each counts for less as time passes: see
     /// [`Engine::sources`](crate::Engine::sources).
     pub new_ids: f64,
 }
@@ -60,7 +60,7 @@ impl Sources {
         counter.map_or(0.0, |counter| counter.count(now, period_ms))
     }
 
-    /// The counters after one more ID.
+    /// The counters after one more key.
     pub(crate) fn with(&self, source: u64, period_ms: f64, now_ms: u64) -> Self {
         let lightest =
             || (0..COUNTERS).min_by(|&a, &b| self.counters[a].one_at.total_cmp(&self.counters[b].one_at));
@@ -71,7 +71,7 @@ impl Sources {
         next
     }
 
-    /// Sources that brought an ID recently, the heaviest first.
+    /// Sources that brought a key recently, the heaviest first.
     pub(crate) fn heaviest(&self, period_ms: f64, now_ms: u64) -> Vec<SourceCount> {
         let now = self.since_first(now_ms);
         let read = |it: Counter| SourceCount { source: it.source, new_ids: it.count(now, period_ms) };
@@ -96,10 +96,10 @@ mod tests {
         #[test]
         fn counts_are_exact_or_too_low(
             sources_to_draw in 1..200_u64,
-            ids in prop::collection::vec((any::<u64>(), 0..600_000_u64), 1..400),
+            keys in prop::collection::vec((any::<u64>(), 0..600_000_u64), 1..400),
         ) {
             let (mut counted, mut times, mut now) = (Sources::new(0), HashMap::<u64, Vec<u64>>::new(), 0);
-            for (source, pause) in ids {
+            for (source, pause) in keys {
                 let source = source % sources_to_draw;
                 now += pause;
                 counted = counted.with(source, HOUR, now);

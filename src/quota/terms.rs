@@ -4,17 +4,17 @@ use crate::error::{above_zero, within, ConfigError, Double};
 
 /// The kind of limiter that enforces the quotas of an engine.
 ///
-/// Both kinds let as many IDs through at once as [`Quota::capacity`] says, and on average no more
+/// Both kinds let as many keys through at once as [`Quota::capacity`] says, and on average no more
 /// than the quota's rate.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Limiter {
     /// A token bucket that fills at the quota's rate, up to the capacity. After an idle time a
-    /// burst passes, and then IDs at the rate. So a window may see up to one capacity more than its
-    /// rate.
+    /// burst passes, and then keys at the rate. So a window may see up to one capacity more than
+    /// its rate.
     #[default]
     TokenBucket,
     /// In any stretch of time that is long enough to refill the capacity, at most one capacity of
-    /// IDs passes. With a burst of 1 that is at most a window's worth in any window. If IDs come
+    /// keys passes. With a burst of 1 that is at most a window's worth in any window. If keys come
     /// evenly and all the time, at least eight ninths of the rate pass.
     Windowed,
 }
@@ -26,12 +26,12 @@ pub(crate) struct Terms {
     pub(crate) window_ms: u64,
 }
 
-/// How many new IDs may pass per hour, and how many of them at once.
+/// How many new keys may pass per hour, and how many of them at once.
 ///
 /// # Examples
 /// ```
 /// let quota = tollgate::Quota::per_hour(100.0, 0.5)?;
-/// // With a window of one hour, 50 IDs may come at once.
+/// // With a window of one hour, 50 keys may come at once.
 /// assert_eq!(quota.capacity(3_600_000), 50.0);
 /// # Ok::<(), tollgate::ConfigError>(())
 /// ```
@@ -42,11 +42,11 @@ pub struct Quota {
 }
 
 impl Quota {
-    /// Creates a quota of `rate` new IDs per hour.
+    /// Creates a quota of `rate` new keys per hour.
     ///
-    /// A rate of 0.5 is one ID every two hours. `burst` is the share of a window's worth that may
-    /// come at once. With 1 all of it may, as in Kafka's quotas. With 0 IDs may come one at a time,
-    /// evenly spaced.
+    /// A rate of 0.5 is one key every two hours. `burst` is the share of a window's worth that may
+    /// come at once. With 1 all of it may, as in Kafka's quotas. With 0 keys may come one at a
+    /// time, evenly spaced.
     ///
     /// # Errors
     /// Returns an error if the rate is not finite and above 0, or if the burst is not from 0 to 1.
@@ -56,7 +56,7 @@ impl Quota {
         Ok(Self { per_hour: rate, burst })
     }
 
-    /// Returns the new IDs per hour.
+    /// Returns the new keys per hour.
     #[must_use]
     pub fn rate_per_hour(&self) -> f64 {
         self.per_hour
@@ -68,7 +68,7 @@ impl Quota {
         self.burst
     }
 
-    /// Returns how many IDs may come at once with this window, at least 1.
+    /// Returns how many keys may come at once with this window, at least 1.
     #[must_use]
     pub fn capacity(&self, window_ms: u64) -> f64 {
         (self.per_hour * (window_ms as f64 / 3_600_000.0) * self.burst).clamp(1.0, f64::MAX)

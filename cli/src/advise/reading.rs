@@ -10,7 +10,7 @@ use super::entry::Entry;
 use super::producers::{Memory, Producers};
 use super::scan::{seconds, Batches, Findings, Options, Partition};
 use super::times::{interpret, OddTime, HOUR_MS};
-use crate::kafka_log::{snapshot, BatchHeader, File, Item, PartitionFiles, Segment};
+use crate::kafka_log::{producer_snapshot, BatchHeader, File, Item, PartitionFiles, Segment};
 
 /// Where transactions write the offsets of consumers. A batch there always has the sequence number
 /// 0, so it does not show the age of a producer ID.
@@ -62,7 +62,7 @@ impl<'a> Reading<'a> {
     /// Returns whether it could be read.
     fn snapshot(&mut self, file: &File) -> bool {
         let first_offset = self.files.segments.first().map_or(i64::MAX, |file| file.offset.cast_signed());
-        let read = snapshot::read(&file.path, |entry| {
+        let read = producer_snapshot::read(&file.path, |entry| {
             let (time_ms, odd) = interpret(entry.timestamp_ms, self.now_ms);
             self.newest_in_snapshot_ms = self.newest_in_snapshot_ms.max(time_ms);
             // Otherwise its batch is counted.

@@ -1,6 +1,6 @@
 //! Reads what a Kafka broker keeps in its log directories: the headers of record batches, and
-//! producer snapshots. [`LogDirectory`] lists the files, [`Segment`] reads a `*.log`, [`snapshot`]
-//! a `*.snapshot`.
+//! producer snapshots. [`LogDirectory`] lists the files, [`Segment`] reads a `*.log`,
+//! [`producer_snapshot`] a `*.snapshot`.
 //!
 //! Files are only read, and the broker may run meanwhile. Damage never ends the reading: it is
 //! reported as a [`Finding`], and reading goes on at the next good batch.
@@ -11,13 +11,15 @@
 mod batch;
 mod directory;
 mod old_format;
+pub mod producer_snapshot;
 mod segment;
-pub mod snapshot;
 mod source;
 mod swap;
 
 pub use batch::{BatchHeader, HEADER_BYTES};
 pub use directory::{File, LogDirectory, PartitionFiles};
+/// The module's older name.
+pub use producer_snapshot as snapshot;
 pub use segment::{Item, Segment};
 pub use source::Source;
 

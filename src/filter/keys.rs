@@ -1,21 +1,21 @@
 //! What a principal remembers at one moment.
 //!
-//! | a principal with | new IDs go to |
+//! | a principal with | new keys go to |
 //! |---|---|
-//! | up to 64 live IDs | the exact set |
-//! | more | the newest layer; the exact set stays for reading until its IDs have expired |
+//! | up to 64 live keys | the exact set |
+//! | more | the newest layer; the exact set stays for reading until its keys have expired |
 //!
 //! Expiry is by age, so it needs no write. A layer is live for a window W from its start. For one
-//! more period it is a ghost, in which only new IDs are looked up. After that, the next change
-//! drops it. All layers of a period have the same start and expire together. So an ID recorded at
+//! more period it is a ghost, in which only new keys are looked up. After that, the next change
+//! drops it. All layers of a period have the same start and expire together. So a key recorded at
 //! `t < start + W/L` is known until `start + W`, which is after `t + W(L-1)/L`.
 //!
-//! # The pending ID
-//! A value is published in one step, but the bits of an ID that it adds to a layer can't be set in
-//! the same step. So the value names that ID, and it counts as recorded. Whoever replaces the value
-//! first sets the bits ([`settle`](Ids::settle)).
+//! # The pending key
+//! A value is published in one step, but the bits of a key that it adds to a layer can't be set in
+//! the same step. So the value names that key, which counts as recorded. Whoever replaces the value
+//! first sets the bits ([`settle`](Keys::settle)).
 
-use super::hash::PidHash;
+use super::hash::KeyHash;
 use super::layer::Layer;
 use super::shape::{Shape, Sizing};
 use super::small::{SmallSet, SMALL_CAPACITY};
@@ -26,23 +26,23 @@ use crate::stats::Stats;
 use crate::sync::{Arc, Ordering::Relaxed};
 
 #[derive(Clone)]
-pub(crate) struct Ids {
+pub(crate) struct Keys {
     /// The newest first.
     pub(crate) layers: Arc<[Layer]>,
     pub(crate) small: Arc<SmallSet>,
-    /// An ID of the newest layer whose bits may not be set yet.
-    pub(crate) pending: Option<PidHash>,
+    /// A key of the newest layer whose bits may not be set yet.
+    pub(crate) pending: Option<KeyHash>,
 }
 
-/// An ID with its hash, and the window of the call that brings it.
+/// A key with its hash, and the window of the call that brings it.
 #[derive(Clone, Copy)]
 pub(crate) struct Lookup {
-    pub(crate) pid: u64,
-    pub(crate) hash: PidHash,
+    pub(crate) key: u64,
+    pub(crate) hash: KeyHash,
     pub(crate) window: Window,
 }
 
-/// Whether an ID is known.
+/// Whether a key is known.
 pub(crate) enum Found<'a> {
     /// Recorded within the last layer period.
     Recent,
@@ -52,7 +52,7 @@ pub(crate) enum Found<'a> {
     Absent,
 }
 
-/// How many IDs more than it has room for a layer takes.
+/// How many keys more than it has room for a layer takes.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) enum Overfill {
     #[default]
@@ -64,7 +64,7 @@ pub(crate) enum Overfill {
     Any,
 }
 
-impl Ids {
+impl Keys {
     pub(crate) fn new() -> Self {
         Self { layers: Arc::default(), small: Arc::new(SmallSet::EMPTY), pending: None }
     }
@@ -79,7 +79,7 @@ impl Ids {
         self.layers.first().filter(|newest| window.is_recent(newest.start_ms))
     }
 
-    /// The layer that takes an ID now, if there is one.
+    /// The layer that takes a key now, if there is one.
     pub(crate) fn writable(&self, window: Window, overfill: Overfill) -> Option<&Layer> {
         self.recent_layer(window).filter(|newest| match overfill {
             Overfill::None => newest.recorded() < newest.info.shape.capacity,
@@ -89,27 +89,27 @@ impl Ids {
     }
 
     #[inline(always)]
-    pub(crate) fn find(&self, Lookup { pid, hash, window }: Lookup) -> Found<'_> {
+    pub(crate) fn find(&self, Lookup { key, hash, window }: Lookup) -> Found<'_> {
         let mut live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms));
         let layer = live.find(|layer| self.pending == Some(hash) || layer.contains(hash));
-        match layer.map(|layer| layer.start_ms).or_else(|| self.small.recorded_ms(pid)) {
+        match layer.map(|layer| layer.start_ms).or_else(|| self.small.recorded_ms(key)) {
             Some(recorded_ms) if window.is_recent(recorded_ms) => Found::Recent,
             Some(recorded_ms) if window.is_live(recorded_ms) => Found::Older(layer),
             _ => Found::Absent,
         }
     }
 
-    /// Whether an absent ID expired less than a period ago. If so, it was forgotten too soon.
-    pub(crate) fn is_ghost(&self, Lookup { pid, hash, window }: Lookup) -> bool {
+    /// Whether an absent key expired less than a period ago. If so, it was forgotten too soon.
+    pub(crate) fn is_ghost(&self, Lookup { key, hash, window }: Lookup) -> bool {
         let is_ghost = |start_ms| window.is_of_use(start_ms) && !window.is_live(start_ms);
         self.layers.iter().any(|layer| is_ghost(layer.start_ms) && layer.contains(hash))
-            || self.small.recorded_ms(pid).is_some_and(is_ghost)
+            || self.small.recorded_ms(key).is_some_and(is_ghost)
     }
 
-    /// What is remembered after an ID is recorded. `None` if that takes another layer.
-    pub(crate) fn with(self, Lookup { pid, hash, window }: Lookup, overfill: Overfill) -> Option<Self> {
+    /// What is remembered after a key is recorded. `None` if that takes another layer.
+    pub(crate) fn with(self, Lookup { key, hash, window }: Lookup, overfill: Overfill) -> Option<Self> {
         if let Some(small) =
-            self.live_layers(window).is_empty().then(|| self.small.with(pid, window)).flatten()
+            self.live_layers(window).is_empty().then(|| self.small.with(key, window)).flatten()
         {
             return Some(Self { small: Arc::new(small), pending: None, ..self });
         }
@@ -117,7 +117,7 @@ impl Ids {
         fits.then_some(Self { pending: Some(hash), ..self })
     }
 
-    /// Sets the bits of the pending ID. Doing that twice does no harm.
+    /// Sets the bits of the pending key. Doing that twice does no harm.
     pub(crate) fn settle(&self) {
         if let (Some(hash), Some(newest)) = (self.pending, self.layers.first()) {
             newest.set(hash);
@@ -136,7 +136,7 @@ impl Ids {
         // nothing is left of its size.
         let periods = self.live_layers(window).chunk_by(|one, next| one.start_ms == next.start_ms);
         let recorded = periods.map(|period| period.iter().map(Layer::recorded).fold(0, u64::saturating_add));
-        // A set that overflowed has its 64 IDs to record again, and more will come.
+        // A set that overflowed has its 64 keys to record again, and more will come.
         let needed =
             recorded.fold(if self.uses_small(window) { 2 * SMALL_CAPACITY as u64 } else { 0 }, u64::max);
         Some((window.now_ms, sizing.shape(Sizing::grid_capacity(least, needed), 0)))
@@ -176,10 +176,10 @@ impl Ids {
 
     /// The part of the statistics that follows from what is remembered.
     pub(crate) fn stats(&self, window: Window, seed: u64) -> Stats {
-        // An ID that was recorded again in a newer layer must not count twice.
-        let counts = |&(pid, recorded_ms): &(u64, u64)| {
+        // A key that was recorded again in a newer layer must not count twice.
+        let counts = |&(key, recorded_ms): &(u64, u64)| {
             let mut newer = self.layers.iter().take_while(|layer| layer.start_ms > recorded_ms);
-            window.is_live(recorded_ms) && !newer.any(|layer| layer.contains(PidHash::new(pid, seed)))
+            window.is_live(recorded_ms) && !newer.any(|layer| layer.contains(KeyHash::new(key, seed)))
         };
         let stayed = |layer: &Layer| layer.recorded().saturating_sub(layer.info.moved.load(Relaxed));
         let fill = |layer: &Layer| layer.recorded() as f64 / layer.info.shape.capacity as f64;
@@ -207,7 +207,7 @@ impl Ids {
             (reader.flag()?, reader.list(Reader::numbers)?, reader.list(Layer::read)?);
         // A forged snapshot may hold more entries than a set, and loses them.
         let with =
-            |set: SmallSet, [pid, now_ms]: [_; 2]| set.with(pid, Window { now_ms, ..window }).unwrap_or(set);
+            |set: SmallSet, [key, now_ms]: [_; 2]| set.with(key, Window { now_ms, ..window }).unwrap_or(set);
         let small = small.into_iter().filter(|entry| window.is_of_use(entry[1])).fold(SmallSet::EMPTY, with);
         let of_use = saved.iter().rev().take_while(|(start_ms, ..)| window.is_of_use(*start_ms));
         let layers = of_use.map_while(|(_, bytes, make)| budget.reserve(*bytes).map(make)).collect();
@@ -219,23 +219,25 @@ impl Ids {
 mod tests {
     use super::*;
 
-    fn lookup(pid: u64, now_ms: u64) -> Lookup {
-        Lookup { pid, hash: PidHash::new(pid, 3), window: Window { now_ms, window_ms: 400, period_ms: 100 } }
+    fn lookup(key: u64, now_ms: u64) -> Lookup {
+        Lookup { key, hash: KeyHash::new(key, 3), window: Window { now_ms, window_ms: 400, period_ms: 100 } }
     }
 
-    /// Records an ID, after a layer if that takes one.
-    fn with(ids: &Ids, lookup: Lookup) -> Ids {
-        ids.settle();
-        ids.clone().with(lookup, Overfill::None).unwrap_or_else(|| {
-            let (start_ms, shape) = ids.next_layer(&Sizing::new(1e-6, 4, 1 << 30), 1, lookup.window).unwrap();
+    /// Records a key, after a layer if that takes one.
+    fn with(keys: &Keys, lookup: Lookup) -> Keys {
+        keys.settle();
+        keys.clone().with(lookup, Overfill::None).unwrap_or_else(|| {
+            let (start_ms, shape) =
+                keys.next_layer(&Sizing::new(1e-6, 4, 1 << 30), 1, lookup.window).unwrap();
             let layer = Layer::new(start_ms, shape, Budget::new(0).reserve(0).unwrap());
-            with(&ids.with_layer(&layer, lookup.window).unwrap(), lookup)
+            with(&keys.with_layer(&layer, lookup.window).unwrap(), lookup)
         })
     }
 
     #[test]
-    fn an_id_is_known_before_its_bits_are_set_and_after_its_value_is_replaced() {
-        let (grown, one) = ((0..70).fold(Ids::new(), |ids, pid| with(&ids, lookup(pid, 0))), lookup(100, 0));
+    fn a_key_is_known_before_its_bits_are_set_and_after_its_value_is_replaced() {
+        let (grown, one) =
+            ((0..70).fold(Keys::new(), |keys, key| with(&keys, lookup(key, 0))), lookup(100, 0));
         let first = with(&grown, one);
         assert!(!first.layers[0].contains(one.hash) && matches!(first.find(one), Found::Recent));
         let forgets = first.clone().with(lookup(200, 0), Overfill::None).unwrap();
@@ -245,11 +247,11 @@ mod tests {
     }
 
     #[test]
-    fn an_id_goes_from_the_set_to_a_layer_and_expires_with_it() {
-        let small = with(&Ids::new(), lookup(1, 0));
+    fn a_key_goes_from_the_set_to_a_layer_and_expires_with_it() {
+        let small = with(&Keys::new(), lookup(1, 0));
         assert!(matches!(small.find(lookup(1, 99)), Found::Recent));
         assert!(matches!(small.find(lookup(1, 399)), Found::Older(None)));
-        let grown = (100..164).fold(small, |ids, pid| with(&ids, lookup(pid, 50)));
+        let grown = (100..164).fold(small, |keys, key| with(&keys, lookup(key, 50)));
         assert!(matches!(grown.find(lookup(1, 399)), Found::Older(None)), "the set stays");
         let (again, later) = (with(&grown, lookup(1, 399)), [798, 799, 899].map(|now_ms| lookup(1, now_ms)));
         again.settle();
@@ -261,10 +263,10 @@ mod tests {
     /// Lookups end at the first layer that has expired, so it would hide the newer period.
     #[test]
     fn a_layer_made_for_an_earlier_period_is_not_added() {
-        let grown = (0..70).fold(Ids::new(), |ids, pid| with(&ids, lookup(pid, 0)));
+        let grown = (0..70).fold(Keys::new(), |keys, key| with(&keys, lookup(key, 0)));
         let shape = Shape { capacity: 1, blocks: 1, growth: 1 };
         let second = Layer::new(0, shape, Budget::new(0).reserve(0).unwrap());
-        let takes = |ids: &Ids| ids.with_layer(&second, lookup(0, 0).window).is_some();
+        let takes = |keys: &Keys| keys.with_layer(&second, lookup(0, 0).window).is_some();
         assert!(takes(&grown) && !takes(&with(&grown, lookup(70, 100))));
     }
 }

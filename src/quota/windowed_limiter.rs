@@ -1,8 +1,8 @@
-//! Limits how many IDs pass in any window, wherever the window begins.
+//! Limits how many keys pass in any window, wherever the window begins.
 //!
 //! Admissions are counted in samples. A sample begins with its first admission, and counts whole
 //! until its last one has left the window. So no window ever holds more than the limit. The price:
-//! IDs that come evenly wait up to one sample longer, so between N/(N+1) of the rate and all of it
+//! keys that come evenly wait up to one sample longer, so between N/(N+1) of the rate and all of it
 //! passes, with N samples in a window.
 //!
 //! A limiter that takes over from another keeps its samples. What was admitted stays counted until
@@ -27,7 +27,7 @@ pub(crate) struct Span {
 }
 
 impl Span {
-    /// `capacity` IDs (whole, at least 1) in the time in which that many come at `per_hour`. A
+    /// `capacity` keys (whole, at least 1) in the time in which that many come at `per_hour`. A
     /// sample takes at least a millisecond; for a faster rate the limit grows with the span.
     pub(crate) fn new(per_hour: f64, capacity: f64) -> Self {
         let per_tick = per_hour / (3_600_000.0 * TICKS_PER_MS as f64);
@@ -62,7 +62,7 @@ pub(crate) const SAMPLES_BYTES: u64 = (HELD * size_of::<SampleCount>() + 2 * siz
 
 /// A windowed limiter at one moment.
 #[derive(Clone, Debug)]
-pub(crate) struct Window {
+pub(crate) struct WindowedLimiter {
     pub(crate) span: Span,
     /// The oldest first.
     samples: Arc<[SampleCount]>,
@@ -74,7 +74,7 @@ fn sum(samples: &[SampleCount]) -> u64 {
     samples.iter().map(|sample| u64::from(sample.count)).sum()
 }
 
-impl Window {
+impl WindowedLimiter {
     /// Starts with the samples of an earlier limiter, the oldest first.
     pub(crate) fn after(span: Span, taken: &[SampleCount]) -> Self {
         // If there are too many, the oldest become one with the latest time of them.
@@ -139,11 +139,11 @@ mod tests {
     use super::*;
     use crate::quota::Quota;
 
-    fn limit(per_hour: f64, capacity: f64) -> Window {
-        Window::after(Span::new(per_hour, capacity), &[])
+    fn limit(per_hour: f64, capacity: f64) -> WindowedLimiter {
+        WindowedLimiter::after(Span::new(per_hour, capacity), &[])
     }
 
-    fn takes(limit: &mut Window, now_ms: u64) -> bool {
+    fn takes(limit: &mut WindowedLimiter, now_ms: u64) -> bool {
         limit.charge(now_ms).map(|next| *limit = next).is_ok()
     }
 
@@ -229,7 +229,7 @@ mod tests {
     #[test]
     fn more_samples_than_have_a_place_leave_late_rather_than_early() {
         let taken: Vec<_> = (0..20).map(|n| SampleCount { last_ms: n * 100, count: 1 }).collect();
-        let limit = Window::after(Span::new(3_600.0, 20.0), &taken);
+        let limit = WindowedLimiter::after(Span::new(3_600.0, 20.0), &taken);
         assert_eq!(limit.tokens(1_900), 0.0);
         // The first twelve leave with the twelfth.
         assert_eq!((limit.tokens(21_099), limit.tokens(21_100), limit.tokens(21_200)), (0.0, 12.0, 13.0));

@@ -2,10 +2,10 @@
 //!
 //! Beside the bucket there is a reserve of the same size. Calls that name no source use the bucket
 //! alone, as if there were no reserve. So does a source while the reserve is full, because nobody
-//! else needs it. Otherwise a source that recently brought `c` IDs gets another one only while more
-//! than `c` tokens are left in both. *Recently* means within the time in which the bucket fills. So
-//! a source that is alone gets the whole quota. One that floods leaves as many tokens as it took. A
-//! network switch shares one buffer between its ports by this rule (Choudhury and Hahne,
+//! else needs it. Otherwise a source that recently brought `c` keys gets another one only while
+//! more than `c` tokens are left in both. *Recently* means within the time in which the bucket
+//! fills. So a source that is alone gets the whole quota. One that floods leaves as many tokens as
+//! it took. A network switch shares one buffer between its ports by this rule (Choudhury and Hahne,
 //! "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", 1998).
 //!
 //! A source takes from the bucket first. What comes while the bucket is full goes into the reserve.
@@ -82,7 +82,7 @@ impl SharedBucket {
             return first;
         }
         // Two estimates, of which the shorter one counts, because each can be too long. The first
-        // ignores that the count falls between two IDs, the second that there may be tokens for
+        // ignores that the count falls between two keys, the second that there may be tokens for
         // several.
         let one_by_one = self.refill().interval_ms().saturating_mul(ahead.into());
         self.wait(ahead, count, now).min(first.saturating_add(one_by_one))
@@ -94,7 +94,7 @@ impl SharedBucket {
         let (bucket, reserve) = (self.bucket.level(now), self.reserve(now));
         let tokens = |ticks: u64| ticks as f64 / interval as f64;
         let (capacity, left) = (tokens(full), tokens(bucket + reserve));
-        // Each ID ahead takes a token, and is one more that the source brought.
+        // Each key ahead takes a token, and is one more that the source brought.
         let needed = 1.0 + 2.0 * f64::from(ahead);
         // Everything below is in intervals. A part of a token in the bucket does not count: a
         // source that takes each token as it comes would get a little more than the rate.
