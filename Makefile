@@ -125,7 +125,7 @@ test-rust:
 
 # All tests but the slowest.
 QUICK_TESTS := $(filter-out allocator c_abi corpus examples false_positives flood, \
-	$(basename $(notdir $(wildcard tests/*.rs cli/tests/*.rs) $(patsubst %/main.rs,%,$(wildcard tests/*/main.rs)))))
+	$(basename $(notdir $(wildcard tests/*.rs cli/tests/*.rs) $(patsubst %/main.rs,%,$(wildcard tests/*/main.rs cli/tests/*/main.rs)))))
 test-quick:
 	$(CARGO) test --locked --workspace --features jni --lib --bins $(addprefix --test ,$(QUICK_TESTS))
 

@@ -1,7 +1,5 @@
 //! Uses `tollgate completions` as a shell does.
 
-mod common;
-
 use std::fs::{self, File};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -57,7 +55,7 @@ fn every_shell_has_a_script() {
 
 #[test]
 fn the_examples_of_the_help_run_in_a_home_that_is_empty() {
-    let home = common::directory("completions-home");
+    let home = crate::common::directory("completions-home");
     let help = String::from_utf8(tollgate(&["completions", "--help"]).output().unwrap().stdout).unwrap();
     let (_, examples) = help.split_once("Examples:\n").unwrap();
     let program = Path::new(env!("CARGO_BIN_EXE_tollgate")).parent().unwrap();

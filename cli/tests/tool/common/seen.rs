@@ -5,7 +5,7 @@ use tollgate_cli::kafka_log::{BatchHeader, Finding, FindingKind, Item, Segment, 
 
 /// Ten batches: idempotent, transactional with markers, and without a producer ID. They are
 /// uncompressed or use zstd, lz4 or gzip.
-pub const REAL: &[u8] = include_bytes!("../fixtures/kafka-4.4.0/orders-0/00000000000000000000.log");
+pub const REAL: &[u8] = include_bytes!("../../fixtures/kafka-4.4.0/orders-0/00000000000000000000.log");
 
 #[derive(Debug, Default, PartialEq)]
 pub struct Seen {

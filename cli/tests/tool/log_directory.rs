@@ -1,7 +1,5 @@
 //! Log directories as brokers leave them, with other files in them.
 
-mod common;
-
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
@@ -56,7 +54,7 @@ fn a_brokers_directory_gives_its_partitions_and_files() {
 
 #[test]
 fn files_that_the_broker_does_not_read_are_reported_and_left_out() {
-    let root = common::directory("leftovers");
+    let root = crate::common::directory("leftovers");
     let log = "00000000000000000000.log";
     write(root.join("orders-0").join(log), "");
     for name in ["orders-0.0123456789abcdef0123456789abcdef-future", "old-3.0f-delete", "gone-1.0f-stray"] {
@@ -95,7 +93,7 @@ fn files_that_the_broker_does_not_read_are_reported_and_left_out() {
 
 #[test]
 fn partitions_and_files_come_in_order() {
-    let root = common::directory("order");
+    let root = crate::common::directory("order");
     for name in
         ["b-10/00000000000000000100.log", "b-2/00000000000000000007.log", "a-0/00000000000000000000.log"]
     {
@@ -111,7 +109,7 @@ fn partitions_and_files_come_in_order() {
 
 #[test]
 fn tiered_storage_is_reported_with_its_offsets() {
-    let root = common::directory("tiered");
+    let root = crate::common::directory("tiered");
     write(root.join("orders-0/00000000000000000700.log"), "");
     write(root.join("orders-1/00000000000000000000.log"), "");
     fs::create_dir_all(root.join("remote-log-index-cache")).unwrap();
@@ -132,7 +130,7 @@ fn tiered_storage_is_reported_with_its_offsets() {
 
 #[test]
 fn tiered_storage_is_recognised_in_any_directory_but_an_old_checkpoint_is_not_taken_for_it() {
-    let root = common::directory("tiered-second");
+    let root = crate::common::directory("tiered-second");
     for (partition, start) in [("tiered-0", 20), ("purged-0", 700)] {
         write(root.join(partition).join("00000000000000000700.log"), "");
         write(root.join(partition).join("leader-epoch-checkpoint"), &format!("0\n2\n3 {start}\n4 800\n"));
@@ -147,7 +145,7 @@ fn tiered_storage_is_recognised_in_any_directory_but_an_old_checkpoint_is_not_ta
 
 #[test]
 fn properties_of_an_older_broker_and_damaged_ones_do_no_harm() {
-    let root = common::directory("properties");
+    let root = crate::common::directory("properties");
     write(root.join("orders-0/00000000000000000000.log"), "");
     write(root.join("meta.properties"), "#\nbroker.id=7\nversion=0\ncluster.id=a\\=b\n");
     let directory = LogDirectory::read(&root).unwrap();
@@ -159,8 +157,8 @@ fn properties_of_an_older_broker_and_damaged_ones_do_no_harm() {
 
 #[test]
 fn partitions_behind_links_are_read_and_pipes_are_not_opened() {
-    let root = common::directory("links");
-    let elsewhere = common::directory("links-elsewhere");
+    let root = crate::common::directory("links");
+    let elsewhere = crate::common::directory("links-elsewhere");
     write(elsewhere.join("00000000000000000000.log"), "");
     symlink(&elsewhere, root.join("orders-0")).unwrap();
     symlink("nowhere", root.join("orders-1")).unwrap();
@@ -179,7 +177,7 @@ fn partitions_behind_links_are_read_and_pipes_are_not_opened() {
 
 #[test]
 fn another_directory_is_refused_with_an_example_of_a_right_one() {
-    let root = common::directory("none");
+    let root = crate::common::directory("none");
     let said = LogDirectory::read(&root.join("missing")).unwrap_err();
     assert!(said.starts_with("can't read ") && said.contains("missing: No such file"), "{said}");
     let said = LogDirectory::read(&root).unwrap_err();
@@ -205,7 +203,7 @@ fn a_partitions_own_directory_says_to_give_its_parent() {
 
 #[test]
 fn a_terabyte_of_preallocated_zeros_is_not_read() {
-    let file = common::directory("preallocated").join("00000000000000000000.log");
+    let file = crate::common::directory("preallocated").join("00000000000000000000.log");
     fs::copy(fixture("kafka-4.4.0/clicks-0/00000000000000000000.log"), &file).unwrap();
     fs::File::options().write(true).open(&file).unwrap().set_len(1 << 40).unwrap();
     let before = std::time::Instant::now();

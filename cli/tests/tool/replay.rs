@@ -1,13 +1,11 @@
 //! Runs `tollgate replay` as an operator would.
 
-mod common;
-
 use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use common::{assert_loads_nothing_from_anywhere, directory, tollgate, START};
+use crate::common::{assert_loads_nothing_from_anywhere, directory, tollgate, START};
 use serde_json::Value;
 
 const MINUTE: u64 = 60_000;

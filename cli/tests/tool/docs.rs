@@ -1,7 +1,5 @@
 //! The commands in docs/cli.md are valid, and `tollgate size` prints what is shown.
 
-mod common;
-
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Output};
@@ -34,7 +32,7 @@ fn size_prints_what_the_page_shows() {
 /// The demo's data is not there. The tool must get far enough to notice that.
 #[test]
 fn the_other_commands_are_understood() {
-    let directory = common::directory("docs");
+    let directory = crate::common::directory("docs");
     let others = shown().into_iter().filter(|(command, _)| !command.starts_with("tollgate size "));
     let mut commands: Vec<String> = others.map(|(command, _)| command).collect();
     assert!(commands.len() >= 3, "{commands:?}");

@@ -1,10 +1,8 @@
 //! A broker may crash at any step of a compaction. Each batch must still be read exactly once.
 
-mod common;
-
 use std::fs;
 
-use common::broker::{batch, segment, LogDir};
+use crate::common::broker::{batch, segment, LogDir};
 use proptest::prelude::*;
 use tollgate_cli::kafka_log::{Item, LogDirectory, Segment};
 
@@ -18,11 +16,11 @@ fn ids(directory: &LogDirectory) -> Vec<i64> {
 }
 
 proptest! {
-    #![proptest_config(common::seeded(30))]
+    #![proptest_config(crate::common::seeded(30))]
 
     #[test]
     fn each_step_gives_the_same_batches(before in 0..3i64, merged in 1..4i64, size in 1..5i64) {
-        let log = LogDir::new(common::directory("swap"), 1);
+        let log = LogDir::new(crate::common::directory("swap"), 1);
         let write = |first: i64, segments: i64, suffix: &str| {
             let batches: Vec<_> = (first * size..(first + segments) * size).map(|id| batch(id, 0, 0)).collect();
             log.write("a-0", &format!("{:020}.{suffix}", first * size), &segment(first * size, &batches))

@@ -1,16 +1,14 @@
 //! Damages a real broker's segment in many ways. Reading must end without a panic, say what is
 //! wrong, and return all that is good.
 
-mod common;
-
-use common::batch::Batch;
-use common::seen::{walk, REAL};
+use crate::common::batch::Batch;
+use crate::common::seen::{walk, REAL};
 use proptest::prelude::*;
 use std::ops::Range;
 use tollgate_cli::kafka_log::{BatchHeader, FindingKind};
 
 /// Messages of the formats 0 and 1, and one batch.
-const OLD: &[u8] = include_bytes!("fixtures/kafka-old/00000000000000000000.log");
+const OLD: &[u8] = include_bytes!("../fixtures/kafka-old/00000000000000000000.log");
 
 /// Where the batches of [`REAL`] are.
 const BATCHES: [Range<usize>; 10] =

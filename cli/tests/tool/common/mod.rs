@@ -1,7 +1,5 @@
 //! What the tests of the tool share.
 
-#![allow(dead_code, unused_imports, reason = "each of them takes what it needs")]
-
 pub mod batch;
 pub mod broker;
 mod directory;

@@ -1,7 +1,5 @@
 //! `tollgate man`: a page for each command.
 
-mod common;
-
 use std::fs;
 use std::process::{Command, Output};
 
@@ -17,7 +15,7 @@ fn stdout(output: &Output) -> String {
 #[test]
 fn there_is_a_page_for_each_command_which_groff_renders_with_its_examples() {
     // The command must create this directory.
-    let directory = common::directory("man").join("share/man1");
+    let directory = crate::common::directory("man").join("share/man1");
     assert_eq!(stdout(&tollgate(&["man", directory.to_str().unwrap()])), "");
     for command in ["", "size", "advise", "replay", "completions", "man"] {
         let name = if command.is_empty() { "tollgate".to_owned() } else { format!("tollgate-{command}") };
@@ -46,7 +44,7 @@ fn each_command_has_an_example_in_its_help() {
 
 #[test]
 fn a_directory_that_cannot_be_made_is_named() {
-    let file = common::directory("man_refused").join("file");
+    let file = crate::common::directory("man_refused").join("file");
     fs::write(&file, "").unwrap();
     let output = tollgate(&["man", file.to_str().unwrap()]);
     assert_eq!(output.status.code(), Some(1));

@@ -1,10 +1,8 @@
 //! Unusual headers that a broker stores. `OddLogsIT` sends some to real brokers.
 
-mod common;
-
-use common::batch::Batch;
-use common::broker::segment;
-use common::seen::{walk, REAL};
+use crate::common::batch::Batch;
+use crate::common::broker::segment;
+use crate::common::seen::{walk, REAL};
 use proptest::prelude::*;
 
 fn any_batch() -> impl Strategy<Value = Batch> {
@@ -21,7 +19,7 @@ fn any_batch() -> impl Strategy<Value = Batch> {
 }
 
 proptest! {
-    #![proptest_config(common::seeded(300))]
+    #![proptest_config(crate::common::seeded(300))]
 
     #[test]
     fn any_producer_time_and_attributes_are_read(

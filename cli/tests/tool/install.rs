@@ -1,8 +1,6 @@
 //! Tests the script behind `make install-cli` and `make uninstall-cli`.
 #![cfg(unix)]
 
-mod common;
-
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::{env, fs};
@@ -37,7 +35,7 @@ fn files(directory: &Path) -> Vec<PathBuf> {
 
 #[test]
 fn all_files_are_installed_under_the_prefix_and_uninstalled_again() {
-    let root = common::directory("install");
+    let root = crate::common::directory("install");
     let other = root.join("opt/tollgate/share/man/man1/other.1");
     fs::create_dir_all(other.parent().unwrap()).unwrap();
     fs::write(&other, "").unwrap();
@@ -72,7 +70,7 @@ fn all_files_are_installed_under_the_prefix_and_uninstalled_again() {
 
 #[test]
 fn missing_and_relative_paths_are_refused() {
-    let root = common::directory("install_refused");
+    let root = crate::common::directory("install_refused");
     for (name, value, said) in [
         ("PREFIX", "usr", "usr: must be an absolute path"),
         ("TOLLGATE_CLI", "nowhere", "nowhere is missing: run 'make cli'"),

@@ -1,10 +1,8 @@
 //! What `tollgate advise` says about a restart. java/it compares it with real brokers.
 
-mod common;
-
-use common::batch::Batch;
-use common::broker::{batch, snapshot, LogDir, CONTROL, TRANSACTIONAL};
-use common::{directory, tollgate};
+use crate::common::batch::Batch;
+use crate::common::broker::{batch, snapshot, LogDir, CONTROL, TRANSACTIONAL};
+use crate::common::{directory, tollgate};
 use serde_json::{json, Value};
 
 const AT: &str = "2023-11-14T22:13:20Z";

@@ -1,15 +1,13 @@
 //! Runs `tollgate advise` as an operator would, on handmade log directories. java/it compares it
 //! with Kafka's own tool on real ones.
 
-mod common;
-
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
-use common::batch::Batch;
-use common::broker::{batch, everything, segment, snapshot, LogDir, CONTROL, TRANSACTIONAL};
-use common::directory;
+use crate::common::batch::Batch;
+use crate::common::broker::{batch, everything, segment, snapshot, LogDir, CONTROL, TRANSACTIONAL};
+use crate::common::directory;
 use serde_json::Value;
 
 const HOUR: i64 = 3_600_000;
@@ -342,7 +340,7 @@ fn the_page_has_the_recommendation_to_paste_and_loads_nothing() {
     ] {
         assert!(page.contains(part), "{part}");
     }
-    common::assert_loads_nothing_from_anywhere(&page);
+    crate::common::assert_loads_nothing_from_anywhere(&page);
 }
 
 #[test]

@@ -1,13 +1,11 @@
 //! `tollgate advise` on logs with odd timestamps. `OddLogsIT` shows that brokers keep the same IDs.
 
-mod common;
-
 use std::collections::HashMap;
 use std::fs::File;
 use std::time::{Duration, UNIX_EPOCH};
 
-use common::broker::{batch, snapshot, LogDir};
-use common::{directory, tollgate};
+use crate::common::broker::{batch, snapshot, LogDir};
+use crate::common::{directory, tollgate};
 use proptest::prelude::*;
 use serde_json::{json, Value};
 
@@ -101,7 +99,7 @@ fn producers_of_years_ago_change_neither_the_usual_hour_nor_the_quota() {
 }
 
 proptest! {
-    #![proptest_config(common::seeded(40))]
+    #![proptest_config(crate::common::seeded(40))]
 
     #[test]
     fn the_last_timestamp_of_an_id_decides_in_batches_and_in_snapshots(

@@ -1,10 +1,8 @@
 //! The file behind a segment: how much of it is read, and what happens if it grows or shrinks
 //! meanwhile, or if the disk fails.
 
-mod common;
-
-use common::batch::Batch;
-use common::seen::{walk, walk_source, REAL};
+use crate::common::batch::Batch;
+use crate::common::seen::{walk, walk_source, REAL};
 use std::cell::Cell;
 use std::io;
 use tollgate_cli::kafka_log::{FindingKind, Source};

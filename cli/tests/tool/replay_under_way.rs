@@ -1,14 +1,12 @@
 //! `tollgate replay` while it reads: a trace larger than memory, and Ctrl-C.
 
-mod common;
-
 use std::fmt::Write as _;
 use std::fs;
 use std::io::Write;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use common::{directory, tollgate, START};
+use crate::common::{directory, tollgate, START};
 
 /// Memory depends on the number of IDs in a window, not on the length of the trace.
 #[cfg(target_os = "linux")]

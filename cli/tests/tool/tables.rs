@@ -1,14 +1,12 @@
 //! Traces and lists of principals give the same result in each form, or a message with the cause.
 
-mod common;
-
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Cursor, Read};
 
-use common::broker::{batch, LogDir};
-use common::form::any_form;
-use common::{directory, tollgate, START};
+use crate::common::broker::{batch, LogDir};
+use crate::common::form::any_form;
+use crate::common::{directory, tollgate, START};
 use proptest::prelude::*;
 use tollgate_cli::trace::{TraceError, TraceReader};
 
@@ -27,7 +25,7 @@ fn message(reader: Result<TraceReader, String>) -> String {
 }
 
 proptest! {
-    #![proptest_config(common::seeded(600))]
+    #![proptest_config(crate::common::seeded(600))]
 
     #[test]
     fn a_trace_is_read_back_from_any_form(
@@ -57,7 +55,7 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(common::seeded(60))]
+    #![proptest_config(crate::common::seeded(60))]
 
     #[test]
     fn a_list_of_principals_is_read_back_from_any_form(form in any_form(), names in prop::collection::vec(NAME, 1..4)) {

@@ -1,16 +1,14 @@
 //! Runs `tollgate advise` while a broker writes, rolls and deletes segments. That is no damage.
 
-mod common;
-
 use std::fs::{self, File};
 use std::io::Write;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 
-use common::batch::Batch;
-use common::broker::{batch, LogDir};
-use common::directory;
+use crate::common::batch::Batch;
+use crate::common::broker::{batch, LogDir};
+use crate::common::directory;
 use serde_json::Value;
 
 /// Writes like a broker: one write per batch, now and then a new segment, and the oldest goes.

@@ -1,0 +1,22 @@
+//! The tests of the tool. They are one program, so that what they share is compiled once.
+
+mod common;
+
+mod advise;
+mod advise_live;
+mod advise_restart;
+mod advise_times;
+mod completions;
+mod damaged_segment;
+mod docs;
+mod install;
+mod interrupted_swap;
+mod log_directory;
+mod man;
+mod odd_batches;
+mod replay;
+mod replay_under_way;
+mod segment_source;
+mod simulation;
+mod size;
+mod tables;
