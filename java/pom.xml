@@ -209,6 +209,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <!-- The tests end before the second compiler pays. So does Maven: see .mvn/jvm.config. -->
+            <argLine>-XX:TieredStopAtLevel=1</argLine>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
           </configuration>

@@ -27,7 +27,7 @@ pub fn program(name: &str) -> PathBuf {
     run(Command::new("make")
         // If make runs this test, its own settings must not reach this make.
         .env_remove("MAKEFLAGS")
-        .arg("--quiet")
+        .args(["--quiet", "CFLAGS=-O0", "CXXFLAGS=-O0"])
         .arg("-C")
         .arg(root().join("examples"))
         .arg(format!("OUT={}", programs.display()))
