@@ -6,18 +6,18 @@ CLI := target/release/tollgate
 C_LIBRARY := target/c/release/libtollgate.so
 comma := ,
 JAVA := $(if $(JAVA_HOME),$(JAVA_HOME)/bin/)java
-# Runs one class of java/it or java/measure, with the modules that it needs.
-IT := scripts/maven verify -am -pl kafka,measure -Dtest=none -Dsurefire.failIfNoSpecifiedTests=false \
-	-Dfailsafe.failIfNoSpecifiedTests=false
+ANY_TESTS := -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+# Runs classes of java/it or java/measure, with the modules that they need.
+IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 
 # The parts of `make test` and of `make test-all`. Each is a target below. COMPUTES are parts that
 # keep the processors busy. WAITS are parts that mostly wait for brokers, so they run at the same
 # time. ALONE are measurements, long tests, and tests of what the others have built. They run one by
 # one at the end.
 TEST_COMPUTES := lint docs test-rust test-c test-loom
-TEST_WAITS := test-java test-demo
+TEST_WAITS := test-java
 TEST_ALONE := test-compat
-ALL_COMPUTES := lint docs test-rust test-c-all loom loom-weakened tsan slow fuzz
+ALL_COMPUTES := lint docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-cost test-start-cost test-clients test-platforms test-flood test-release
 
@@ -35,7 +35,7 @@ check: ## Format, lints and quick tests, in two minutes
 	@scripts/parts "lint test-quick"
 	@scripts/also-run
 
-test: ## All tests that protect users' data and brokers, in ten minutes
+test: ## The tests that protect users' data and brokers, in ten minutes
 	@scripts/check-tools test
 	@scripts/parts "$(TEST_COMPUTES)" "$(TEST_WAITS)" then "$(TEST_ALONE)"
 
@@ -115,24 +115,32 @@ lint:
 	$(CARGO) metadata --locked --format-version 1 --manifest-path fuzz/Cargo.toml > /dev/null
 	scripts/format-java --check
 	scripts/check-links
+	scripts/generate --check
+
+lint-clients:
 	scripts/lint-clients
 
 docs:
 	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --locked --workspace --no-deps --features jni
 
+# These take up to half a minute each, so only CI and `make test-all` run them.
+LONG_RUST := the_bytes_counted_are_those_allocated the_sizing_table_says an_attacker_who_keeps a_trace_longer_than_memory
 test-rust:
-	$(CARGO) test --locked --workspace --features jni
+	$(CARGO) test --locked --workspace --features jni -- $(LONG_RUST:%=--skip %)
+
+test-rust-long:
+	$(CARGO) test --locked --workspace --features jni --tests -- $(LONG_RUST)
 
 # All tests but the slowest.
 QUICK_TESTS := $(filter-out allocator c_abi corpus examples false_positives flood, \
 	$(basename $(notdir $(wildcard tests/*.rs cli/tests/*.rs) $(patsubst %/main.rs,%,$(wildcard tests/*/main.rs cli/tests/*/main.rs)))))
 test-quick:
-	$(CARGO) test --locked --workspace --features jni --lib --bins $(addprefix --test ,$(QUICK_TESTS))
+	$(CARGO) test --locked --workspace --features jni --lib --bins $(addprefix --test ,$(QUICK_TESTS)) -- $(LONG_RUST:%=--skip %)
 
 test-loom:
 	scripts/loom 1
 
-# Runs 260,000 schedules.
+# Runs over 260,000 schedules.
 loom:
 	scripts/loom
 
@@ -159,11 +167,22 @@ test-deploy: engine-jni broker-jars
 	scripts/maven -f ../packaging/deploy-tests dependency:copy-dependencies
 	$$(scripts/venv deploy packaging/deploy-tests/requirements.txt) packaging/deploy-tests/test_deploy.py
 
+# The tests with real brokers that protect users' data and brokers. CI and `make test-all` also run
+# the others.
+CORE_IT := CrashIT DelayIT EachVersionIT FloodIT HostileClientIT LiveQuotasIT TransactionalIdsIT UnguardedIT ZooKeeperIT
+
 # TEST=NAME runs a single class. Those with real brokers end in IT.
-test-java: engine-jni cli broker-jars
-	$(if $(TEST),@git ls-files --error-unmatch '*/$(TEST).java' > /dev/null)
-	scripts/maven verify $(if $(TEST),-Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
-		$(if $(filter %IT,$(TEST)),-Dtest=none -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none))
+test-java: engine-jni broker-jars $(if $(filter %IT,$(TEST)),cli)
+ifdef TEST
+	@git ls-files --error-unmatch '*/$(TEST).java' > /dev/null
+	scripts/maven verify $(ANY_TESTS) $(if $(filter %IT,$(TEST)),-Dtest=none -Dit.long=true -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none)
+else
+	scripts/maven verify $(ANY_TESTS) '-Dit.test=$(CORE_IT:%=%$(comma))'
+endif
+
+# The other tests with real brokers, on the oldest and the newest Kafka. WITHOUT leaves out more.
+test-java-rest: engine-jni cli broker-jars
+	$(IT) '-Dit.test=$(patsubst %,!%$(comma),$(CORE_IT) $(WITHOUT)) *IT'
 
 # Puts the table of tested Kafka versions into docs/install.md. KAFKA=generations leaves out some of
 # them, as in CI, and KAFKA=3.9.1 all others. WITHOUT="DelayIT CrashIT" leaves out these classes.
@@ -211,7 +230,8 @@ fuzz:
 
 ## Update generated files and measured pages
 
-header: ## include/tollgate.h and THIRD-PARTY.txt
+header: ## include/tollgate.h, THIRD-PARTY.txt, and the texts of the statistics
+	scripts/generate
 	TOLLGATE_BLESS=1 $(CARGO) test --locked --workspace --test header --test third_party
 
 # One after the other even with -j: at the same time, they would slow each other down.
@@ -229,7 +249,7 @@ bench-java: engine-jni
 		-rff target/bench/jmh.part.json $(if $(QUICK),-wi 1 -w 100ms -i 2 -r 200ms -p perLayer=1000) $(JMH)
 	mv target/bench/jmh.part.json target/bench/jmh.json
 
-test-clients: engine-jni reports ## docs/clients.md: each client library over the quota; CLIENTS=sarama,kafkajs tests only these, KAFKA=3.5.2 an older broker
+test-clients: lint-clients engine-jni reports ## docs/clients.md: each client library over the quota; CLIENTS=sarama,kafkajs tests only these, KAFKA=3.5.2 an older broker
 	scripts/build-clients $(subst $(comma), ,$(CLIENTS))
 	$(if $(KAFKA),scripts/broker-jars $(KAFKA))
 	$(IT) -Dit.test=ClientLibraries -Dtollgate.clients=$(CLIENTS) $(if $(KAFKA),-Dtollgate.clients.kafka=$(KAFKA))

@@ -23,7 +23,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint docs, test-rust, test-c-all, loom, tsan, test-java-all, test-demo, test-compat]
+        part: [lint lint-clients docs, test-rust test-rust-long, test-c-all, loom, tsan, test-java-all, test-demo, test-compat]
     steps:
       - uses: actions/checkout@v5
         with:
