@@ -171,16 +171,17 @@ test-deploy: engine-jni broker-jars
 # the others.
 CORE_IT := CrashIT DelayIT EachVersionIT FloodIT HostileClientIT LiveQuotasIT TransactionalIdsIT UnguardedIT ZooKeeperIT
 
-# TEST=NAME runs a single class. Those with real brokers end in IT.
-test-java: engine-jni broker-jars $(if $(filter %IT,$(TEST)),cli)
+# TEST=NAME runs a single class. Those with real brokers end in IT, and some need the tools of CI.
+test-java: engine-jni broker-jars $(if $(filter %IT,$(TEST)),cli) $(if $(filter %ExampleIT,$(TEST)),examples)
 ifdef TEST
-	@git ls-files --error-unmatch '*/$(TEST).java' > /dev/null
-	scripts/maven verify $(ANY_TESTS) $(if $(filter %IT,$(TEST)),-Dtest=none -Dit.long=true -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none)
+	@git ls-files --cached --others --error-unmatch '*/$(TEST).java' > /dev/null
+	scripts/maven verify $(ANY_TESTS) $(if $(filter %IT,$(TEST)),-Dtest=none -Dit.long=true -Dit.tools=true -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none)
 else
 	scripts/maven verify $(ANY_TESTS) '-Dit.test=$(CORE_IT:%=%$(comma))'
 endif
 
-# The other tests with real brokers, on the oldest and the newest Kafka. WITHOUT leaves out more.
+# The other tests with real brokers, on the oldest and the newest Kafka, except those with
+# @TakesLong or @NeedsTools. WITHOUT leaves out more.
 test-java-rest: engine-jni cli broker-jars
 	$(IT) '-Dit.test=$(patsubst %,!%$(comma),$(CORE_IT) $(WITHOUT)) *IT'
 

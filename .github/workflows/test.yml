@@ -1,4 +1,4 @@
-# The same make targets as in .ci/run, in parallel.
+# The tests of .ci/run, in parallel.
 #
 # Checked with actionlint only: this file has never run on GitHub's runners, and no test has ever
 # run on macOS.
@@ -23,7 +23,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint lint-clients docs, test-rust test-rust-long, test-c-all, loom, tsan, test-java-all, test-demo, test-compat]
+        part: [lint lint-clients docs, test-rust test-rust-long, test-c-all, loom, tsan, test-java, test-java-all KAFKA=generations, test-demo, test-compat]
     steps:
       - uses: actions/checkout@v5
         with:
