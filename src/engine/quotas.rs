@@ -94,7 +94,10 @@ impl Engine {
         let own =
             self.quotas.own.get(&old.life.name, |own| own.0).filter(|_| old.id != PrincipalId::OVERFLOW);
         let quota = own.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());
-        let gate = old.gate.changed(quota, own.is_some(), self.config.terms(), self.time.latest_ms());
-        Principal { gate, ..old.clone() }
+        let (terms, now_ms) = (self.config.terms(), self.time.latest_ms());
+        let gate = old.gate.changed(quota, own.is_some(), terms, now_ms);
+        let times = gate.period_ms(terms.window_ms) / old.gate.period_ms(terms.window_ms);
+        let sources = old.sources.as_ref().map(|it| Arc::new((it.0.stretched(times, now_ms), it.1.clone())));
+        Principal { gate, sources, ..old.clone() }
     }
 }

@@ -29,8 +29,7 @@ struct Counter {
 }
 
 impl Counter {
-    /// The cap is for a new quota with a much shorter period: the old count would be infinite and
-    /// never fall.
+    /// The cap keeps the count finite for a thread whose time is many periods behind.
     fn count(&self, now: f64, period_ms: f64) -> f64 {
         const MOST_PERIODS: f64 = 30.0;
         ((self.one_at - now) / period_ms).min(MOST_PERIODS).exp()
@@ -69,6 +68,13 @@ impl Sources {
         let mut next = self.clone();
         next.counters[index.expect("there are counters")] = Counter { source, one_at };
         next
+    }
+
+    /// The same counts, for a period that is `times` as long.
+    pub(crate) fn stretched(&self, times: f64, now_ms: u64) -> Self {
+        let now = self.since_first(now_ms);
+        let stretch = |it: Counter| Counter { one_at: now + (it.one_at - now) * times, ..it };
+        Self { counters: self.counters.map(stretch), ..*self }
     }
 
     /// Sources that brought a key recently, the heaviest first.

@@ -275,3 +275,16 @@ fn neighbours_do_not_wait_for_rogue_addresses() {
         assert!(rogues == 0 || before > 0.5, "{rogues} rogues: {before} lost without sources");
     }
 }
+
+#[test]
+fn a_quota_with_another_burst_leaves_the_counts_of_sources_as_they_are() {
+    let mut tenant = Tenant::new(1000.0, 1.0, Limiter::TokenBucket);
+    assert!((0..10).all(|_| tenant.asks(1, HOUR)));
+    for next in [quota(1000.0, 0.5), None, quota(1000.0, 0.1)] {
+        tenant.engine.set_quota("user", next, HOUR).unwrap();
+        let count = tenant.engine.sources(tenant.id, HOUR).unwrap()[0].new_ids;
+        assert!((count - 10.0).abs() < 1e-6, "{count} under {next:?}");
+    }
+    while tenant.asks(2, HOUR) {}
+    assert!(tenant.asks(1, HOUR), "the quiet source waits for the one that floods");
+}
