@@ -402,3 +402,27 @@ fn a_snapshot_of_version_2_survives_a_second_restart() {
         assert!((2000..5000).all(|pid| engine.contains(large, pid, now)));
     }
 }
+
+#[test]
+fn a_window_counts_what_passed_before_and_after_a_restore() {
+    let before = engine(limited(100.0).limiter(Limiter::Windowed));
+    admit(&before, before.intern("alice", 0), 0..50, 0);
+    let short = builder().limiter(Limiter::Windowed).default_quota(Quota::per_hour(100.0, 0.1).ok());
+    let (after, _) = restore(short, &before.snapshot(0), PERIOD);
+    let alice = after.intern("alice", PERIOD);
+    admit(&after, alice, 50..60, PERIOD);
+    after.set_quota("alice", Quota::per_hour(100.0, 1.0).ok(), PERIOD).unwrap();
+    assert_eq!(after.stats(alice, PERIOD).unwrap().tokens, 40.0);
+}
+
+#[test]
+fn a_sweep_between_a_restore_and_the_quota_hands_out_no_token() {
+    let before = engine(limited(0.1));
+    admit(&before, before.intern("alice", 0), 0..1, 0);
+    let saved = before.snapshot(2 * HOUR);
+    let (after, _) = restore(builder(), &saved, 2 * HOUR);
+    after.sweep(2 * HOUR);
+    after.set_quota("alice", Quota::per_hour(0.1, 1.0).ok(), 2 * HOUR).unwrap();
+    assert!(matches!(after.track(after.intern("alice", 2 * HOUR), 1, 2 * HOUR), Decision::Throttled { .. }));
+    assert_eq!(restore(builder(), &saved, 2 * HOUR).0.sweep(3 * HOUR).principals, 1, "no quota came");
+}

@@ -8,16 +8,10 @@
 //! next quota goes on from what it has left by then. So nobody gets a new burst by going unlimited
 //! and back.
 //!
-//! After a restore
-//! - A snapshot keeps no quotas. Until the host sets a name's quota again, the default holds. If
-//!   the default is smaller, it cuts the tokens, and they would be missing once the name has its
-//!   quota. So the gate remembers what the snapshot had left, and what was charged since.
-//! - The first quota that is set for the name gets the larger of two numbers: what the limiter in
-//!   force has left, as in every change; or what this quota would have left if it had been in force
-//!   since the snapshot. Neither is more than the quota allows. With a windowed limiter it gets the
-//!   one that has counted more.
-//! - This lasts for one window after the restore, and for one quota. Later changes only see the
-//!   limiter in force.
+//! A snapshot keeps no quotas. So after a restore the default holds, until the host sets a name's
+//! quota again. A smaller default cuts tokens, and one with a shorter window drops admissions. The
+//! name's first quota within a window of the restore undoes both: the gate remembers what the
+//! snapshot had left, and what was charged since. Later changes only see the limiter in force.
 
 use super::bucket::Refill;
 use super::shared_bucket::{Level, SharedBucket};
@@ -88,8 +82,7 @@ impl Meter {
     }
 }
 
-/// The answer to a new key without a token: the next one comes after `wait_ms`, and then one every
-/// `interval_ms`.
+/// There is no token. The next one comes after `wait_ms`, and then one every `interval_ms`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Refused {
     pub(crate) wait_ms: u64,
@@ -100,8 +93,7 @@ pub(crate) struct Refused {
 #[derive(Clone, Default)]
 pub(crate) struct Gate {
     pub(crate) quota: Option<Quota>,
-    /// Counts against the quota. Without one, it is the limiter of the last quota, if there was
-    /// one.
+    /// Counts against the quota. Without one, it is the limiter of the last quota, if any.
     meter: Option<Meter>,
     restored: Option<Arc<Left>>,
     /// Tokens that were charged, modulo 2^32. Only used after a restore.
@@ -172,17 +164,22 @@ impl Gate {
     fn corrected(&self, next: Meter, restored: &Left, quota: Quota, terms: Terms, now_ms: u64) -> Meter {
         // As if the quota had been in force since the snapshot, without a charge.
         let before = Meter::with(quota, terms, restored);
-        match next {
+        match (next, &before) {
             // A smaller default quota has cut the tokens.
-            Meter::Bucket(bucket) => {
+            (Meter::Bucket(bucket), _) => {
                 let level = bucket.level(now_ms);
                 let tokens = (before.tokens(now_ms) - f64::from(self.charged)).max(level.bucket);
                 let level = Level { bucket: tokens, ..level };
                 Meter::Bucket(SharedBucket::holding(bucket.refill(), level, now_ms))
             }
             // A default quota with a shorter window has dropped older admissions.
-            Meter::Window(window) if before.tokens(now_ms) < window.tokens(now_ms) => before,
-            Meter::Window(window) => Meter::Window(window),
+            (Meter::Window(window), Meter::Window(before)) => {
+                let count = self.charged.min(window.span.limit - window.tokens(now_ms) as u32);
+                let taken = [before.taken(now_ms), &[SampleCount { last_ms: now_ms, count }]].concat();
+                let both = WindowedLimiter::after(window.span, &taken);
+                Meter::Window(if both.tokens(now_ms) < window.tokens(now_ms) { both } else { window })
+            }
+            (next, _) => next,
         }
     }
 
@@ -210,10 +207,11 @@ impl Gate {
 
     /// Whether a new gate would equal this one, so that forgetting it hands out no token.
     pub(crate) fn is_as_new(&self, now_ms: u64) -> bool {
-        self.meter.as_ref().is_none_or(|meter| match meter {
-            Meter::Bucket(bucket) => bucket.is_full(now_ms),
-            Meter::Window(window) => window.taken(now_ms).is_empty(),
-        })
+        match &self.meter {
+            Some(Meter::Bucket(bucket)) => bucket.is_full(now_ms),
+            Some(Meter::Window(window)) => window.taken(now_ms).is_empty(),
+            None => self.restored.as_ref().is_none_or(|left| now_ms >= left.until_ms),
+        }
     }
 }
 
