@@ -22,7 +22,7 @@ mod real {
             Self(value.map(Arc::new).into())
         }
 
-        /// Wait-free.
+        /// Wait-free, except a thread's first one.
         #[inline]
         pub(crate) fn load(&self) -> Guard<T> {
             step();
