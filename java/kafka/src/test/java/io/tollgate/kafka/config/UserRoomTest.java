@@ -31,7 +31,7 @@ class UserRoomTest {
         assertEquals("", logged(), "the default memory holds the default number of users");
 
         properties.put(Setting.MAX_USERS.key, "100000");
-        int users = usersWithQuota();
+        int users = usersWithQuota(0);
         // The last user may have room for itself, and none for its addresses.
         assertEquals(users, Integer.parseInt(warning().group(1)), 1);
         String row = String.format(
@@ -49,7 +49,7 @@ class UserRoomTest {
         properties.put(Setting.MAX_USERS.key, "20000");
         properties.put(Setting.MAX_MEMORY.key, warning().group(2));
         assertEquals("", logged());
-        assertEquals(20_000, usersWithQuota());
+        assertEquals(20_000, usersWithQuota(20_000));
     }
 
     private Matcher warning() throws Exception {
@@ -66,9 +66,12 @@ class UserRoomTest {
         }
     }
 
-    private int usersWithQuota() throws Exception {
+    private int usersWithQuota(int ownQuotas) throws Exception {
         Settings settings = Settings.read(properties);
         try (Tollgate engine = settings.engine()) {
+            for (int user = 0; user < ownQuotas; user++) {
+                engine.setQuota(String.format(Locale.ROOT, "%032d", user), 50, 1, 0);
+            }
             for (int users = 0; ; users++) {
                 int user = engine.intern(String.format(Locale.ROOT, "%032d", users), 0);
                 if (user == Tollgate.OVERFLOW) {
