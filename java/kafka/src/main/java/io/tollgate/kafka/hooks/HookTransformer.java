@@ -7,6 +7,7 @@ import java.security.ProtectionDomain;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
@@ -105,7 +106,8 @@ public final class HookTransformer implements ClassFileTransformer {
     static boolean checkHooks(ClassLoader kafka, Map<String, ?> properties) {
         check(new QuotaNameHook(), kafka);
         check(new QuotaValueHook(), kafka);
-        boolean hasZooKeeper = properties.get("process.roles") == null;
+        boolean hasZooKeeper =
+                Objects.toString(properties.get("process.roles"), "").isBlank();
         return check(hasZooKeeper ? new ZooKeeperQuotaHook() : new KraftQuotaHook(), kafka);
     }
 

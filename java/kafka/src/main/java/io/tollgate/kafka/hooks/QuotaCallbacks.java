@@ -8,6 +8,7 @@ import io.tollgate.kafka.log.AgentLog;
 import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Called by the hooked methods of the quota classes. Public only because Kafka's packages call
@@ -94,11 +95,13 @@ public final class QuotaCallbacks {
      * @param quotas all that the user now has
      */
     public static void changed(Object quotaManagers, Object user, Object clientId, Object quotas) {
-        if (unsupported) {
-            return;
-        }
         try {
-            ZooKeeperQuotas.apply(user, clientId, quotas, of(quotaManagers));
+            if (!unsupported && !of(quotaManagers).isDisabled()) {
+                ZooKeeperQuotas.apply(user, clientId, quotas, of(quotaManagers));
+            } else if (((Map<?, ?>) quotas).containsKey(LiveQuotas.KEY)) {
+                AgentLog.warn("Tollgate ignores a quota, because it does not guard this broker: " + LiveQuotas.KEY
+                        + " of " + user);
+            }
         } catch (Throwable e) {
             AgentLog.error(
                     "Tollgate could not apply " + LiveQuotas.KEY + " of " + user

@@ -208,6 +208,15 @@ class QuotaHooksTest {
     }
 
     @Test
+    void with_zookeeper_the_agent_says_it_because_kafka_does_not() {
+        QuotaCallbacks.of(managers).disable();
+        QuotaCallbacks.changed(managers, Option.apply("bob"), Option.empty(), Map.of("producer_byte_rate", "3"));
+        QuotaCallbacks.changed(managers, Option.apply("alice"), Option.empty(), Map.of("producer_ids_rate", "3"));
+        assertEquals(1, lines.soFar().size());
+        assertTrue(lines.soFar().get(0).matches("Tollgate ignores a quota.*alice.*"));
+    }
+
+    @Test
     void no_other_class_is_touched() throws Exception {
         assertNull(transform("kafka.server.metadata.UserEntity", codeOf("kafka.server.metadata.UserEntity")));
         assertNull(new HookTransformer().transform(KAFKA, null, null, null, codeOf(CONFIG)));
