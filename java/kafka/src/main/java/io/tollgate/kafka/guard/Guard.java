@@ -92,13 +92,14 @@ public final class Guard implements AutoCloseable {
         beans.attribute("RefusedQuotas", liveQuotas::refused);
         beans.attribute("Faults", faults::count);
         beans.attribute("Mode", () -> mode.get().word());
-        beans.addTotals(() -> engine.totals(Clock.nowMs()));
         this.scheduler = new Scheduler(this::addFault);
         scheduler.every(settings.sweepMs(), this::sweep);
         scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(Clock.nowMs()));
         liveQuotas.onRaise(new RaiseLog(context, quota, throttles)::raised);
         liveQuotas.attach(engine, settings);
         delayed.start();
+        // Last, because operators take this bean as the sign that the broker is guarded.
+        beans.addTotals(() -> engine.totals(Clock.nowMs()));
     }
 
     /** Applies the settings that can change while the broker runs. */

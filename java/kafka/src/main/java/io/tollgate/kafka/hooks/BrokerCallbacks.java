@@ -71,7 +71,7 @@ public final class BrokerCallbacks {
                 liveQuotas.setUnavailable();
             }
             Tollgate engine = settings.engine();
-            UserRoom.warnIfShort(settings);
+            checkMemory(settings);
             Guard guard = new Guard(broker, engine, settings, liveQuotas);
             brokers = Stream.concat(Arrays.stream(brokers), Stream.of(new Guarded(apis, quotaManagers, guard)))
                     .toArray(Guarded[]::new);
@@ -81,6 +81,14 @@ public final class BrokerCallbacks {
         } catch (Throwable e) {
             AgentLog.disabled(reason(e) + node);
             QuotaCallbacks.of(quotaManagers).disable();
+        }
+    }
+
+    private static void checkMemory(Settings settings) {
+        try {
+            UserRoom.warnIfShort(settings);
+        } catch (Throwable e) {
+            AgentLog.error("Tollgate cannot tell how many users its memory holds. Please report this error", e);
         }
     }
 

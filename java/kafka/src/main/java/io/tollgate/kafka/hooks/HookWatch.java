@@ -25,8 +25,12 @@ final class HookWatch {
         if (!isLooking) {
             Thread thread = new Thread(this::look, "tollgate-hook-watch");
             thread.setDaemon(true);
-            thread.start();
-            isLooking = true;
+            try {
+                thread.start();
+                isLooking = true;
+            } catch (OutOfMemoryError noThread) {
+                giveUp(noThread);
+            }
         }
     }
 
@@ -49,10 +53,16 @@ final class HookWatch {
                 isLost = isLostNow;
             }
         } catch (Throwable e) {
-            AgentLog.error(
-                    "Tollgate cannot tell whether it still guards this broker, after another tool has changed"
-                            + " kafka.server.KafkaApis",
-                    e);
+            giveUp(e);
         }
+    }
+
+    /** The next change is watched again. */
+    private synchronized void giveUp(Throwable e) {
+        isLooking = false;
+        AgentLog.error(
+                "Tollgate cannot tell whether it still guards this broker, after another tool has changed"
+                        + " kafka.server.KafkaApis",
+                e);
     }
 }
