@@ -3,6 +3,8 @@ package io.tollgate.kafka.report;
 import io.tollgate.kafka.log.AgentLog;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -63,7 +65,7 @@ final class AttributeBean<T> implements DynamicMBean {
         private static Properties explanations() {
             Properties all = new Properties();
             try (InputStream file = Kind.class.getResourceAsStream("/io/tollgate/kafka/attributes.properties")) {
-                all.load(file);
+                all.load(new InputStreamReader(file, StandardCharsets.UTF_8));
             } catch (IOException | RuntimeException e) {
                 AgentLog.error("Tollgate's JMX attributes have no descriptions. Please report this error", e);
             }
