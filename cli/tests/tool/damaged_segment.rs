@@ -273,7 +273,8 @@ proptest! {
     }
 
     #[test]
-    fn random_bytes_end(bytes in proptest::collection::vec(prop_oneof![Just(0u8), Just(2), any::<u8>()], 0..600)) {
+    fn random_bytes_end(draws in proptest::collection::vec(0..3 * 256_usize, 0..600)) {
+        let bytes: Vec<u8> = draws.iter().map(|&draw| [0, 2, draw as u8][draw / 256]).collect();
         walk(&bytes, true);
         walk(&bytes, false);
     }
