@@ -14,10 +14,10 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 # keep the processors busy. WAITS are parts that mostly wait for brokers, so they run at the same
 # time. ALONE are measurements, long tests, and tests of what the others have built. They run one by
 # one at the end.
-TEST_COMPUTES := lint docs test-rust test-c test-loom
-TEST_WAITS := test-java
+TEST_COMPUTES := lint docs test-rust
+TEST_WAITS := test-java test-c test-loom
 TEST_ALONE := test-compat
-ALL_COMPUTES := lint docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
+ALL_COMPUTES := lint lint-benches docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-cost test-start-cost test-clients test-platforms test-flood test-release
 
@@ -111,11 +111,15 @@ tools:
 
 lint:
 	$(CARGO) fmt --all --check
-	$(CARGO) clippy --locked --workspace --all-targets --features jni -- -D warnings
+	$(CARGO) clippy --locked --workspace --exclude tollgate-benches --all-targets --features jni -- -D warnings
 	$(CARGO) metadata --locked --format-version 1 --manifest-path fuzz/Cargo.toml > /dev/null
 	scripts/format-java --check
 	scripts/check-links
 	scripts/generate --check
+
+# These two compile libraries that `make test` does not need.
+lint-benches:
+	$(CARGO) clippy --locked -p tollgate-benches --all-targets -- -D warnings
 
 lint-clients:
 	scripts/lint-clients
@@ -124,7 +128,8 @@ docs:
 	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --locked --workspace --no-deps --features jni
 
 # These take up to half a minute each, so only CI and `make test-all` run them.
-LONG_RUST := the_bytes_counted_are_those_allocated the_sizing_table_says an_attacker_who_keeps a_trace_longer_than_memory
+LONG_RUST := the_bytes_counted_are_those_allocated the_sizing_table_says an_attacker_who_keeps a_trace_longer_than_memory \
+	what_was_written_is_read each_combination_of_settings names_that_come_and_go
 test-rust:
 	$(CARGO) test --locked --workspace --features jni -- $(LONG_RUST:%=--skip %)
 
