@@ -11,10 +11,10 @@ ANY_TESTS := -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifie
 IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 
 # The parts of `make test` and of `make test-all`. Each is a target below. COMPUTES are parts that
-# keep the processors busy. WAITS are parts that mostly wait for brokers, so they run at the same
-# time. ALONE are measurements, long tests, and tests of what the others have built. They run one by
-# one at the end.
-TEST_COMPUTES := lint docs test-rust
+# keep the processors busy. WAITS begin with parts that mostly wait for brokers, so they run at the
+# same time. ALONE are measurements, long tests, and tests of what the others have built. They run
+# one by one at the end.
+TEST_COMPUTES := test-rust lint docs
 TEST_WAITS := test-java test-c test-loom
 TEST_ALONE := test-compat
 ALL_COMPUTES := lint lint-benches docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
