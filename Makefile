@@ -17,7 +17,7 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 TEST_COMPUTES := test-rust lint docs
 TEST_WAITS := test-java test-c test-loom
 TEST_ALONE := test-compat
-ALL_COMPUTES := lint lint-benches docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
+ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-cost test-start-cost test-clients test-platforms test-flood test-release
 
@@ -117,9 +117,12 @@ lint:
 	scripts/check-links
 	scripts/generate --check
 
-# These two compile libraries that `make test` does not need.
+# These three need libraries or tools that `make test` does not.
 lint-benches:
 	$(CARGO) clippy --locked -p tollgate-benches --all-targets -- -D warnings
+
+lint-scripts:
+	scripts/lint-scripts
 
 lint-clients:
 	scripts/lint-clients
