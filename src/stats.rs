@@ -3,8 +3,9 @@
 //! These structs never get another field, because programs may take them apart. A new statistic is
 //! a method of [`Engine`](crate::Engine).
 
-// scripts/generate copies the comments on the fields of Stats and Totals to C, C++ and Java. Kafka's
-// operators get only the first paragraph, with "user" for principal and "producer ID" for key.
+// scripts/generate copies the comments on the fields of Stats and Totals to C, C++ and Java.
+// Kafka's operators get only the first paragraph, with "user" for principal and "producer ID" for
+// key.
 
 /// The counters and gauges of one principal, or in [`Totals`] of all together.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]

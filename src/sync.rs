@@ -22,7 +22,7 @@ mod real {
             Self(value.map(Arc::new).into())
         }
 
-        /// Wait-free, except a thread's first one.
+        /// Wait-free, except for a thread's first load, which may allocate.
         #[inline]
         pub(crate) fn load(&self) -> Guard<T> {
             step();

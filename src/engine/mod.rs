@@ -38,7 +38,7 @@ pub use principal::PrincipalId;
 /// be right. The engine reads no clock and does no I/O.
 ///
 /// Decisions never fail. If there is no room for a new principal or layer, the call is decided
-/// without it. A key that has no layer then is not remembered.
+/// without it. If no layer can take a key, the engine does not remember it.
 pub struct Engine {
     config: Config,
     /// Kept, because to compute it takes a division.

@@ -1,8 +1,8 @@
 //! Turns keys into well-mixed bits.
 //!
-//! Kafka hands out keys in blocks of a thousand, one after the other. Without mixing, they would
-//! fill neighbouring places, and a Bloom filter could call every key of the next block known. So
-//! every key goes through seeded XXH3. Each engine has a secret seed: whoever does not know it
+//! Kafka hands out producer IDs in blocks of a thousand, one after the other. Without mixing, they
+//! would fill neighbouring places, and a Bloom filter could call every key of the next block known.
+//! So every key goes through seeded XXH3. Each engine has a secret seed: whoever does not know it
 //! cannot choose keys that collide.
 
 use xxhash_rust::xxh3::xxh3_128_with_seed;

@@ -52,7 +52,7 @@ impl SmallSet {
         Some(next)
     }
 
-    /// keys, and when each was last recorded.
+    /// The keys, and when each was last recorded.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
         self.keys.iter().copied().zip(self.recorded_ms).take(self.used)
     }

@@ -172,7 +172,7 @@ impl Gate {
                 let level = Level { bucket: tokens, ..level };
                 Meter::Bucket(SharedBucket::holding(bucket.refill(), level, now_ms))
             }
-            // A default quota with a shorter window has dropped older admissions.
+            // A default quota with a shorter window has dropped older admissions. Add them back.
             (Meter::Window(window), Meter::Window(before)) => {
                 let count = self.charged.min(window.span.limit - window.tokens(now_ms) as u32);
                 let taken = [before.taken(now_ms), &[SampleCount { last_ms: now_ms, count }]].concat();
