@@ -20,7 +20,8 @@ import org.apache.kafka.common.Metric;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * Runs many producers of kafka-clients. client-tests/README.md describes the arguments and the output.
+ * Runs many producers of kafka-clients. client-tests/README.md describes the arguments and the
+ * output.
  */
 public final class ManyProducers {
     private final String bootstrap;

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /**
- * For tests that take minutes and protect against something rare. Tests that protect data or
- * brokers always run.
+ * For tests that take minutes and protect against something rare. CI and {@code make test-all}
+ * run them.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)

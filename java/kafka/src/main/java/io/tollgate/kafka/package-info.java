@@ -14,9 +14,9 @@
  *   <li>Cost nothing measurable for known producer IDs: one native call, without allocation.
  * </ol>
  *
- * <p>This package starts the agent. Each of the others uses only those behind it: {@code hooks},
- * {@code guard}, {@code report}, {@code broker}, {@code config}, {@code log}. What is public in them
- * is so for the agent and the hooked classes, and may change with any release.
+ * <p>This package starts the agent. Each of the others uses only later ones of this list:
+ * {@code hooks}, {@code guard}, {@code report}, {@code broker}, {@code config}, {@code log}. Their
+ * public classes are internal, and may change with any release.
  *
  * <p>docs/charging.md says what is charged, and what gets past the quota. A user is charged before
  * Kafka checks whether it may write to the topic; that harms no other user.

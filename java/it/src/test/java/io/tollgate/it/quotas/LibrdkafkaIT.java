@@ -19,7 +19,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests librdkafka with a program of {@code client-tests/} that uses the Python package confluent-kafka.
+ * Tests librdkafka with a program of {@code client-tests/} that uses the Python package
+ * confluent-kafka.
  */
 @NeedsTools
 class LibrdkafkaIT {

@@ -126,8 +126,8 @@ public final class BrokerCallbacks {
     }
 
     /**
-     * Whether KafkaApis still calls the agent. It gets no request here, so Kafka's own code fails at
-     * its first line if it runs.
+     * Whether KafkaApis still calls the agent. The probe passes no request, so Kafka's own code
+     * fails at its first line if it runs.
      */
     static boolean isHooked() throws ReflectiveOperationException {
         for (Guarded one : brokers) {

@@ -4,8 +4,8 @@ import java.util.List;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
- * One thing that the agent adds to a class of Kafka: the methods, their advice, and what an operator
- * loses without it. A hook is applied as a whole or not at all.
+ * One thing that the agent adds to a class of Kafka: the methods, their advice, and what an
+ * operator loses without it. A hook is applied as a whole or not at all.
  *
  * <p>Advice is copied into Kafka's method. So it can call only what is public, and must suppress
  * whatever that throws.

@@ -19,8 +19,8 @@ import net.bytebuddy.asm.AsmVisitorWrapper;
  */
 public final class HookTransformer implements ClassFileTransformer {
     /**
-     * Of the hooks of one class, each needs those before it. The first that does not fit logs one
-     * line, and is left out with those behind it.
+     * A hook needs all earlier hooks of the same class. If one does not fit, it logs one line, and
+     * the later ones are left out, too.
      */
     private static final List<Hook> HOOKS = List.of(
             new ProduceHook(),
@@ -122,7 +122,7 @@ public final class HookTransformer implements ClassFileTransformer {
         return owners.stream().anyMatch(HOOKED::get);
     }
 
-    /** Loads the class, if the broker has it, and so has it hooked. The broker would load it next. */
+    /** Loading a class applies its hooks. The broker would load it soon anyway. */
     private static boolean load(String owner, ClassLoader kafka) {
         try {
             Class.forName(owner, false, kafka);

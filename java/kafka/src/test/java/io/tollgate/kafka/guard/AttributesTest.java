@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.Test;
 
-/** The docs and the rules for Prometheus are made from attributes.properties, so it must be true. */
+/** Compares the beans with attributes.properties, the source of the docs and exporter rules. */
 class AttributesTest extends ProduceRig {
     private final Properties file = new Properties();
 
