@@ -35,7 +35,7 @@ check: ## Format, lints and quick tests, in two minutes
 	@scripts/parts "lint test-quick"
 	@scripts/also-run
 
-test: ## The tests that protect users' data and brokers, in ten minutes
+test: ## The main tests, in about ten minutes, and then test-compat
 	@scripts/check-tools test
 	@scripts/parts "$(TEST_COMPUTES)" "$(TEST_WAITS)" then "$(TEST_ALONE)"
 
@@ -175,8 +175,7 @@ test-deploy: engine-jni broker-jars
 	scripts/maven -f ../packaging/deploy-tests dependency:copy-dependencies
 	$$(scripts/venv deploy packaging/deploy-tests/requirements.txt) packaging/deploy-tests/test_deploy.py
 
-# The tests with real brokers that protect users' data and brokers. CI and `make test-all` also run
-# the others.
+# The main tests with real brokers. CI and `make test-all` also run the others.
 CORE_IT := CrashIT DelayIT EachVersionIT FloodIT HostileClientIT LiveQuotasIT TransactionalIdsIT UnguardedIT ZooKeeperIT
 
 # TEST=NAME runs a single class. Those with real brokers end in IT, and some need the tools of CI.
