@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use comfy_table::{presets, CellAlignment, TableStyle};
+use textwrap::WordSplitter::NoHyphenation;
 
 use crate::chart::Chart;
 use crate::text::{escape, printable};
@@ -12,7 +13,8 @@ const LINE_WIDTH: usize = 100;
 enum Part {
     Heading(String),
     Paragraph(String),
-    List(Vec<String>),
+    /// Each item has a label, which may be empty, and a text.
+    List(Vec<(String, String)>),
     Code(String),
     Table(Table),
     Chart(Chart),
@@ -38,6 +40,11 @@ impl Report {
     }
 
     pub fn list(&mut self, items: Vec<String>) {
+        self.labelled_list(items.into_iter().map(|text| (String::new(), text)).collect());
+    }
+
+    /// Each text follows a label, such as a path. A label stays on one line, so it can be copied.
+    pub fn labelled_list(&mut self, items: Vec<(String, String)>) {
         self.parts.push(Part::List(items));
     }
 
@@ -58,17 +65,18 @@ impl Report {
     /// For a terminal.
     pub fn text(&self) -> String {
         let mut out = String::new();
-        let wrap = |text: &str, first, others| {
+        let wrap = |text: &str, first: &str, others: &str| {
             let options = textwrap::Options::new(LINE_WIDTH).initial_indent(first).subsequent_indent(others);
-            textwrap::fill(&printable(text), options.break_words(false))
+            // Names of topics and options have hyphens, and must stay whole.
+            textwrap::fill(&printable(text), options.break_words(false).word_splitter(NoHyphenation))
         };
         for part in &self.parts {
             let _ = match part {
                 Part::Heading(text) => writeln!(out, "\n{}", printable(text)),
                 Part::Paragraph(text) => writeln!(out, "{}", wrap(text, "", "")),
-                Part::List(items) => {
-                    items.iter().try_for_each(|item| writeln!(out, "{}", wrap(item, "  - ", "    ")))
-                }
+                Part::List(items) => items.iter().try_for_each(|(label, text)| {
+                    writeln!(out, "{}", wrap(text, &format!("  - {}", printable(label)), "    "))
+                }),
                 Part::Code(lines) => {
                     lines.lines().try_for_each(|line| writeln!(out, "    {}", printable(line)))
                 }
@@ -87,7 +95,8 @@ impl Report {
                 Part::Heading(text) => writeln!(body, "<h2>{}</h2>", escape(text)),
                 Part::Paragraph(text) => writeln!(body, "<p>{}</p>", escape(text)),
                 Part::List(items) => {
-                    let items: Vec<String> = items.iter().map(|item| escape(item)).collect();
+                    let items: Vec<String> =
+                        items.iter().map(|(label, text)| escape(label) + &escape(text)).collect();
                     writeln!(body, "<ul>\n<li>{}</li>\n</ul>", items.join("</li>\n<li>"))
                 }
                 Part::Code(lines) => {
@@ -209,6 +218,23 @@ mod tests {
             "| who  |     n |\n|------|------:|\n| <a>\u{fffd} | 1,000 |\n| b    |     1 |\n"
         );
         assert!(table().html().contains("<td class=\"words\">&lt;a&gt;\u{fffd}</td><td>1,000</td>"));
+    }
+
+    #[test]
+    fn a_name_with_hyphens_stays_whole_wherever_the_line_ends() {
+        for before in 0..LINE_WIDTH {
+            let mut report = Report::new("");
+            report.paragraph(format!("{} click-events-eu", "x".repeat(before)));
+            assert!(report.text().contains("click-events-eu"), "{}", report.text());
+        }
+    }
+
+    #[test]
+    fn a_label_is_escaped_like_its_text() {
+        let mut report = Report::new("");
+        report.labelled_list(vec![("<a>\u{1b}: ".to_owned(), "b".to_owned())]);
+        assert_eq!(report.text(), "  - <a>\u{fffd}: b\n");
+        assert!(report.html().unwrap().contains("<li>&lt;a&gt;\u{fffd}: b</li>"));
     }
 
     #[test]

@@ -411,9 +411,9 @@ impl Answer {
         let line = |(found, files): &(&Found, u64)| {
             let at = found.offset.map_or(String::new(), |offset| format!(" at byte {offset}"));
             let others = if *files > 1 { format!(" ({} more like it)", files - 1) } else { String::new() };
-            format!("{}{at}: {}{others}", found.file, found.text)
+            (format!("{}{at}: ", found.file), format!("{}{others}", found.text))
         };
-        report.list(texts.values().take(2 * ROWS).map(line).collect());
+        report.labelled_list(texts.values().take(2 * ROWS).map(line).collect());
         if texts.len() > 2 * ROWS {
             report.paragraph("Use --json to see more of them.");
         }

@@ -224,6 +224,14 @@ fn skipped_data_is_reported_and_sets_the_exit_status() {
 }
 
 #[test]
+fn a_path_that_is_longer_than_a_line_can_be_copied() {
+    let log = LogDir::new(directory(&"disk-1 of kafka ".repeat(8)), 1);
+    let path = log.write("orders-0", "00000000000000000000.log", &[1; 300]);
+    let text = String::from_utf8(run(&[log.0.to_str().unwrap()]).stdout).unwrap();
+    assert!(text.contains(&format!("{} at byte 0: ", path.display())), "{text}");
+}
+
+#[test]
 fn damaged_records_are_found_with_check_crc() {
     let log = LogDir::new(directory("advise_crc"), 1);
     let mut damaged = segment(0, &[batch(1, 0, START), batch(2, 0, START)]);
