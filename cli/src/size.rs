@@ -60,6 +60,9 @@ pub struct Load {
     /// Partitions on one broker that each producer writes to, replicas included
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     pub partitions: u64,
+    /// Brokers that lead these partitions, each with a quota of its own; in a small cluster, all
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    pub leaders: u64,
     /// How long the broker keeps an idle producer ID (producer.id.expiration.ms)
     #[arg(long = "expiration", default_value = "24h", value_parser = milliseconds)]
     pub expiration_ms: u64,
@@ -114,7 +117,9 @@ impl Costs {
             false_positive_rate,
         } = config.size_of_filter(recorded);
         let kept_hours = (load.expiration_ms as f64 + EXPIRATION_CHECK_MS) / HOUR_MS;
-        let broker_pids = load.principals as f64 * (burst_of_all + rate * kept_hours + load.active as f64);
+        // A follower also keeps what its leaders admitted.
+        let admitted = load.leaders as f64 * (burst_of_all + rate * kept_hours);
+        let broker_pids = load.principals as f64 * (admitted + load.active as f64);
         let broker_entries = broker_pids * load.partitions as f64;
         Self {
             rate_per_hour: rate,
@@ -186,6 +191,7 @@ impl Costs {
         ]));
         report.heading("Heap of a broker in the worst case: all principals use up their quota");
         report.table(Table::facts([
+            ("leaders", format!("{} (--leaders)", thousands(self.load.leaders))),
             (
                 "producer IDs",
                 format!("{}, each kept for {}", whole(self.broker_pids), duration(self.load.expiration_ms)),
@@ -235,7 +241,13 @@ mod tests {
         let a_day_with_the_check = 24 * 3_600_000 - 600_000;
         let costs = costs(
             100.0,
-            Load { active: 10, principals: 2, partitions: 50, expiration_ms: a_day_with_the_check },
+            Load {
+                active: 10,
+                principals: 2,
+                partitions: 50,
+                leaders: 1,
+                expiration_ms: a_day_with_the_check,
+            },
         );
         assert!((costs.broker_pids - 2.0 * (200.0 + 2_400.0 + 10.0)).abs() < 1e-6, "{}", costs.broker_pids);
         assert!(
@@ -246,8 +258,17 @@ mod tests {
     }
 
     #[test]
+    fn each_leader_adds_its_new_ids_to_the_heap_but_not_to_the_filter() {
+        let load =
+            |leaders| Load { active: 10, principals: 1, partitions: 1, leaders, expiration_ms: 3_000_000 };
+        let (one, three) = (costs(100.0, load(1)), costs(100.0, load(3)));
+        assert_eq!([one.broker_pids, three.broker_pids], [310.0, 910.0]);
+        assert_eq!(one.principal_bytes, three.principal_bytes);
+    }
+
+    #[test]
     fn an_active_producer_is_recorded_in_each_layer() {
-        let load = |active| Load { active, principals: 1, partitions: 1, expiration_ms: 1 };
+        let load = |active| Load { active, principals: 1, partitions: 1, leaders: 1, expiration_ms: 1 };
         assert!(costs(100.0, load(0)).layer_pids < 100);
         assert!(costs(100.0, load(10_000)).layer_pids >= 10_050);
     }

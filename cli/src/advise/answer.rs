@@ -150,6 +150,7 @@ impl Answer {
         });
         let load = Load {
             active: 0,
+            leaders: 1,
             principals: summaries.iter().filter(|summary| summary.counts.producer_ids > 0).count().max(1)
                 as u64,
             partitions: entries.div_ceil(all.counts.alive.max(1)).max(1),
