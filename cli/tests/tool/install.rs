@@ -46,6 +46,7 @@ fn all_files_are_installed_under_the_prefix_and_uninstalled_again() {
     for file in [
         "bin/tollgate",
         "share/bash-completion/completions/tollgate",
+        "share/doc/tollgate-cli/THIRD-PARTY.txt",
         "share/fish/vendor_completions.d/tollgate.fish",
         "share/man/man1/tollgate-size.1",
         "share/man/man1/tollgate.1",
