@@ -255,6 +255,8 @@ impl Caller {
                 1 => {
                     let mut totals = std::mem::zeroed();
                     let status = tollgate_read_totals(engine, now, &raw mut totals);
+                    let mut calls = 0;
+                    assert_eq!(tollgate_read_ignored_sources(engine, &raw mut calls), status);
                     assert_eq!(status == OK, !engine.is_null());
                 }
                 2 => {

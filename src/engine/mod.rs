@@ -53,6 +53,7 @@ pub struct Engine {
     time: crossbeam_utils::CachePadded<EngineTime>,
     overflow_interns: AtomicU64,
     evicted_layers: AtomicU64,
+    ignored_sources: AtomicU64,
     /// Counts of dropped principals.
     dropped: LastingCounts,
     /// The highest counts that `totals` has returned.
@@ -95,6 +96,7 @@ impl Engine {
             time: time.into(),
             overflow_interns: AtomicU64::new(0),
             evicted_layers: AtomicU64::new(0),
+            ignored_sources: AtomicU64::new(0),
             dropped: LastingCounts::default(),
             returned: LastingCounts::default(),
         };
@@ -113,8 +115,7 @@ impl Engine {
         &self.config
     }
 
-    /// Returns the handle of the principal with this name, and creates the principal if there is
-    /// none.
+    /// Returns the handle of the principal with this name, which it creates if there is none.
     ///
     /// If there is no slot or no memory for it, returns [`PrincipalId::OVERFLOW`]. All names
     /// without a principal share that gate, under the default quota. Do not keep this handle: there
@@ -146,9 +147,7 @@ impl Engine {
         self.registry.with(id, |_| ()).is_some()
     }
 
-    /// Decides about one key.
-    ///
-    /// An admitted key is remembered. A known one is recorded again when that is due.
+    /// Decides about one key. An admitted key is remembered, a known one recorded again when due.
     ///
     /// Wait-free if the key was recorded within the last layer period, otherwise lock-free. A call
     /// that needs a new layer may wait for memory, or for another thread that makes the layer.
@@ -168,8 +167,7 @@ impl Engine {
     /// that. The rate is the same. With [`Limiter::Windowed`](crate::Limiter::Windowed) sources are
     /// counted, but not held back.
     ///
-    /// A call of [`track`](Self::track) gets the answer that it would get if no call named a
-    /// source.
+    /// [`track`](Self::track) answers as if no call named a source.
     #[inline]
     pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
         self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms)
@@ -215,22 +213,19 @@ impl Engine {
     #[must_use]
     pub fn contains(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
         let lookup = self.lookup(key, self.time.at(now_ms));
-        self.registry.with(id, |principal| matches!(principal.keys.find(lookup), Found::Absent))
-            == Some(false)
+        self.registry.with(id, |it| matches!(it.keys.find(lookup), Found::Absent)) == Some(false)
     }
 
-    /// Returns the milliseconds until [`track`](Self::track) would admit a new key, or `None` for a
-    /// stale handle.
+    /// Returns the milliseconds until [`track`](Self::track) would admit a new key.
     ///
-    /// 0 means at once. The result assumes that `ahead` other new keys are admitted first, and that
-    /// no more come. Nothing is charged or counted. Lock-free.
+    /// 0 means at once, and `None` a stale handle. The result assumes that `ahead` other new keys
+    /// are admitted first, and that no more come. Nothing is charged or counted. Lock-free.
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
         self.registry.with(id, |principal| principal.gate.wait_ms(None, ahead, self.time.at(now_ms)))
     }
 
-    /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key, or
-    /// `None` for a stale handle.
+    /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key.
     ///
     /// Like [`wait_ms`](Self::wait_ms), but the `ahead` others come from the same source. If there
     /// are any, the result is an estimate.
@@ -245,15 +240,19 @@ impl Engine {
     ///
     /// Only admitted keys count. A count falls to 1/e in the time in which the quota's burst
     /// refills. Without a quota, and with [`Limiter::Windowed`](crate::Limiter::Windowed), that
-    /// time is a window. At most 64 sources are counted. Those with less than half a key are left
-    /// out.
+    /// time is a window. At most 64 sources are counted. Those below half a key are left out.
     #[must_use]
     pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
-        self.registry.with(id, |principal| {
-            let (period_ms, now_ms) =
-                (principal.gate.period_ms(self.config.window_ms()), self.time.at(now_ms));
-            principal.sources.as_deref().map_or(Vec::new(), |(counts, _)| counts.heaviest(period_ms, now_ms))
+        self.registry.with(id, |it| {
+            let (period_ms, now_ms) = (it.gate.period_ms(self.config.window_ms()), self.time.at(now_ms));
+            it.sources.as_deref().map_or(Vec::new(), |(counts, _)| counts.heaviest(period_ms, now_ms))
         })
+    }
+
+    /// Returns the calls whose source was ignored, because there was no memory to count it.
+    #[must_use]
+    pub fn ignored_sources(&self) -> u64 {
+        self.ignored_sources.load(Relaxed)
     }
 
     /// Drops expired layers and idle principals. Call it once per layer period.
@@ -278,9 +277,8 @@ impl Engine {
     /// Returns the statistics of one principal, or `None` for a stale handle.
     #[must_use]
     pub fn stats(&self, id: PrincipalId, now_ms: u64) -> Option<Stats> {
-        let (window, known) =
-            (self.window(self.time.at(now_ms)), self.registry.known.of(self.registry.slot_of(id)));
-        self.registry.with(id, |principal| principal.stats(known, window, self.config.seed()))
+        let known = self.registry.known.of(self.registry.slot_of(id));
+        self.registry.with(id, |it| it.stats(known, self.window(self.time.at(now_ms)), self.config.seed()))
     }
 
     /// Returns the statistics of all principals together, including dropped ones.

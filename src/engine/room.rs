@@ -57,7 +57,10 @@ impl Engine {
     /// Lets a principal count its sources, if there is memory for that.
     #[cold]
     pub(super) fn add_sources(&self, id: PrincipalId, now_ms: u64) {
-        let Some(held) = self.reserve_for_name(SOURCES_BYTES) else { return };
+        let Some(held) = self.reserve_for_name(SOURCES_BYTES) else {
+            self.ignored_sources.fetch_add(1, Relaxed);
+            return;
+        };
         let sources = Some(Arc::new((Sources::new(now_ms), Arc::new(held))));
         let with = |old: &Principal| Principal { sources: sources.clone(), ..old.clone() };
         self.registry.change(id, |old| old.sources.is_none().then(|| with(old)));

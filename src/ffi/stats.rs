@@ -144,3 +144,13 @@ pub unsafe extern "C" fn tollgate_read_totals(
     // SAFETY: NULL, live or writable, by the caller's promise.
     unsafe { read(engine, totals, |engine| Some(engine.totals(now_ms).into())) }
 }
+
+/// Reads into `calls` how often a source was ignored, because there was no memory to count it.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_read_ignored_sources(
+    engine: *const tollgate_engine,
+    calls: *mut u64,
+) -> tollgate_status {
+    // SAFETY: NULL, live or writable, by the caller's promise.
+    unsafe { read(engine, calls, |engine| Some(engine.ignored_sources())) }
+}

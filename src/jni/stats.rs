@@ -101,3 +101,16 @@ extern "system" fn Java_io_tollgate_NativeEngine_totals<'frame>(
         Ok(())
     });
 }
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_ignoredSources<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+) -> jlong {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        Ok(count(engine.ignored_sources()))
+    })
+}

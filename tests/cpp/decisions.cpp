@@ -82,6 +82,18 @@ void quotas_hold_from_the_next_call() {
     CHECK(!totals.stats.tokens && !totals.stats.quota_per_hour);
 }
 
+void sources_without_memory_are_ignored() {
+    const Engine engine = must(Engine::try_make(Config().max_principals(1000).max_memory_bytes(1 << 20)));
+    for (int n = 0; n < 1000; n++) {
+        CHECK(engine.try_intern(std::to_string(n), 0ms).ok());
+    }
+    CHECK(must(engine.try_ignored_sources()) == 0);
+    for (const char* name : {"0", "1"}) {
+        CHECK(engine.track_from(must(engine.try_intern(name, 0ms)), 7, 1, 0ms).admitted());
+    }
+    CHECK(must(engine.try_ignored_sources()) > 0);
+}
+
 void sources_share_a_quota() {
     const Engine engine = must(Engine::try_make(Config().default_quota({10.0, 1.0})));
     const Principal bob = must(engine.try_intern("bob", 0ms));
@@ -149,6 +161,7 @@ void decisions() {
     settings_arrive();
     pids_are_decided();
     quotas_hold_from_the_next_call();
+    sources_without_memory_are_ignored();
     sources_share_a_quota();
     names_are_views();
     all_principals_are_listed();

@@ -115,6 +115,7 @@ void throwing_forms_say_the_same() {
     const Engine elsewhere = std::move(moved);
     CHECK(thrown(Status::NullPointer, [&] { moved.clear_default_quota(0ms); }) != "nothing was thrown");
     CHECK(thrown(Status::NullPointer, [&] { (void)moved.totals(0ms); }) != "nothing was thrown");
+    CHECK(thrown(Status::NullPointer, [&] { (void)moved.ignored_sources(); }) != "nothing was thrown");
     CHECK(thrown(Status::NullPointer, [&] { (void)moved.principals(); }) != "nothing was thrown");
     CHECK(thrown(Status::NullPointer, [&] { (void)moved.snapshot(0ms); }) != "nothing was thrown");
     // The error can be caught as a standard exception.

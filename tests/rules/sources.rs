@@ -288,3 +288,19 @@ fn a_quota_with_another_burst_leaves_the_counts_of_sources_as_they_are() {
     while tenant.asks(2, HOUR) {}
     assert!(tenant.asks(1, HOUR), "the quiet source waits for the one that floods");
 }
+
+#[test]
+fn a_source_that_finds_no_memory_is_counted_as_ignored_until_there_is_some() {
+    let engine = engine(builder().max_principals(1000).max_memory_bytes(1 << 20));
+    let ids: Vec<_> = (0..1000).map(|n| engine.intern(&format!("user{n}"), 0)).collect();
+    // The memory that was too little for another name may do for one principal's sources.
+    let _ = engine.track_from(ids[0], 7, 1, 0);
+    let before = engine.ignored_sources();
+    assert_eq!(engine.track_from(ids[1], 7, 1, HOUR), Decision::Admitted);
+    assert_eq!((engine.ignored_sources(), engine.sources(ids[1], HOUR)), (before + 1, Some(vec![])));
+
+    let later = HOUR + HOUR / 2;
+    assert!(engine.sweep(later).principals > 0);
+    assert_eq!(engine.track_from(ids[1], 7, 2, later), Decision::Admitted);
+    assert_eq!((engine.ignored_sources(), engine.sources(ids[1], later).unwrap().len()), (before + 1, 1));
+}

@@ -16,20 +16,30 @@ final class NativeEngine {
 
     /** Lengths of the arrays that {@link #stats} and {@link #totals} fill. */
     static final int STATS_COUNTS = 8;
+
     static final int STATS_GAUGES = 5;
     static final int TOTALS_COUNTS = STATS_COUNTS + 5;
 
     /** The engine counts no more of a principal's sources. */
     static final int MAX_SOURCES = 64;
 
-    private NativeEngine() {
-    }
+    private NativeEngine() {}
 
     static native int abiVersion();
 
     /** @param given a bit for each setting that is not the default, see {@link TollgateConfig} */
-    static native long create(int given, long windowMs, int layers, double falsePositiveRate, double defaultPerHour,
-            double defaultBurst, int limiter, int maxThrottleMs, int maxPrincipals, long maxMemoryBytes, long seed);
+    static native long create(
+            int given,
+            long windowMs,
+            int layers,
+            double falsePositiveRate,
+            double defaultPerHour,
+            double defaultBurst,
+            int limiter,
+            int maxThrottleMs,
+            int maxPrincipals,
+            long maxMemoryBytes,
+            long seed);
 
     static native void free(long handle);
 
@@ -77,6 +87,8 @@ final class NativeEngine {
     static native int sources(long handle, int principal, long nowMs, long[] sources, double[] newPids);
 
     static native void totals(long handle, long nowMs, long[] counts, double[] gauges);
+
+    static native long ignoredSources(long handle);
 
     static native String[] principals(long handle);
 }

@@ -45,9 +45,18 @@ public final class Tollgate extends NativeObject {
      */
     public static Tollgate create(TollgateConfig config) {
         NativeLibrary.load(config.nativeLibrary);
-        return new Tollgate(NativeEngine.create(config.given, config.windowMs, config.layers, config.falsePositiveRate,
-                config.defaultQuotaPerHour, config.defaultBurst, config.limiter, config.maxThrottleMs, config.maxPrincipals,
-                config.maxMemoryBytes, config.seed));
+        return new Tollgate(NativeEngine.create(
+                config.given,
+                config.windowMs,
+                config.layers,
+                config.falsePositiveRate,
+                config.defaultQuotaPerHour,
+                config.defaultBurst,
+                config.limiter,
+                config.maxThrottleMs,
+                config.maxPrincipals,
+                config.maxMemoryBytes,
+                config.seed));
     }
 
     /**
@@ -295,8 +304,21 @@ public final class Tollgate extends NativeObject {
         double[] newPids = new double[NativeEngine.MAX_SOURCES];
         try {
             int count = NativeEngine.sources(handle, principal, nowMs, sources, newPids);
-            return count < 0 ? null
-                    : IntStream.range(0, count).mapToObj(i -> new SourceCount(sources[i], newPids[i])).toList();
+            return count < 0
+                    ? null
+                    : IntStream.range(0, count)
+                            .mapToObj(i -> new SourceCount(sources[i], newPids[i]))
+                            .toList();
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /** Returns the calls whose source was ignored, because there was no memory to count it. */
+    public long ignoredSources() {
+        ensureOpen();
+        try {
+            return NativeEngine.ignoredSources(handle);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -312,8 +334,7 @@ public final class Tollgate extends NativeObject {
         } finally {
             Reference.reachabilityFence(this);
         }
-        return new TollgateTotals(stats(counts, gauges), counts[8], counts[9], counts[10], counts[11],
-                counts[12]);
+        return new TollgateTotals(stats(counts, gauges), counts[8], counts[9], counts[10], counts[11], counts[12]);
     }
 
     /** Returns the names of the live principals, in no particular order. */
@@ -327,7 +348,8 @@ public final class Tollgate extends NativeObject {
     }
 
     private static TollgateStats stats(long[] counts, double[] gauges) {
-        return new TollgateStats(counts[0], counts[1], counts[2], counts[3], counts[4], counts[5], counts[6], counts[7],
-                gauges[0], gauges[1], gauges[2], gauges[3], gauges[4]);
+        return new TollgateStats(
+                counts[0], counts[1], counts[2], counts[3], counts[4], counts[5], counts[6], counts[7], gauges[0],
+                gauges[1], gauges[2], gauges[3], gauges[4]);
     }
 }
