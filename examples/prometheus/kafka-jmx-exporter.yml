@@ -169,6 +169,10 @@ rules:
     name: tollgate_refused_quotas
     type: GAUGE
     help: "Users whose own quota found no room. The default quota applies to them."
+  - pattern: '^kafka.server<type=ProducerIds><>IgnoredAddresses:'
+    name: tollgate_ignored_addresses_total
+    type: COUNTER
+    help: "Times that there was no memory to count a user's new producer IDs by address. One client can then use up the quota of its user."
   - pattern: '^kafka.server<type=ProducerIds><>DelayedNow:'
     name: tollgate_waiting_requests
     type: GAUGE

@@ -90,11 +90,13 @@ public final class Guard implements AutoCloseable {
         beans.attribute("DefaultQuotaPerHour", liveQuotas::defaultPerHour);
         beans.attribute("OwnQuotas", liveQuotas::users);
         beans.attribute("RefusedQuotas", liveQuotas::refused);
+        beans.attribute("IgnoredAddresses", engine::ignoredSources);
         beans.attribute("Faults", faults::count);
         beans.attribute("Mode", () -> mode.get().word());
         this.scheduler = new Scheduler(this::addFault);
         scheduler.every(settings.sweepMs(), this::sweep);
         scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(Clock.nowMs()));
+        scheduler.every(ThrottleLog.TICK_MS, users::warnIfAddressesAreIgnored);
         liveQuotas.onRaise(new RaiseLog(context, quota, throttles)::raised);
         liveQuotas.attach(engine, settings);
         delayed.start();

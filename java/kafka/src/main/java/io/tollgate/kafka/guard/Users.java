@@ -35,6 +35,7 @@ final class Users {
     private final TopClients clients;
     private final ConcurrentHashMap<String, User> users = new ConcurrentHashMap<>();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
+    private final AtomicBoolean hasWarnedOfAddresses = new AtomicBoolean();
 
     Users(Context context, Tollgate engine, TopClients clients) {
         this.engine = engine;
@@ -61,6 +62,15 @@ final class Users {
                     + " attribute OverflowPrincipals)");
         }
         return handle;
+    }
+
+    /** A user's counters for addresses come with its first new producer ID, if there is room then. */
+    void warnIfAddressesAreIgnored() {
+        if (engine.ignoredSources() > 0 && !hasWarnedOfAddresses.getAndSet(true)) {
+            AgentLog.warn("Tollgate has no room for the addresses of some users, so one client can use up the quota"
+                    + " of such a user. Raise " + Setting.MAX_MEMORY.key + ". Further times are only counted"
+                    + " (JMX kafka.server:type=ProducerIds, attribute IgnoredAddresses)");
+        }
     }
 
     private synchronized void keep(String name, int handle) {
