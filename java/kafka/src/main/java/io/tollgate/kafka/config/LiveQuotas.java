@@ -67,6 +67,9 @@ public final class LiveQuotas {
 
     private Tollgate engine;
     private Settings settings;
+    /** The mode has changed to off. The engine keeps the quotas for the next mode. */
+    private boolean isOff;
+
     private volatile boolean isAvailable = true;
     private ObjDoubleConsumer<Predicate<String>> raised = (users, perHour) -> {};
 
@@ -100,6 +103,7 @@ public final class LiveQuotas {
 
     /** The broker's settings have changed, perhaps with the quota of users without another one. */
     public synchronized void change(Settings settings) {
+        isOff = settings.mode() == Mode.OFF;
         boolean isChanged =
                 this.settings != null && !Objects.equals(settings.defaultRate(), this.settings.defaultRate());
         if (isChanged) {
@@ -218,7 +222,7 @@ public final class LiveQuotas {
     }
 
     private void tellIfRaised(Predicate<String> users, double before, double now) {
-        if (engine != null && now > before) {
+        if (engine != null && !isOff && now > before) {
             raised.accept(users, now);
         }
     }
@@ -247,7 +251,7 @@ public final class LiveQuotas {
         withoutRoom.remove(user);
         if (quotas.remove(user) != null && engine != null) {
             engine.clearQuota(user, Clock.nowMs());
-            AgentLog.info("Tollgate quota removed: the default quota applies to user " + user + " (" + KEY + ")");
+            logChange("Tollgate quota removed: the default quota applies to user " + user + " (" + KEY + ")");
             retry();
         }
     }
@@ -261,7 +265,7 @@ public final class LiveQuotas {
             engine.clearQuota(user, Clock.nowMs());
             return false;
         }
-        AgentLog.info("Tollgate quota changed: user " + user + " may use " + AgentLog.plain(perHour)
+        logChange("Tollgate quota changed: user " + user + " may use " + AgentLog.plain(perHour)
                 + " new producer IDs per hour (" + KEY + ")");
         return true;
     }
@@ -277,11 +281,15 @@ public final class LiveQuotas {
         } else {
             engine.setDefaultQuota(perHour, settings.burst(), Clock.nowMs());
         }
-        AgentLog.info("Tollgate default quota changed: users without a quota of their own "
+        logChange("Tollgate default quota changed: users without a quota of their own "
                 + (perHour == null
                         ? "have no limit"
                         : "may use " + AgentLog.plain(perHour) + " new producer IDs per hour")
                 + " (" + defaultFrom() + ")");
+    }
+
+    private void logChange(String line) {
+        AgentLog.info(isOff ? line + ". This has no effect while " + Setting.MODE.key + " = off" : line);
     }
 
     private String defaultFrom() {

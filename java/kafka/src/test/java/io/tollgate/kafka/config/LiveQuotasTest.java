@@ -68,6 +68,24 @@ class LiveQuotasTest {
     }
 
     @Test
+    void a_quota_that_is_set_in_mode_off_says_so_and_is_kept_for_the_next_mode() throws Exception {
+        attach();
+        properties.put(Setting.MODE.key, "off");
+        quotas.change(Settings.read(properties));
+        quotas.set("alice", 5.0);
+        properties.put(Setting.MODE.key, "enforce");
+        quotas.change(Settings.read(properties));
+        quotas.set("bob", 5.0);
+        String changed = "Tollgate quota changed: user %s may use 5 new producer IDs per hour (producer_ids_rate)";
+        assertEquals(
+                List.of(
+                        changed.formatted("alice") + ". This has no effect while producer.id.quota.mode = off",
+                        changed.formatted("bob")),
+                lines.soFar());
+        assertEquals(5, admits("alice"));
+    }
+
+    @Test
     void a_users_quota_goes_before_the_default_users_and_that_before_the_brokers() throws Exception {
         attach();
         assertEquals(10, admits("u1"));

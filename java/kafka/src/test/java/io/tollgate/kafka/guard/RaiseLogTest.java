@@ -62,6 +62,14 @@ class RaiseLogTest extends GuardRig<TransactionGuardTest.FakeCoordinator> {
     }
 
     @Test
+    void a_higher_quota_in_mode_off_gets_no_line() throws Exception {
+        guard(5, "enforce");
+        passing();
+        broker.properties.put(Setting.MODE.key, "off");
+        assertEquals(List.of(), change(30));
+    }
+
+    @Test
     void a_lower_quota_and_a_user_who_was_not_throttled_get_no_line() throws Exception {
         guard(5, "enforce");
         assertFalse(guard.interceptAddToTransaction(++lastPid));
