@@ -64,7 +64,7 @@ final class Users {
         return handle;
     }
 
-    /** A user's counters for addresses come with its first new producer ID, if there is room then. */
+    /** A user gets counters for its addresses with a new producer ID, if there is room. */
     void warnIfAddressesAreIgnored() {
         if (engine.ignoredSources() > 0 && !hasWarnedOfAddresses.getAndSet(true)) {
             AgentLog.warn("Tollgate has no room for the addresses of some users, so one client can use up the quota"
