@@ -67,9 +67,6 @@ public final class LiveQuotas {
 
     private Tollgate engine;
     private Settings settings;
-    /** The mode has changed to off. The engine keeps the quotas for the next mode. */
-    private boolean isOff;
-
     private volatile boolean isAvailable = true;
     private ObjDoubleConsumer<Predicate<String>> raised = (users, perHour) -> {};
 
@@ -103,16 +100,15 @@ public final class LiveQuotas {
 
     /** The broker's settings have changed, perhaps with the quota of users without another one. */
     public synchronized void change(Settings settings) {
-        isOff = settings.mode() == Mode.OFF;
-        boolean isChanged =
-                this.settings != null && !Objects.equals(settings.defaultRate(), this.settings.defaultRate());
-        if (isChanged) {
-            double before = defaultPerHour();
-            this.settings = settings;
-            if (defaultQuota == null) {
-                applyDefault();
-                tellIfRaised(user -> !quotas.containsKey(user), before, defaultPerHour());
-            }
+        if (this.settings == null) {
+            return;
+        }
+        boolean hasNewRate = !Objects.equals(settings.defaultRate(), this.settings.defaultRate());
+        double before = defaultPerHour();
+        this.settings = settings;
+        if (hasNewRate && defaultQuota == null) {
+            applyDefault();
+            tellIfRaised(user -> !quotas.containsKey(user), before, defaultPerHour());
         }
     }
 
@@ -222,7 +218,7 @@ public final class LiveQuotas {
     }
 
     private void tellIfRaised(Predicate<String> users, double before, double now) {
-        if (engine != null && !isOff && now > before) {
+        if (engine != null && settings.mode() != Mode.OFF && now > before) {
             raised.accept(users, now);
         }
     }
@@ -289,6 +285,7 @@ public final class LiveQuotas {
     }
 
     private void logChange(String line) {
+        boolean isOff = settings.mode() == Mode.OFF;
         AgentLog.info(isOff ? line + ". This has no effect while " + Setting.MODE.key + " = off" : line);
     }
 
