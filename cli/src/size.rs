@@ -60,7 +60,7 @@ pub struct Load {
     /// Partitions on one broker that each producer writes to, replicas included
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     pub partitions: u64,
-    /// Brokers that lead these partitions, each with a quota of its own; in a small cluster, all
+    /// Number of brokers that lead these partitions; each of them admits the full quota
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     pub leaders: u64,
     /// How long the broker keeps an idle producer ID (producer.id.expiration.ms)

@@ -115,7 +115,7 @@ impl Engine {
         &self.config
     }
 
-    /// Returns the handle of the principal with this name, which it creates if there is none.
+    /// Returns the handle of the principal with this name. Creates the principal if it is missing.
     ///
     /// If there is no slot or no memory for it, returns [`PrincipalId::OVERFLOW`]. All names
     /// without a principal share that gate, under the default quota. Do not keep this handle: there
@@ -147,7 +147,7 @@ impl Engine {
         self.registry.with(id, |_| ()).is_some()
     }
 
-    /// Decides about one key. An admitted key is remembered, a known one recorded again when due.
+    /// Decides about one key. Remembers an admitted key, and records a known one again when due.
     ///
     /// Wait-free if the key was recorded within the last layer period, otherwise lock-free. A call
     /// that needs a new layer may wait for memory, or for another thread that makes the layer.
@@ -249,7 +249,7 @@ impl Engine {
         })
     }
 
-    /// Returns the calls whose source was ignored, because there was no memory to count it.
+    /// Returns how often a source was ignored, because there was no memory to count it.
     #[must_use]
     pub fn ignored_sources(&self) -> u64 {
         self.ignored_sources.load(Relaxed)

@@ -314,7 +314,7 @@ public final class Tollgate extends NativeObject {
         }
     }
 
-    /** Returns the calls whose source was ignored, because there was no memory to count it. */
+    /** Returns how often a source was ignored, because there was no memory to count it. */
     public long ignoredSources() {
         ensureOpen();
         try {

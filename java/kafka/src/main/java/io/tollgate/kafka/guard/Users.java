@@ -64,7 +64,7 @@ final class Users {
         return handle;
     }
 
-    /** A user gets counters for its addresses with a new producer ID, if there is room. */
+    /** The engine's decisions do not show that it ignored an address, so the guard polls this. */
     void warnIfAddressesAreIgnored() {
         if (engine.ignoredSources() > 0 && !hasWarnedOfAddresses.getAndSet(true)) {
             AgentLog.warn("Tollgate has no room for the addresses of some users, so one client can use up the quota"
