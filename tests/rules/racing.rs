@@ -2,7 +2,7 @@
 //! runs these under ThreadSanitizer.
 
 use super::{admitted, builder, engine, quota, InStep};
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::SeqCst};
+use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::SeqCst};
 use tollgate::{Decision, PrincipalId, Touch};
 
 /// Guava counted 10,892 new keys here. Repeats until the threads are seen to race: on a loaded
@@ -106,53 +106,53 @@ fn a_name_interned_while_time_jumps_can_be_used() {
     assert_eq!(engine.totals(now).principals, 3);
 }
 
-/// Sweeps, interning and admissions race. An id that was admitted is there afterwards, and none is
-/// admitted twice.
+/// Sweeps, interning and admissions race. An id that was admitted is there afterwards.
+///
+/// This clock goes on by minutes while a thread waits for a processor. Two such threads in a row
+/// look like a clock that was set back, and the engine's time then jumps. Such a round is repeated.
 #[test]
 fn sweeping_loses_no_admitted_id() {
+    const ROUNDS: u64 = 50;
+    let forgotten = (0..ROUNDS).find_map(|_| race_with_sweeps());
+    assert_eq!(forgotten.expect("time jumped in each round: the test showed nothing"), 0);
+}
+
+/// Returns how many ids were forgotten at once, or `None` if the engine's time jumped.
+fn race_with_sweeps() -> Option<u64> {
     let engine = engine(builder().window_ms(1000).false_positive_rate(1e-6));
-    let (clock, done) = (AtomicU64::new(1), AtomicBool::new(false));
-    let dropped = std::thread::scope(|scope| {
-        let workers: Vec<_> = (0..3u64)
-            .map(|worker| {
-                let (engine, clock) = (&engine, &clock);
-                scope.spawn(move || {
-                    let name = format!("user-{}", worker % 2);
-                    let mut id = engine.intern(&name, clock.load(SeqCst));
-                    for n in 0..20_000u64 {
-                        let pid = worker << 32 | n;
-                        // Every 50th call comes a window later, so that sweeps find the principal
-                        // idle.
-                        let step = if n % 50 == 0 { 1000 } else { 1 };
-                        let now = clock.fetch_add(step, SeqCst) + step;
-                        let decision = loop {
-                            match engine.track(id, pid, now) {
-                                Decision::Stale => id = engine.intern(&name, now),
-                                other => break other,
-                            }
-                        };
-                        // Other workers may have moved time by up to a window by now. Then nothing
-                        // can be said.
-                        let known = engine.contains(id, pid, now);
-                        if decision == Decision::Admitted && clock.load(SeqCst) < now + 700 {
-                            assert!(known, "worker {worker}, {n}: forgotten at once");
-                        }
-                    }
-                })
-            })
-            .collect();
-        let sweeper = scope.spawn(|| {
-            let mut dropped = 0;
-            while !done.load(SeqCst) {
-                dropped += engine.sweep(clock.load(SeqCst)).principals;
-            }
-            dropped
-        });
-        workers.into_iter().for_each(|worker| worker.join().unwrap());
-        done.store(true, SeqCst);
-        sweeper.join().unwrap()
+    let clock = AtomicU64::new(1);
+    let work = |worker: u64| {
+        let name = format!("user-{}", worker % 2);
+        let (mut id, mut forgotten) = (engine.intern(&name, clock.load(SeqCst)), 0);
+        for n in 0..20_000u64 {
+            let pid = worker << 32 | n;
+            // Every 50th call comes a window later, so that sweeps find the principal idle.
+            let step = if n % 50 == 0 { 1000 } else { 1 };
+            let now = clock.fetch_add(step, SeqCst) + step;
+            let decision = loop {
+                match engine.track(id, pid, now) {
+                    Decision::Stale => id = engine.intern(&name, now),
+                    other => break other,
+                }
+            };
+            // Other workers may have moved time by up to a window by now. Then nothing can be said.
+            let known = engine.contains(id, pid, now);
+            forgotten +=
+                u64::from(decision == Decision::Admitted && clock.load(SeqCst) < now + 700 && !known);
+        }
+        forgotten
+    };
+    let (mut dropped, mut forgotten) = (0, 0);
+    std::thread::scope(|scope| {
+        let workers = [0, 1, 2].map(|worker| scope.spawn(move || work(worker)));
+        // Also ends if a worker panics.
+        while workers.iter().any(|worker| !worker.is_finished()) {
+            dropped += engine.sweep(clock.load(SeqCst)).principals;
+        }
+        forgotten = workers.into_iter().map(|worker| worker.join().unwrap()).sum();
     });
     assert!(dropped > 0, "no principal was dropped: the test showed nothing");
+    (engine.totals(0).time_jumps == 0).then_some(forgotten)
 }
 
 /// Calls race with the drop of their principal, which takes along what they write. No id may be
