@@ -4,7 +4,7 @@
  * <p>Priorities, in this order:
  * <ol>
  *   <li>A call never harms its host: it does not crash, and memory is bounded.
- *   <li>A key that was let through stays known until the window has passed.
+ *   <li>A key that was let through stays known for a window, less at most one layer period.
  *   <li>A call is fast. The Java side allocates nothing, takes no lock, and writes nothing shared.
  *       The engine may allocate when it records a key, and then wait for memory.
  * </ol>
@@ -15,8 +15,8 @@
  *   {@link io.tollgate.Tollgate#intern} turns its name into an {@code int} handle for the other
  *   calls.</dd>
  *   <dt>ID</dt><dd>the key: any {@code long}, such as a Kafka producer id.</dd>
- *   <dt>window</dt><dd>how long an ID stays known after its last use. It is cut into layers; a
- *   layer period is the window divided by the number of layers.</dd>
+ *   <dt>window</dt><dd>how long an ID stays known at most after its last use. It is cut into
+ *   layers; a layer period is the window divided by the number of layers.</dd>
  *   <dt>quota</dt><dd>new IDs per hour, with a burst from 0 (spaced evenly) to 1 (a window's worth
  *   at once).</dd>
  *   <dt>decision</dt><dd>the answer of a call, packed into one {@code long}, which
