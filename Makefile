@@ -192,13 +192,13 @@ endif
 test-java-rest: engine-jni cli broker-jars
 	$(IT) '-Dit.test=$(patsubst %,!%$(comma),$(CORE_IT) $(WITHOUT)) *IT'
 
-# Puts the table of tested Kafka versions into docs/install.md. KAFKA=generations leaves out some of
+# Puts the table of tested Kafka versions into docs/tests.md. KAFKA=generations leaves out some of
 # them, as in CI, and KAFKA=3.9.1 all others. WITHOUT="DelayIT CrashIT" leaves out these classes.
 test-java-all: engine-jni cli examples reports broker-jars
 	scripts/broker-jars $(or $(KAFKA),all)
 	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true \
 		$(if $(WITHOUT),-Dfailsafe.failIfNoSpecifiedTests=false '-Dit.test=$(WITHOUT:%=!%$(comma)) *IT')
-	$(if $(KAFKA),,target/release/tollgate-reports part docs/install.md 'make test-java-all' < java/it/target/versions.md)
+	$(if $(KAFKA),,target/release/tollgate-reports part docs/tests.md 'make test-java-all' < java/it/target/versions.md)
 
 # A clone in another folder must give the same bytes. It gets uncommitted changes, too.
 test-release: release

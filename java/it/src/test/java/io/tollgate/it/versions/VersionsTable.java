@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Counts the tests that pass on each Kafka version, for a table in docs/install.md. {@code make
+ * Counts the tests that pass on each Kafka version, for a table in docs/tests.md. {@code make
  * test-java-all} puts it there.
  */
 final class VersionsTable implements AfterTestExecutionCallback, AfterAllCallback {
@@ -36,11 +36,21 @@ final class VersionsTable implements AfterTestExecutionCallback, AfterAllCallbac
 
     @Override
     public void afterAll(ExtensionContext tests) throws IOException {
-        List<String> versions = new ArrayList<>(PASSED.keySet().stream().map(KafkaVersion::version).distinct().toList());
+        List<String> versions = new ArrayList<>(
+                PASSED.keySet().stream().map(KafkaVersion::version).distinct().toList());
         Collections.reverse(versions);
-        StringBuilder text = new StringBuilder("| Kafka | " + String.join(" | ", versions) + " |\n|---" + "|--:".repeat(versions.size()) + "|\n");
-        PASSED.keySet().stream().map(VersionsTable::row).distinct().forEach(row -> text.append("| ").append(row).append(" | ")
-                .append(versions.stream().map(version -> cell(row, version)).collect(Collectors.joining(" | "))).append(" |\n"));
+        StringBuilder text = new StringBuilder(
+                "| Kafka | " + String.join(" | ", versions) + " |\n|---" + "|--:".repeat(versions.size()) + "|\n");
+        PASSED.keySet().stream()
+                .map(VersionsTable::row)
+                .distinct()
+                .forEach(row -> text.append("| ")
+                        .append(row)
+                        .append(" | ")
+                        .append(versions.stream()
+                                .map(version -> cell(row, version))
+                                .collect(Collectors.joining(" | ")))
+                        .append(" |\n"));
         Files.writeString(BuildTree.itTarget().resolve("versions.md"), text);
     }
 
@@ -49,7 +59,11 @@ final class VersionsTable implements AfterTestExecutionCallback, AfterAllCallbac
     }
 
     private static String cell(String row, String version) {
-        return PASSED.entrySet().stream().filter(one -> one.getKey().version().equals(version) && row(one.getKey()).equals(row))
-                .map(one -> one.getValue().toString()).findFirst().orElse("-");
+        return PASSED.entrySet().stream()
+                .filter(one -> one.getKey().version().equals(version)
+                        && row(one.getKey()).equals(row))
+                .map(one -> one.getValue().toString())
+                .findFirst()
+                .orElse("-");
     }
 }
