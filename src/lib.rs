@@ -27,12 +27,13 @@
 //! | call | progress |
 //! |---|---|
 //! | `track`, `touch`: key recorded within the last layer period | wait-free |
-//! | `contains`, `is_live`, `intern` of a known name | wait-free |
-//! | all others | lock-free |
+//! | `contains`, `is_live`, `wait_ms`, `intern` of a known name | wait-free |
+//! | all others, and each call that moves the engine's or its principal's time | lock-free |
 //!
-//! A thread that is stopped anywhere holds up no other. Two waits remain: the allocator may lock,
-//! and a call that needs memory waits up to a tenth of a second for it, while a reader still holds
-//! it or another thread makes the first layer of a period.
+//! A thread that is stopped anywhere holds up no other, except for two waits for memory. The
+//! allocator may lock, also when the last reader of an old value frees it. And a call that needs a
+//! layer can wait for a thread that makes it, or that still reads evicted ones. Each such wait ends
+//! after about a tenth of a second.
 //!
 //! Each thread that has used an engine makes it a little slower to admit a key, with a quota or
 //! without: see docs/engine.md.

@@ -33,7 +33,7 @@ impl Budget {
 
     /// Whether `bytes` fit once all readers of evicted layers are done.
     pub(crate) fn will_fit(&self, bytes: u64) -> bool {
-        // In this order, so that bytes which come free in between do not count as staying.
+        // An estimate: at worst, bytes that come free meanwhile cost one eviction too many.
         let leaving = self.leaving();
         self.used().saturating_sub(leaving).saturating_add(bytes) <= self.limit
     }

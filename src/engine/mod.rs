@@ -149,8 +149,7 @@ impl Engine {
 
     /// Decides about one key. Remembers an admitted key, and records a known one again when due.
     ///
-    /// Wait-free if the key was recorded within the last layer period, otherwise lock-free. A call
-    /// that needs a new layer may wait for memory, or for another thread that makes the layer.
+    /// Wait-free for most known keys, and otherwise lock-free: see [Progress](crate#progress).
     #[inline]
     pub fn track(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
         self.ask(id, key, Ask::Charge { source: None }, now_ms)
@@ -219,7 +218,7 @@ impl Engine {
     /// Returns the milliseconds until [`track`](Self::track) would admit a new key.
     ///
     /// 0 means at once, and `None` a stale handle. The result assumes that `ahead` other new keys
-    /// are admitted first, and that no more come. Nothing is charged or counted. Lock-free.
+    /// are admitted first, and that no more come. Nothing is charged or counted. Wait-free.
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
         self.registry.with(id, |principal| principal.gate.wait_ms(None, ahead, self.time.at(now_ms)))
