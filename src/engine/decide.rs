@@ -19,7 +19,7 @@ use crate::sync::{step, Ordering::Relaxed};
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Ask {
     Charge { source: Option<u64> },
-    Nothing,
+    Touch,
     Record,
 }
 
@@ -29,7 +29,7 @@ impl Engine {
         Lookup { key, hash: KeyHash::new(key, self.config.seed()), window: self.window(now_ms) }
     }
 
-    /// With [`Ask::Nothing`], Admitted only means that the key is new.
+    /// With [`Ask::Touch`], Admitted only means that the key is new.
     #[inline(always)]
     pub(super) fn ask(&self, id: PrincipalId, key: u64, ask: Ask, now_ms: u64) -> Decision {
         let (now_ms, number) = (self.time.advance(now_ms), self.registry.slot_of(id));
@@ -58,7 +58,7 @@ impl Engine {
             let found = old.keys.find(lookup);
             let next = match (&found, ask) {
                 (Found::Recent, _) => return Decision::Known,
-                (Found::Absent, Ask::Nothing) => return Decision::Admitted,
+                (Found::Absent, Ask::Touch) => return Decision::Admitted,
                 (Found::Absent, _) if needs_sources && old.sources.is_none() => {
                     drop(held);
                     self.add_sources(id, window.now_ms);

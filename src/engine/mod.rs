@@ -192,7 +192,7 @@ impl Engine {
     /// ```
     #[inline]
     pub fn touch(&self, id: PrincipalId, key: u64, now_ms: u64) -> Touch {
-        match self.ask(id, key, Ask::Nothing, now_ms) {
+        match self.ask(id, key, Ask::Touch, now_ms) {
             Decision::Known => Touch::Known,
             Decision::Stale => Touch::Stale,
             _ => Touch::New,

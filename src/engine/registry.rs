@@ -59,16 +59,11 @@ impl Registry {
         self.names.get(name, |&id| id)
     }
 
-    /// Adds a name and its principal. `None` if there is no slot, or `take` finds no memory.
-    pub(super) fn add(
-        &self,
-        name: &str,
-        now_ms: u64,
-        take: impl Fn() -> Option<Held>,
-    ) -> Option<PrincipalId> {
+    /// Adds a name and its principal. `None` if there is no slot, or `hold` finds no memory.
+    pub(super) fn add(&self, name: &str, at_ms: u64, hold: impl Fn() -> Option<Held>) -> Option<PrincipalId> {
         // The slot comes first. Without one, the reservation might evict layers for nothing.
         let number = self.free.pop()?;
-        let Some(held) = take() else {
+        let Some(memory) = hold() else {
             self.free.push(number);
             return None;
         };
@@ -76,9 +71,10 @@ impl Registry {
         // A slot number never has all its bits set, so no handle equals the overflow gate's.
         let id =
             PrincipalId(slot.generation.fetch_add(1, Relaxed).wrapping_add(1) << self.slot_bits | number);
+        let principal = Principal::new(id, Arc::clone(&name), memory, self.known.of(number as usize));
         // Stored before the map publishes its handle, so whoever finds the handle finds it.
-        slot.store(Some(Principal::new(id, Arc::clone(&name), held, self.known.of(number as usize))), now_ms);
-        let winner = self.names.update(&name, |held| Some(*held.unwrap_or(&id)));
+        slot.store(Some(principal), at_ms);
+        let winner = self.names.update(&name, |entry| Some(*entry.unwrap_or(&id)));
         if winner != Some(id) {
             // No sweep has taken it, because it is new, and no caller has its handle.
             slot.store(None, 0);
@@ -89,7 +85,7 @@ impl Registry {
 
     /// Removes the name of a principal that is gone, unless it has another handle by now.
     pub(super) fn forget(&self, name: &Arc<str>, id: PrincipalId) {
-        self.names.update(name, |held| held.copied().filter(|&held| held != id));
+        self.names.update(name, |entry| entry.copied().filter(|&entry| entry != id));
     }
 
     /// Frees the slot of a principal that a sweep has taken out.
