@@ -1,14 +1,13 @@
 //! Counts how many new keys each source of a principal brought recently.
 //!
-//! A fixed number of counters holds the heaviest sources (Space-Saving: Metwally, Agrawal and El
-//! Abbadi, 2005). A source without a counter takes over the lightest one and starts at one. A count
-//! falls to 1/e within a period. So at an even rate it is what the source brings in a period.
+//! A fixed number of counters holds the heaviest sources. A source without one takes over the
+//! lightest and starts at one. The lighter half loses what that counter had above 3/4 (after Misra
+//! and Gries, 1982). Otherwise sources that flood in turn would take one counter from each other.
 //!
 //! A counter holds its source, and the moment at which its count has fallen to one. At `now` the
-//! count is `exp((moment - now) / period)`. So a count decays without being touched.
+//! count is `exp((moment - now) / period)`. So it falls to 1/e in a period without being touched.
 
-/// Counters of one principal. If more sources than that are heavy, none keeps its counter, and
-/// nobody is held back.
+/// Counters of one principal. If more sources than that are heavy, nobody is held back.
 const COUNTERS: usize = 64;
 
 /// How many new keys a source brought recently.
@@ -61,13 +60,18 @@ impl Sources {
 
     /// The counters after one more key.
     pub(crate) fn with(&self, source: u64, period_ms: f64, now_ms: u64) -> Self {
-        let lightest =
-            || (0..COUNTERS).min_by(|&a, &b| self.counters[a].one_at.total_cmp(&self.counters[b].one_at));
-        let index = self.counters.iter().position(|counter| counter.source == source).or_else(lightest);
-        let one_at = self.since_first(now_ms) + period_ms * self.count(source, period_ms, now_ms).ln_1p();
-        let mut next = self.clone();
-        next.counters[index.expect("there are counters")] = Counter { source, one_at };
-        next
+        let (mut counters, now) = (self.counters, self.since_first(now_ms));
+        let index = counters.iter().position(|counter| counter.source == source).unwrap_or_else(|| {
+            counters.sort_unstable_by(|a, b| b.one_at.total_cmp(&a.one_at));
+            let lost = (counters[COUNTERS - 1].count(now, period_ms) - 0.75).max(0.0);
+            for it in &mut counters[COUNTERS / 2..] {
+                it.one_at = now + period_ms * (it.count(now, period_ms) - lost).ln();
+            }
+            COUNTERS - 1
+        });
+        let one_at = now + period_ms * self.count(source, period_ms, now_ms).ln_1p();
+        counters[index] = Counter { source, one_at };
+        Self { counters, ..*self }
     }
 
     /// The same counts, for a period that is `times` as long.

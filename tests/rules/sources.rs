@@ -276,6 +276,18 @@ fn neighbours_do_not_wait_for_rogue_addresses() {
     }
 }
 
+/// Each flooding source once took the counter of the one before it, so that none was counted.
+#[test]
+fn sources_that_flood_in_turn_are_held_back_when_quiet_ones_have_all_counters() {
+    for rogues in [2, 3, 16, 30] {
+        let mut tenant = Tenant::new(1000.0, 1.0, Limiter::TokenBucket);
+        // They brought 3 to 10 keys each.
+        assert!((0..64).all(|quiet| (0..3 + quiet / 8).all(|_| tenant.asks(1000 + quiet, 0))));
+        (0..10_000).for_each(|n| _ = tenant.asks(n % rogues, 0));
+        assert!((1000..1010).all(|quiet| tenant.asks(quiet, 0)), "{rogues} rogues");
+    }
+}
+
 #[test]
 fn a_quota_with_another_burst_leaves_the_counts_of_sources_as_they_are() {
     let mut tenant = Tenant::new(1000.0, 1.0, Limiter::TokenBucket);
