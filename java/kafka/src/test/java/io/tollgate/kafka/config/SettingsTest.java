@@ -234,13 +234,19 @@ class SettingsTest {
                     .filter(line -> line.startsWith("| `" + setting.key + "` |"))
                     .findFirst()
                     .orElse("");
-            String byDefault = setting.byDefault == null ? "" : setting.byDefault;
-            assertTrue(
-                    row.startsWith("| `" + setting.key + "` | " + byDefault),
-                    () -> byDefault + " is the default: " + row);
-            for (String word : setting.range().split("[^\\w.]+")) {
-                assertTrue(row.contains(word), () -> setting.key + " must be " + setting.range() + ": " + row);
+            String[] cells = row.split(" \\| ");
+            assertEquals(3, cells.length, setting.key);
+            if (setting.byDefault != null) {
+                assertEquals(setting.byDefault, cells[1].split(":")[0], setting.key);
             }
+            assertTrue(
+                    words(cells[2]).containsAll(words(setting.range())),
+                    () -> setting.key + " must be " + setting.range() + ": " + row);
         }
+    }
+
+    /** A point stays within a number, but not at the end of a sentence. */
+    private static List<String> words(String text) {
+        return List.of(text.split("(\\.(?!\\d)|[^\\w.])+"));
     }
 }
