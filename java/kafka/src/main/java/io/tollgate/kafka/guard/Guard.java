@@ -94,11 +94,20 @@ public final class Guard implements AutoCloseable {
         beans.attribute("Faults", faults::count);
         beans.attribute("Mode", () -> mode.get().word());
         this.scheduler = new Scheduler(this::addFault);
-        scheduler.every(settings.sweepMs(), this::sweep);
+        try {
+            start(context);
+        } catch (Throwable e) {
+            close();
+            throw e;
+        }
+    }
+
+    private void start(Context context) {
+        scheduler.every(context.settings().sweepMs(), this::sweep);
         scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(Clock.nowMs()));
         scheduler.every(ThrottleLog.TICK_MS, users::warnIfAddressesAreIgnored);
         liveQuotas.onRaise(new RaiseLog(context, quota, throttles)::raised);
-        liveQuotas.attach(engine, settings);
+        liveQuotas.attach(engine, context.settings());
         delayed.start();
         // Last, because operators take this bean as the sign that the broker is guarded.
         beans.addTotals(() -> engine.totals(Clock.nowMs()));

@@ -2,14 +2,19 @@ package io.tollgate.kafka.guard;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.Tollgate;
 import io.tollgate.kafka.broker.BrokerAdapter.Presence;
+import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.guard.FakePartitions.Request;
 import io.tollgate.kafka.log.Lines;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.Set;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.Test;
 
@@ -30,6 +35,22 @@ class GuardTest extends ProduceRig {
         assertEquals(1, total("Throttled"));
         assertEquals(1, total("Known"));
         assertTrue(broker.refusals.get(0) >= 1 && broker.refusals.get(0) <= 30_000, broker.refusals.toString());
+    }
+
+    @Test
+    void a_guard_that_fails_to_start_leaves_no_thread_behind() throws Exception {
+        guard(1, "enforce");
+        Settings settings = Settings.read(broker.properties);
+        Tollgate closed = settings.engine();
+        closed.close();
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        assertThrows(IllegalStateException.class, () -> new Guard(broker, closed, settings, new LiveQuotas()));
+        for (Thread thread : Thread.getAllStackTraces().keySet()) {
+            if (!before.contains(thread) && thread.getName().startsWith("tollgate-")) {
+                thread.join(30_000);
+                assertFalse(thread.isAlive(), thread.getName());
+            }
+        }
     }
 
     @Test
