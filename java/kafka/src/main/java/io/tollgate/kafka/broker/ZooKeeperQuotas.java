@@ -1,7 +1,8 @@
 package io.tollgate.kafka.broker;
 
-import io.tollgate.kafka.compat.ZooKeeperNames;
 import io.tollgate.kafka.config.LiveQuotas;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.Properties;
 import scala.Option;
 
@@ -21,10 +22,8 @@ public final class ZooKeeperQuotas {
         String value = ((Properties) quotas).getProperty(LiveQuotas.KEY);
         Double perHour = value == null ? null : Double.valueOf(value);
         Option<?> name = (Option<?>) user;
-        Option<?> client = (Option<?>) clientId;
-        if (client.isDefined()) {
-            live.ignore(
-                    "client ID " + decoded(client) + (name.isDefined() ? " of user " + decoded(name) : ""), perHour);
+        if (((Option<?>) clientId).isDefined()) {
+            live.ignore(describe(user, clientId), perHour);
         } else if (name.get().equals(DEFAULT)) {
             live.setDefault(perHour);
         } else {
@@ -32,7 +31,17 @@ public final class ZooKeeperQuotas {
         }
     }
 
+    /** Whose quotas these are, for the log. */
+    public static String describe(Object user, Object clientId) {
+        Option<?> name = (Option<?>) user;
+        Option<?> client = (Option<?>) clientId;
+        if (client.isEmpty()) {
+            return "user " + decoded(name);
+        }
+        return "client ID " + decoded(client) + (name.isDefined() ? " of user " + decoded(name) : "");
+    }
+
     private static String decoded(Option<?> name) {
-        return ZooKeeperNames.decode((String) name.get());
+        return URLDecoder.decode((String) name.get(), StandardCharsets.UTF_8);
     }
 }

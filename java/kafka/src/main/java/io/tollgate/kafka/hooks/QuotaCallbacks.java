@@ -94,13 +94,13 @@ public final class QuotaCallbacks {
      *
      * @param quotas all that the user now has
      */
-    public static void changed(Object quotaManagers, Object user, Object clientId, Object quotas) {
+    public static void changedInZooKeeper(Object quotaManagers, Object user, Object clientId, Object quotas) {
         try {
             if (!unsupported && !of(quotaManagers).isDisabled()) {
                 ZooKeeperQuotas.apply(user, clientId, quotas, of(quotaManagers));
             } else if (((Map<?, ?>) quotas).containsKey(LiveQuotas.KEY)) {
                 AgentLog.warn("Tollgate ignores a quota, because it does not guard this broker: " + LiveQuotas.KEY
-                        + " of " + user);
+                        + " of " + ZooKeeperQuotas.describe(user, clientId));
             }
         } catch (Throwable e) {
             AgentLog.error(

@@ -29,7 +29,7 @@ final class ZooKeeperQuotaHook implements Hook {
                 @Advice.Argument(0) Object user,
                 @Advice.Argument(1) Object clientId,
                 @Advice.Argument(2) Object quotas) {
-            QuotaCallbacks.changed(quotaManagers, user, clientId, quotas);
+            QuotaCallbacks.changedInZooKeeper(quotaManagers, user, clientId, quotas);
         }
     }
 

@@ -10,9 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.log.Lines;
 import java.io.IOException;
-import java.lang.reflect.Constructor;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
 import kafka.server.metadata.ClientIdEntity;
@@ -210,10 +207,14 @@ class QuotaHooksTest {
     @Test
     void with_zookeeper_the_agent_says_it_because_kafka_does_not() {
         QuotaCallbacks.of(managers).disable();
-        QuotaCallbacks.changed(managers, Option.apply("bob"), Option.empty(), Map.of("producer_byte_rate", "3"));
-        QuotaCallbacks.changed(managers, Option.apply("alice"), Option.empty(), Map.of("producer_ids_rate", "3"));
-        assertEquals(1, lines.soFar().size());
-        assertTrue(lines.soFar().get(0).matches("Tollgate ignores a quota.*alice.*"));
+        QuotaCallbacks.changedInZooKeeper(
+                managers, Option.apply("bob"), Option.empty(), Map.of("producer_byte_rate", "3"));
+        QuotaCallbacks.changedInZooKeeper(
+                managers, Option.apply("CN%3Dalice"), Option.empty(), Map.of("producer_ids_rate", "3"));
+        assertEquals(
+                List.of("Tollgate ignores a quota, because it does not guard this broker:"
+                        + " producer_ids_rate of user CN=alice"),
+                lines.soFar());
     }
 
     @Test
