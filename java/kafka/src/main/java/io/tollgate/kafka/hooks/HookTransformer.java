@@ -42,12 +42,17 @@ public final class HookTransformer implements ClassFileTransformer {
 
     HookTransformer() {}
 
-    public static void install(Instrumentation instrumentation) throws UnmodifiableClassException {
+    public static void install(Instrumentation instrumentation) {
         instrumentation.addTransformer(new HookTransformer(), true);
         // An agent that started earlier may have loaded some of Kafka's classes.
         for (Class<?> loaded : instrumentation.getAllLoadedClasses()) {
             if (OWNERS.contains(loaded.getName().replace('.', '/'))) {
-                instrumentation.retransformClasses(loaded);
+                try {
+                    instrumentation.retransformClasses(loaded);
+                } catch (UnmodifiableClassException | RuntimeException | LinkageError e) {
+                    HOOKED.put(loaded.getName(), false);
+                    hooksOf(loaded.getName()).get(0).onLeftOut(e.toString());
+                }
             }
         }
     }
@@ -58,8 +63,7 @@ public final class HookTransformer implements ClassFileTransformer {
             return null;
         }
         String owner = name.replace('/', '.');
-        List<Hook> hooks =
-                HOOKS.stream().filter(hook -> hook.owners().contains(owner)).toList();
+        List<Hook> hooks = hooksOf(owner);
         byte[] hooked = null;
         try {
             hooked = apply(hooks, new KafkaClassFile(owner, code, loader), redefined != null);
@@ -68,6 +72,10 @@ public final class HookTransformer implements ClassFileTransformer {
         }
         HOOKED.put(owner, hooked != null);
         return hooked;
+    }
+
+    private static List<Hook> hooksOf(String owner) {
+        return HOOKS.stream().filter(hook -> hook.owners().contains(owner)).toList();
     }
 
     /** @return null if no hook fits */

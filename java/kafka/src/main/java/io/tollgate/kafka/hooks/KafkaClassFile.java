@@ -39,6 +39,11 @@ final class KafkaClassFile {
         return type.getName();
     }
 
+    /** Whether this Kafka has another class. */
+    boolean kafkaHas(String name) {
+        return types.describe(name).isResolved();
+    }
+
     /** Found only on demand: the quota hooks also work in a Kafka of no known generation. */
     Generation generation() throws Hook.Unsupported {
         if (generation == null) {

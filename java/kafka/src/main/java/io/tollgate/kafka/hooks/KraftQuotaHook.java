@@ -38,6 +38,14 @@ final class KraftQuotaHook implements Hook {
         return List.of(KafkaQuotaChange.class);
     }
 
+    /** A hook whose class is never loaded cannot say itself that it is missing. */
+    @Override
+    public void onApplied(KafkaClassFile owner, boolean wasLoaded) {
+        if (!owner.kafkaHas(CompatibilityCheck.KAFKA_APIS)) {
+            new ProduceHook().onLeftOut(CompatibilityCheck.KAFKA_APIS + " is missing");
+        }
+    }
+
     @Override
     public void onLeftOut(String why) {
         AgentLog.error(

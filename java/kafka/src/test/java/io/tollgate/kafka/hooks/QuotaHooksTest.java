@@ -10,6 +10,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.log.Lines;
 import java.io.IOException;
+import java.lang.instrument.Instrumentation;
+import java.lang.instrument.UnmodifiableClassException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import kafka.server.metadata.ClientIdEntity;
@@ -273,6 +281,45 @@ class QuotaHooksTest {
                 List.of("Tollgate ignores the quota producer_ids_rate: unsupported Kafka version (" + MANAGER
                         + " is missing). producer.id.quota.default.rate applies to all users"),
                 lines.soFar());
+    }
+
+    /** No hook of KafkaApis runs then, so nothing else would say that the quota has no effect. */
+    @Test
+    void a_kafka_whose_request_handler_has_moved_is_reported() throws Exception {
+        ClassLoader without = new ClassLoader(KAFKA) {
+            @Override
+            public java.io.InputStream getResourceAsStream(String resource) {
+                return resource.equals("kafka/server/KafkaApis.class") ? null : super.getResourceAsStream(resource);
+            }
+        };
+        new HookTransformer().transform(without, MANAGER.replace('.', '/'), null, null, codeOf(MANAGER));
+        assertEquals(1, lines.soFar().size(), lines.soFar().toString());
+        assertTrue(lines.soFar().get(0).matches("Tollgate is disabled.*kafka.server.KafkaApis is missing.*"));
+        assertFalse(QuotaCallbacks.interceptChange(
+                managers, new UserEntity("alice"), "producer_ids_rate", Option.apply((Object) 3.0)));
+    }
+
+    @Test
+    void a_loaded_class_that_the_jvm_will_not_change_costs_only_its_own_hook() throws Exception {
+        List<String> tried = new ArrayList<>();
+        InvocationHandler jvm = (proxy, method, arguments) -> switch (method.getName()) {
+            case "getAllLoadedClasses" -> new Class<?>[] {Class.forName(CONTROLLER), Class.forName(CONFIG)};
+            case "retransformClasses" -> {
+                tried.add(((Class<?>[]) arguments[0])[0].getName());
+                if (tried.size() == 1) {
+                    throw new UnmodifiableClassException();
+                }
+                yield null;
+            }
+            default -> null;
+        };
+        HookTransformer.install(
+                (Instrumentation) Proxy.newProxyInstance(KAFKA, new Class<?>[] {Instrumentation.class}, jvm));
+        assertEquals(List.of(CONTROLLER, CONFIG), tried);
+        assertEquals(1, lines.soFar().size(), lines.soFar().toString());
+        assertTrue(
+                lines.soFar().get(0).startsWith("Tollgate cannot check values"),
+                lines.soFar().get(0));
     }
 
     @ParameterizedTest
