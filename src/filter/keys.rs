@@ -3,7 +3,7 @@
 //! | a principal with | new keys go to |
 //! |---|---|
 //! | up to 64 live keys | the exact set |
-//! | more, or a live layer | the newest layer; the exact set stays for reading until its keys have expired |
+//! | more, or a live layer | the newest layer; the exact set is still read until its keys expire |
 //!
 //! Expiry is by age, so it needs no write. A layer is live for a window W from its start. For one
 //! more period it is a ghost, in which only new keys are looked up. After that, the next change

@@ -1,8 +1,9 @@
 //! Counts how many new keys each source of a principal brought recently.
 //!
-//! A fixed number of counters holds the heaviest sources. A source without one takes over the
-//! lightest and starts at one. The lighter half loses what that counter had above 3/4 (after Misra
-//! and Gries, 1982). Otherwise sources that flood in turn would take one counter from each other.
+//! A fixed number of counters holds the heaviest sources. A new source takes over the lightest one.
+//! Sources that flood in turn must not take that counter from each other for ever. So the lighter
+//! half of the counts first falls, until the lightest is 3/4 (after Misra and Gries, 1982). That is
+//! less than the new source's one key, but enough to be listed.
 //!
 //! A counter holds its source, and the moment at which its count has fallen to one. At `now` the
 //! count is `exp((moment - now) / period)`. So it falls to 1/e in a period without being touched.

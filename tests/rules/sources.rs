@@ -276,7 +276,7 @@ fn neighbours_do_not_wait_for_rogue_addresses() {
     }
 }
 
-/// Each flooding source once took the counter of the one before it, so that none was counted.
+/// If each flooding source took the counter of the one before it, none would be counted.
 #[test]
 fn sources_that_flood_in_turn_are_held_back_when_quiet_ones_have_all_counters() {
     for rogues in [2, 3, 16, 30] {
