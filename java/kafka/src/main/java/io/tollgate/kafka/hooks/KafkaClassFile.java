@@ -39,7 +39,7 @@ final class KafkaClassFile {
         return type.getName();
     }
 
-    /** Whether this Kafka has another class. */
+    /** Whether this Kafka has a class of that name. Does not load it. */
     boolean kafkaHas(String name) {
         return types.describe(name).isResolved();
     }

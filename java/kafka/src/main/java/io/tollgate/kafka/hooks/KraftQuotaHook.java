@@ -38,7 +38,7 @@ final class KraftQuotaHook implements Hook {
         return List.of(KafkaQuotaChange.class);
     }
 
-    /** A hook whose class is never loaded cannot say itself that it is missing. */
+    /** If Kafka has renamed KafkaApis, ProduceHook never runs. So this hook logs that for it. */
     @Override
     public void onApplied(KafkaClassFile owner, boolean wasLoaded) {
         if (!owner.kafkaHas(CompatibilityCheck.KAFKA_APIS)) {

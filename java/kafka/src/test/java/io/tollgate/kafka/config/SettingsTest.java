@@ -245,7 +245,7 @@ class SettingsTest {
         }
     }
 
-    /** A point stays within a number, but not at the end of a sentence. */
+    /** Keeps a number such as 0.5 whole, and drops the full stop of a sentence. */
     private static List<String> words(String text) {
         return List.of(text.split("(\\.(?!\\d)|[^\\w.])+"));
     }
