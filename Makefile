@@ -181,7 +181,7 @@ CORE_IT := CrashIT DelayIT EachVersionIT FloodIT HostileClientIT LiveQuotasIT Tr
 # TEST=NAME runs a single class. Those with real brokers end in IT, and some need the tools of CI.
 test-java: engine-jni broker-jars $(if $(filter %IT,$(TEST)),cli) $(if $(filter %ExampleIT,$(TEST)),examples)
 ifdef TEST
-	@git ls-files --cached --others --error-unmatch '*/$(TEST).java' > /dev/null
+	@scripts/sources '$(TEST).java' | grep -q . || { echo 'There is no class $(TEST).' >&2; exit 1; }
 	scripts/maven verify $(ANY_TESTS) $(if $(filter %IT,$(TEST)),-Dtest=none -Dit.long=true -Dit.tools=true -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none)
 else
 	scripts/maven verify $(ANY_TESTS) '-Dit.test=$(CORE_IT:%=%$(comma))'

@@ -26,9 +26,6 @@ jobs:
         part: [lint lint-benches lint-clients lint-scripts docs, test-rust test-rust-long, test-c-all, loom, tsan, test-java, test-java-all KAFKA=generations, test-demo, test-compat]
     steps:
       - uses: actions/checkout@v5
-        with:
-          # scripts/format-java compares with an older commit.
-          fetch-depth: 0
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
