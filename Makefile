@@ -289,8 +289,10 @@ test-kafka-suite: engine-jni reports ## docs/kafka-suite.md: Kafka's own tests w
 	scripts/maven package -DskipTests -am -pl kafka
 	scripts/kafka-suite
 
-# Finished experiments. They run in the last commit that has their programs, and write its docs/.
-dispatch rates:
-	test -d target/experiments || git clone --quiet . target/experiments
-	git -C target/experiments checkout --quiet f1eaa35
-	$(MAKE) -C target/experiments $@
+# The tests behind docs/rates.md and docs/dispatch.md.
+rates: engine-jni
+	$(CARGO) test --locked --workspace --features jni --test rates --test vectors
+	scripts/maven verify -pl engine -Dtest=KafkaRateTest,KafkaTokenBucketTest
+
+dispatch:
+	$(CARGO) test --locked --workspace --features jni --test vectors
