@@ -42,7 +42,7 @@ jobs:
           if-no-files-found: ignore
 
   engine-on-macos:
-    runs-on: macos-14
+    runs-on: macos-26
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
