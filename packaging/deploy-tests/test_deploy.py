@@ -1,4 +1,4 @@
-"""Checks the files of examples/deploy and the agent's image, as docs/install.md uses them."""
+"""Checks the files of examples/deploy and the agent's image, as the pages on installing use them."""
 
 import json
 import os
@@ -49,7 +49,7 @@ class Deploy(unittest.TestCase):
         self.work = Path(temporary.name)
 
     def test_the_page_shows_the_files(self):
-        page = (ROOT / "docs/install.md").read_text()
+        page = (ROOT / "docs/install.md").read_text() + (ROOT / "docs/kubernetes.md").read_text()
         files = [file.read_text() for file in FILES.iterdir()]
         shown = re.findall(r"```(?:yaml|ini)\n(.*?)```", page, re.DOTALL)
         self.assertEqual(len(shown), 4)
