@@ -43,6 +43,7 @@ pub struct Config {
     max_throttle_ms: u32,
     max_principals: u32,
     max_memory_bytes: u64,
+    monotonic_clock: bool,
     seed: u64,
 }
 
@@ -112,6 +113,12 @@ impl Config {
         self.max_memory_bytes
     }
 
+    /// Returns `true` if the host has promised a monotonic clock.
+    #[must_use]
+    pub fn monotonic_clock(&self) -> bool {
+        self.monotonic_clock
+    }
+
     pub(crate) fn with_seed(self, seed: u64) -> Self {
         Self { seed, ..self }
     }
@@ -150,6 +157,7 @@ impl Default for ConfigBuilder {
             max_throttle_ms: 30_000,
             max_principals: 10_000,
             max_memory_bytes: 64 << 20,
+            monotonic_clock: false,
             seed: 0,
         };
         Self { config, seed: None }
@@ -212,6 +220,16 @@ impl ConfigBuilder {
     #[must_use]
     pub fn max_memory_bytes(mut self, max_memory_bytes: u64) -> Self {
         self.config.max_memory_bytes = max_memory_bytes;
+        self
+    }
+
+    /// Promises that all times come from a clock that is never set. Default: `false`.
+    ///
+    /// The engine then guesses nothing: any late time counts as the latest one, and any time ahead
+    /// as time that has passed. The clock may begin again at a [restore](crate::Engine::restore).
+    #[must_use]
+    pub fn monotonic_clock(mut self, is_monotonic: bool) -> Self {
+        self.config.monotonic_clock = is_monotonic;
         self
     }
 

@@ -73,8 +73,8 @@ pub struct Totals {
     pub evicted_layers: u64,
     /// Bytes that the whole engine holds now, never more than `max_memory_bytes`.
     pub memory_bytes: u64,
-    /// Calls with a wrong time: more than a year ahead (ignored), or behind for a second (the clock
-    /// was set back). If this grows, callers use different clocks or units.
+    /// Calls that were ignored as more than a year ahead, and corrections of the clock that the
+    /// engine has followed. If this grows, callers use different clocks or units.
     pub time_jumps: u64,
 }
 

@@ -258,12 +258,12 @@ struct Run {
     window_ms: u64,
     sure_ms: u64,
     given_ms: u64,
-    /// How far the engine's time is ahead of the host's, after the host's clock was set back.
-    lead_ms: u64,
-    behind_since: Option<u64>,
     now: u64,
     wrong: HashSet<(usize, u64)>,
 }
+
+/// A time may be so late. tests/rules/clock.rs has those that are later.
+const LATE_BOUND_MS: u64 = 600_000;
 
 const NAMES: [&str; 3] = ["alice", "bob", "carol"];
 
@@ -302,27 +302,15 @@ impl Run {
             window_ms,
             sure_ms: window_ms * u64::from(layers - 1) / u64::from(layers),
             given_ms: 0,
-            lead_ms: 0,
-            behind_since: None,
             now: 0,
             wrong: HashSet::new(),
             engine,
         }
     }
 
-    /// Time goes forward only. When calls are behind for a second, and none has the latest time,
-    /// the host's clock was set back, and time goes on from there.
+    /// Time goes forward only.
     fn advance(&mut self) {
-        let given = self.given_ms + self.lead_ms;
-        let since = self.behind_since.unwrap_or(u64::MAX);
-        if given > self.now {
-            (self.now, self.behind_since) = (given, None);
-        } else if self.now - given > 1000 && given < since {
-            self.behind_since = Some(given);
-        } else if self.now - given > 1000 && given >= since + 1000 {
-            self.lead_ms += self.now - since;
-            (self.now, self.behind_since) = (self.given_ms + self.lead_ms, None);
-        }
+        self.now = self.now.max(self.given_ms);
     }
 
     /// Before a call: brings the principal's handle and model up to date.
@@ -441,11 +429,11 @@ impl Run {
                 self.engine.sweep(self.given_ms);
             }
             Op::Forward(thousandths) => {
-                self.given_ms =
-                    self.given_ms.max(self.now - self.lead_ms) + self.window_ms * thousandths / 1000;
+                self.given_ms = self.given_ms.max(self.now) + self.window_ms * thousandths / 1000;
             }
             Op::Back(thousandths) => {
-                self.given_ms = self.given_ms.saturating_sub(self.window_ms * thousandths / 1000);
+                let earlier = self.given_ms.saturating_sub(self.window_ms * thousandths / 1000);
+                self.given_ms = earlier.max(self.now.saturating_sub(LATE_BOUND_MS));
             }
         }
     }

@@ -1,6 +1,6 @@
 //! The engine and its public calls.
 //!
-//! Each call first turns the host's time into the engine's own (time.rs). Then it finds the
+//! Each call first turns the host's time into the engine's own (time/). Then it finds the
 //! principal's slot by its handle (registry.rs), and decides (decide.rs). Each memory ordering has
 //! its reason beside it, and loom-tests/weaken.py names the model that fails without it.
 
@@ -34,8 +34,9 @@ pub use principal::PrincipalId;
 /// Decides for each principal whether a key is known, new and admitted, or over the quota.
 ///
 /// Any number of threads may call the methods at the same time. Times are milliseconds from any
-/// origin, and all calls must use the same clock. [`Totals::time_jumps`] counts times that cannot
-/// be right. The engine reads no clock and does no I/O.
+/// origin, and all calls must use the same clock. A time may be up to ten minutes late, and then
+/// counts as the latest one. [`Totals::time_jumps`] counts times that cannot be right. The engine
+/// reads no clock and does no I/O.
 ///
 /// Decisions never fail. If there is no room for a new principal or layer, the call is decided
 /// without it. If no layer can take a key, the engine does not remember it.
@@ -77,10 +78,6 @@ impl Engine {
     /// Creates an empty engine.
     #[must_use]
     pub fn new(config: Config) -> Self {
-        Self::with_time(config, EngineTime::new(0, 0))
-    }
-
-    fn with_time(config: Config, time: EngineTime) -> Self {
         let budget = Budget::new(config.max_memory_bytes());
         let reserve = |bytes| budget.reserve(bytes).expect("Config checks that the fixed part fits");
         let held = (reserve(0), reserve(Principal::bytes_for("", config.limiter())));
@@ -91,9 +88,9 @@ impl Engine {
             registry: Registry::new(&config, Principal::new(PrincipalId::OVERFLOW, "".into(), held, 0)),
             quotas: Quotas::new(&config),
             names_budget: Budget::new(budget.limit / 2),
+            time: EngineTime::new(config.monotonic_clock()).into(),
             config,
             budget,
-            time: time.into(),
             overflow_interns: AtomicU64::new(0),
             evicted_layers: AtomicU64::new(0),
             ignored_sources: AtomicU64::new(0),
@@ -315,7 +312,7 @@ impl Engine {
             overflow_interns: self.overflow_interns.load(Relaxed),
             evicted_layers: self.evicted_layers.load(Relaxed),
             memory_bytes: self.budget.used(),
-            time_jumps: self.time.jumps.load(Relaxed),
+            time_jumps: self.time.jumps(),
         }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Principals are saved one by one while calls go on, and restored as if their names were interned.
 
-use super::{time::EngineTime, Engine, Principal, PrincipalId};
+use super::{Engine, Principal, PrincipalId};
 use crate::snapshot::{Reader, Restored, SnapshotError, Writer};
 use crate::sync::Ordering::Relaxed;
 use crate::{config::Config, filter::Keys, memory::Budget, quota::gate::Gate};
@@ -41,9 +41,10 @@ impl Engine {
 
     fn read(config: Config, reader: &mut Reader<'_>, now_ms: u64) -> Option<(Self, Restored)> {
         let [seed, taken_ms] = reader.numbers()?;
-        let time = EngineTime::new(taken_ms, reader.number_since(3)?);
-        time.advance(now_ms);
-        let (engine, mut restored) = (Self::with_time(config.with_seed(seed), time), Restored::default());
+        let lead_ms = reader.number_since(3)?;
+        let engine = Self::new(config.with_seed(seed));
+        engine.time.resume(taken_ms, lead_ms, now_ms);
+        let mut restored = Restored::default();
         reader.list(|reader| engine.read_principal(reader, taken_ms, &mut restored))?;
         reader.rest.is_empty().then_some((engine, restored))
     }

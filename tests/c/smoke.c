@@ -496,7 +496,9 @@ static int wrong_times(void) {
     CHECK(kind(tollgate_track(engine, alice, 1, now * 1000000)) == TOLLGATE_KIND_KNOWN);
     CHECK(kind(tollgate_track(engine, alice, 2, now)) == TOLLGATE_KIND_THROTTLED);
     CHECK(kind(tollgate_track(engine, alice, 2, now + day)) == TOLLGATE_KIND_ADMITTED);
-    CHECK(kind(tollgate_track(engine, alice, 3, now)) == TOLLGATE_KIND_THROTTLED);
+    for (uint64_t minute = 0; minute < 10; minute++) {
+        CHECK(kind(tollgate_track(engine, alice, 3, now + minute * 60000)) == TOLLGATE_KIND_THROTTLED);
+    }
     CHECK(kind(tollgate_track(engine, alice, 3, now + HOUR)) == TOLLGATE_KIND_ADMITTED);
     CHECK(tollgate_read_totals(engine, now + 1000 * day, &totals) == TOLLGATE_STATUS_OK);
     CHECK(totals.time_jumps == 2);

@@ -285,20 +285,6 @@ fn a_time_that_is_behind_is_the_latest_time() {
     assert_eq!(engine.totals(0).time_jumps, 0);
 }
 
-/// A wall clock was a day ahead and is corrected. Ids expire and the quota refills at the pace of
-/// the corrected clock.
-#[test]
-fn a_clock_set_back_stops_neither_expiry_nor_refill() {
-    let engine = engine(builder().default_quota(quota(100.0, 1.0)));
-    let alice = engine.intern("alice", 25 * HOUR);
-    assert_eq!(admitted(&engine, alice, 0..200, 25 * HOUR), 100);
-    assert_eq!(admitted(&engine, alice, 200..400, HOUR), 0);
-    assert_eq!(admitted(&engine, alice, 400..600, HOUR + HOUR / 2), 50);
-    assert_eq!(engine.totals(HOUR).time_jumps, 1);
-    assert!(engine.contains(alice, 0, 2 * HOUR - 1));
-    assert!(!engine.contains(alice, 0, 2 * HOUR));
-}
-
 /// A host passes nanoseconds, or the largest number.
 #[test]
 fn a_time_more_than_a_year_ahead_is_ignored_and_counted() {
@@ -348,6 +334,7 @@ fn an_engine_that_begins_at_the_end_of_time_goes_on() {
     let engine = engine(builder().default_quota(quota(100.0, 1.0)));
     let alice = engine.intern("alice", u64::MAX);
     assert_eq!(admitted(&engine, alice, 0..200, HOUR), 100);
+    (1..=60).for_each(|second| assert_eq!(engine.track(alice, 0, HOUR + second * 1000), Decision::Known));
     assert_eq!(admitted(&engine, alice, 200..400, HOUR + HOUR / 2), 50);
     assert!(!engine.contains(alice, 0, 3 * HOUR));
 }

@@ -1,6 +1,7 @@
 //! What the engine promises, one test or more for each rule. docs/architecture.md lists the rules.
 
 mod bounds;
+mod clock;
 mod memory;
 mod quota;
 mod racing;

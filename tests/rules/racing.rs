@@ -108,17 +108,9 @@ fn a_name_interned_while_time_jumps_can_be_used() {
 
 /// Sweeps, interning and admissions race. An id that was admitted is there afterwards.
 ///
-/// This clock goes on by minutes while a thread waits for a processor. Two such threads in a row
-/// look like a clock that was set back, and the engine's time then jumps. Such a round is repeated.
+/// This clock goes on by minutes while a thread waits for a processor, so calls come very late.
 #[test]
 fn sweeping_loses_no_admitted_id() {
-    const ROUNDS: u64 = 50;
-    let forgotten = (0..ROUNDS).find_map(|_| race_with_sweeps());
-    assert_eq!(forgotten.expect("time jumped in each round: the test showed nothing"), 0);
-}
-
-/// Returns how many ids were forgotten at once, or `None` if the engine's time jumped.
-fn race_with_sweeps() -> Option<u64> {
     let engine = engine(builder().window_ms(1000).false_positive_rate(1e-6));
     let clock = AtomicU64::new(1);
     let dropped = AtomicU64::new(0);
@@ -155,7 +147,8 @@ fn race_with_sweeps() -> Option<u64> {
         forgotten = workers.into_iter().map(|worker| worker.join().unwrap()).sum();
     });
     assert!(dropped.into_inner() > 0, "no principal was dropped: the test showed nothing");
-    (engine.totals(0).time_jumps == 0).then_some(forgotten)
+    assert_eq!(forgotten, 0);
+    assert_eq!(engine.totals(0).time_jumps, 0);
 }
 
 /// Calls race with the drop of their principal, which takes along what they write. No id may be

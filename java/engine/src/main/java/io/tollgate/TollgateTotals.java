@@ -11,8 +11,8 @@ package io.tollgate;
  * @param evictedLayers Layers that were forgotten early to stay within {@code maxMemoryBytes}.
  *     Their keys count as new again.
  * @param memoryBytes Bytes that the whole engine holds now, never more than {@code maxMemoryBytes}.
- * @param timeJumps Calls with a wrong time: more than a year ahead (ignored), or behind for a
- *     second (the clock was set back). If this grows, callers use different clocks or units.
+ * @param timeJumps Calls that were ignored as more than a year ahead, and corrections of the clock
+ *     that the engine has followed. If this grows, callers use different clocks or units.
  */
 public record TollgateTotals(
         TollgateStats stats,

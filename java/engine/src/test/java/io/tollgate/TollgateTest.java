@@ -269,7 +269,9 @@ class TollgateTest {
             assertTrue(Decision.isKnown(gate.track(alice, 1, now * 1_000_000)));
             assertTrue(Decision.isThrottled(gate.track(alice, 2, now)));
             assertTrue(Decision.isAdmitted(gate.track(alice, 2, now + 24 * hour)));
-            assertTrue(Decision.isThrottled(gate.track(alice, 3, now)));
+            for (int minute = 0; minute < 10; minute++) {
+                assertTrue(Decision.isThrottled(gate.track(alice, 3, now + minute * 60_000)));
+            }
             assertTrue(Decision.isAdmitted(gate.track(alice, 3, now + hour)));
             assertEquals(2, gate.totals(now + 1000 * hour).timeJumps());
             assertTrue(Decision.isKnown(gate.track(alice, 3, now + hour)));

@@ -1,0 +1,133 @@
+//! Times that come late, and clocks that are wrong. No order of times hands out a token.
+
+use super::random::Random;
+use super::{admitted, builder, engine, quota, HOUR};
+use tollgate::{Decision, Engine, Limiter};
+
+const MINUTE: u64 = 60_000;
+const TODAY: u64 = 1_800_000_000_000;
+/// The bound that the docs state.
+const LATE_BOUND: u64 = 10 * MINUTE;
+
+/// How late the `n`th call is, at most `most`.
+type Lateness = fn(&mut Random, u64, u64) -> u64;
+
+const ORDERS: [(&str, Lateness); 4] = [
+    ("random", |random, _, most| random.below(most + 1)),
+    ("in time now and then", |_, n, most| if n % 700 == 0 { 0 } else { most }),
+    ("rising runs", |_, n, most| most - most * (n % 900) / 900),
+    ("either end", |random, _, most| random.below(2) * most),
+];
+
+/// A new key comes each second for three hours. At each moment, no more were admitted than the
+/// burst and the rate allow for the time that has really passed, and the first key is still known.
+fn flood_with_late_times(engine: &Engine, lateness: Lateness, most: u64, what: &str) {
+    let alice = engine.intern("alice", TODAY);
+    assert_eq!(engine.track(alice, 0, TODAY), Decision::Admitted);
+    let mut random = Random::new(most);
+    let mut count = 1;
+    for second in 1..3 * 3600 {
+        let passed = second * 1000;
+        let given = TODAY + passed - lateness(&mut random, second, most);
+        count += admitted(engine, alice, second..second + 1, given);
+        assert!(count <= 100 + 100 * passed / HOUR, "{what}: {count} after {second} s");
+        assert_eq!(engine.track(alice, 0, given), Decision::Known, "{what}, after {second} s");
+    }
+    assert!(count >= 200, "{what}: only {count} were admitted");
+    assert_eq!(engine.totals(TODAY).time_jumps, 0, "{what}");
+}
+
+#[test]
+fn no_order_of_times_within_the_bound_admits_more_than_the_quota() {
+    for limiter in [Limiter::TokenBucket, Limiter::Windowed] {
+        for most in [900, 5_000, 5 * MINUTE, LATE_BOUND] {
+            for (order, lateness) in ORDERS {
+                let engine = engine(builder().limiter(limiter).default_quota(quota(100.0, 1.0)));
+                flood_with_late_times(&engine, lateness, most, &format!("{limiter:?}, {order}, {most}"));
+            }
+        }
+    }
+}
+
+#[test]
+fn with_a_monotonic_clock_no_lateness_is_a_correction() {
+    for (order, lateness) in ORDERS {
+        let engine = engine(builder().monotonic_clock(true).default_quota(quota(100.0, 1.0)));
+        flood_with_late_times(&engine, lateness, HOUR / 2, order);
+    }
+}
+
+/// Alice has spent her quota. Returns what she gets after bob's calls at the given times.
+fn admitted_after(bobs_times: impl Iterator<Item = u64>) -> u64 {
+    let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+    let alice = engine.intern("alice", TODAY);
+    let bob = engine.intern("bob", TODAY);
+    assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
+    bobs_times.for_each(|now| _ = engine.track(bob, 1, now));
+    assert!(engine.contains(alice, 0, TODAY + 1), "a reader sees her key forgotten");
+    assert_eq!(engine.track(alice, 0, TODAY + 1), Decision::Known);
+    admitted(&engine, alice, 200..400, TODAY + 1)
+}
+
+#[test]
+fn late_calls_that_are_no_long_rising_run_change_nothing() {
+    let yesterday = TODAY - 24 * HOUR;
+    assert_eq!(admitted_after([yesterday, yesterday + 1000].into_iter()), 0, "two calls");
+    assert_eq!(admitted_after((0..4).map(|n| yesterday + n * HOUR)), 0, "few calls");
+    assert_eq!(admitted_after((0..240).map(|n| yesterday + n * 1000)), 0, "four minutes");
+    assert_eq!(admitted_after((0..600).map(|n| yesterday - n * MINUTE)), 0, "falling");
+    let interrupted = (0..600).map(|n| if n % 4 == 0 { TODAY } else { yesterday + n * MINUTE });
+    assert_eq!(admitted_after(interrupted), 0, "calls in time between them");
+}
+
+/// The engine can't tell these events from a clock that was set back, until today's come again.
+#[test]
+fn a_replay_of_old_events_hands_out_no_more_than_the_time_that_it_covers() {
+    let replay = (0..=360).map(|second| TODAY - 24 * HOUR + second * 1000);
+    assert!(admitted_after(replay) <= 10);
+}
+
+/// Keys expire and the quota refills at the pace of the corrected clock, also when that clock gets
+/// to where the wrong one was.
+#[test]
+fn a_clock_set_back_stops_neither_expiry_nor_refill() {
+    for jitter in [1, 20_000] {
+        let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+        let alice = engine.intern("alice", TODAY + 3 * HOUR);
+        assert_eq!(admitted(&engine, alice, 0..200, TODAY + 3 * HOUR), 100);
+        let mut random = Random::new(jitter);
+        for hour in 0..6 {
+            let admit = |second: u64| {
+                let now = TODAY + second * 1000 - random.below(jitter);
+                admitted(&engine, alice, 1000 + second..1001 + second, now)
+            };
+            let count: u64 = (hour * 3600..(hour + 1) * 3600).map(admit).sum();
+            assert!((97..=101).contains(&count), "{count} in hour {hour}");
+        }
+        assert!(!engine.contains(alice, 0, TODAY + 6 * HOUR));
+        assert_eq!(engine.totals(TODAY).time_jumps, 1);
+        // An idle time counts again.
+        assert_eq!(admitted(&engine, alice, 200..400, TODAY + 8 * HOUR), 100);
+    }
+}
+
+#[test]
+fn a_monotonic_clock_may_leap_ahead_by_years() {
+    let engine = engine(builder().monotonic_clock(true).default_quota(quota(100.0, 1.0)));
+    let alice = engine.intern("alice", HOUR);
+    assert_eq!(admitted(&engine, alice, 0..200, HOUR), 100);
+    assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
+    assert_eq!(engine.totals(TODAY).time_jumps, 0);
+}
+
+#[test]
+fn a_monotonic_clock_may_begin_again_at_a_restore() {
+    let config = || builder().monotonic_clock(true).default_quota(quota(100.0, 1.0));
+    let before = engine(config());
+    assert_eq!(admitted(&before, before.intern("alice", 50 * HOUR), 0..200, 50 * HOUR), 100);
+    let (engine, _) = Engine::restore(config().build().unwrap(), &before.snapshot(50 * HOUR), 0).unwrap();
+    let alice = engine.intern("alice", 0);
+    assert_eq!(admitted(&engine, alice, 0..200, 0), 0);
+    assert_eq!(admitted(&engine, alice, 200..400, HOUR / 2), 50);
+    assert!(!engine.contains(alice, 0, HOUR));
+}
