@@ -14,8 +14,6 @@ use crate::trace::Event;
 const MOST_SETTINGS: usize = 64;
 /// The least time between two sweeps. With short windows, one per layer would take long.
 const SWEEP_EVERY_MS: u64 = 60_000;
-/// A year.
-const LONGEST_STEP_MS: u64 = 365 * 24 * 3_600_000;
 /// More than any engine uses, so that the report shows what a setting really needs.
 const ENGINE_BYTES: u64 = 1 << 40;
 /// Fixed, so that the same trace always gives the same report.
@@ -51,6 +49,8 @@ impl Setting {
             .default_quota(self.rate_per_hour.map(|_| quota))
             .max_principals(principals)
             .max_memory_bytes(ENGINE_BYTES)
+            // A trace is in order, and may have a gap of years.
+            .monotonic_clock(true)
             .seed(SEED)
             .build()
     }
@@ -195,10 +195,6 @@ impl Trial {
         seen: &mut Seen,
         bit: u64,
     ) {
-        // The engine would take a longer step for a mistake, but a trace may have a gap.
-        while self.swept_ms > 0 && now_ms - self.swept_ms > LONGEST_STEP_MS {
-            self.sweep(self.swept_ms + LONGEST_STEP_MS);
-        }
         if now_ms - self.swept_ms >= self.period_ms.max(SWEEP_EVERY_MS) {
             self.sweep(now_ms);
         }
