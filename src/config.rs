@@ -4,7 +4,7 @@
 //! same text on.
 
 use crate::error::{within, ConfigError, Double};
-use crate::quota::{Limiter, Quota, Terms};
+use crate::quota::{Limiter, LimiterConfig, Quota};
 
 pub const MIN_WINDOW_MS: u64 = 1_000;
 pub const MAX_WINDOW_MS: u64 = 30 * 24 * 3_600_000;
@@ -91,8 +91,8 @@ impl Config {
         self.limiter
     }
 
-    pub(crate) fn terms(&self) -> Terms {
-        Terms { limiter: self.limiter, window_ms: self.window_ms }
+    pub(crate) fn limiter_config(&self) -> LimiterConfig {
+        LimiterConfig { limiter: self.limiter, window_ms: self.window_ms }
     }
 
     /// Returns the longest retry time that a caller is told, in milliseconds.

@@ -80,7 +80,7 @@ impl Drop for Reservation {
 }
 
 /// The bytes of a name: in the part of the memory that names may take, and in all of it.
-pub(crate) type Held = (Reservation, Reservation);
+pub(crate) type NameMemory = (Reservation, Reservation);
 
 #[cfg(test)]
 mod tests {

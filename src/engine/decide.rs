@@ -7,10 +7,10 @@
 //!
 //! So to admit a key and to charge it are one atomic step. A thread that is stopped in between
 //! holds up nobody: either its swap has not come, and nothing is charged; or it has, and the value
-//! holds all that others need. What takes memory comes before, with a swap of its own (room.rs).
+//! holds all that others need. What takes memory comes before, with a swap of its own (growth.rs).
 
 use super::slot::{Loaded, Slot};
-use super::{retry::retry_after, room::Growth, Engine, Principal, PrincipalId};
+use super::{growth::Growth, retry::retry_after, Engine, Principal, PrincipalId};
 use crate::decision::Decision;
 use crate::filter::{Found, KeyHash, Lookup};
 use crate::sync::{step, Ordering::Relaxed};
@@ -68,7 +68,7 @@ impl Engine {
                 (Found::Absent, Ask::Charge { source }) => match old.charged(source, lookup) {
                     Ok(next) => next,
                     Err(refused) => {
-                        old.life.throttled.fetch_add(1, Relaxed);
+                        old.shared.throttled.fetch_add(1, Relaxed);
                         let (spread, most_ms) = (lookup.hash.spread(), self.config.max_throttle_ms());
                         return Decision::Throttled { retry_after_ms: retry_after(refused, spread, most_ms) };
                     }
@@ -97,7 +97,7 @@ impl Engine {
                 if !is_charged {
                     return re_recorded(old, &found);
                 }
-                old.life.rate.record(window.now_ms, window.window_ms);
+                old.shared.rate.record(window.now_ms, window.window_ms);
                 return Decision::Admitted;
             }
             held = slot.load();
@@ -108,7 +108,7 @@ impl Engine {
 
 /// Counts a key that was recorded uncharged. `found` is its older record.
 fn re_recorded(principal: &Principal, found: &Found<'_>) -> Decision {
-    principal.life.re_recorded.fetch_add(1, Relaxed);
+    principal.shared.re_recorded.fetch_add(1, Relaxed);
     if let Found::Older(Some(layer)) = found {
         layer.info.moved.fetch_add(1, Relaxed);
     }

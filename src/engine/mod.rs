@@ -16,6 +16,7 @@ use {decide::Ask, principal::Principal, quotas::Quotas, registry::Registry, time
 
 mod decide;
 mod free;
+mod growth;
 mod known;
 mod names;
 mod principal;
@@ -23,7 +24,6 @@ mod quotas;
 mod registry;
 mod restore;
 mod retry;
-mod room;
 mod slot;
 #[cfg(all(test, not(tollgate_loom)))]
 pub(crate) mod stopped;
@@ -64,7 +64,7 @@ pub struct Engine {
 }
 
 /// One layer takes at most an eighth of the memory.
-const LARGEST_LAYER: u64 = 8;
+const LARGEST_LAYER_DIVISOR: u64 = 8;
 
 const LASTING: usize = 4;
 type LastingCounts = [AtomicU64; LASTING];
@@ -84,7 +84,11 @@ impl Engine {
         let engine = Self {
             _fixed: reserve(BYTES_PER_ENGINE + u64::from(config.max_principals()) * BYTES_PER_PRINCIPAL_SLOT),
             period_ms: config.layer_period_ms(),
-            sizing: Sizing::new(config.false_positive_rate(), config.layers(), budget.limit / LARGEST_LAYER),
+            sizing: Sizing::new(
+                config.false_positive_rate(),
+                config.layers(),
+                budget.limit / LARGEST_LAYER_DIVISOR,
+            ),
             registry: Registry::new(&config, Principal::new(PrincipalId::OVERFLOW, "".into(), held, 0)),
             quotas: Quotas::new(&config),
             names_budget: Budget::new(budget.limit / 2),
@@ -319,11 +323,11 @@ impl Engine {
     /// Returns the name of a principal, or `None` for a stale handle.
     #[must_use]
     pub fn name(&self, id: PrincipalId) -> Option<Arc<str>> {
-        self.registry.with(id, |principal| Arc::clone(&principal.life.name))
+        self.registry.with(id, |principal| Arc::clone(&principal.shared.name))
     }
 
     /// Calls `visit` with the handle and name of each principal, except the overflow gate.
     pub fn for_each_principal(&self, mut visit: impl FnMut(PrincipalId, &str)) {
-        self.registry.principals().filter(|it| it.is_listed()).for_each(|it| visit(it.id, &it.life.name));
+        self.registry.principals().filter(|it| it.is_listed()).for_each(|it| visit(it.id, &it.shared.name));
     }
 }

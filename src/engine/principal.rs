@@ -1,13 +1,13 @@
 //! One owner of keys at one moment: what it remembers, its quota, and its counts of new keys.
 //!
 //! All that decides about a new key stands in this value. It never changes; src/engine/slot.rs
-//! replaces it as a whole. What changes with nearly every call stands beside it, in [`Life`].
+//! replaces it as a whole. What changes with nearly every call stands beside it, in [`Shared`].
 
 use crate::filter::{Keys, Lookup, SmallSet, Window};
 use crate::quota::gate::{Gate, Refused};
 use crate::quota::{sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
-use crate::{memory::Held, rate::Sliding, stats::Stats};
+use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
 
 /// The handle of a principal, as a number that a host can keep.
 ///
@@ -43,9 +43,9 @@ impl PrincipalId {
 }
 
 /// What all values of a principal share.
-pub(crate) struct Life {
+pub(crate) struct Shared {
     pub(crate) name: Arc<str>,
-    held: Held,
+    held: NameMemory,
     /// The slot's Known count when this principal moved in.
     known_before: u64,
     pub(crate) throttled: AtomicU64,
@@ -54,9 +54,9 @@ pub(crate) struct Life {
 }
 
 /// The counts of the sources, and their memory, which all later counts share.
-type HeldSources = (Sources, Arc<Held>);
+type HeldSources = (Sources, Arc<NameMemory>);
 /// With the counts of two `Arc`s.
-pub(crate) const SOURCES_BYTES: u64 = size_of::<(HeldSources, Held, [usize; 4])>() as u64;
+pub(crate) const SOURCES_BYTES: u64 = size_of::<(HeldSources, NameMemory, [usize; 4])>() as u64;
 
 #[derive(Clone)]
 pub(crate) struct Principal {
@@ -70,7 +70,7 @@ pub(crate) struct Principal {
     pub(crate) sources: Option<Arc<HeldSources>>,
     pub(crate) admitted: u64,
     pub(crate) ghost_hits: u64,
-    pub(crate) life: Arc<Life>,
+    pub(crate) shared: Arc<Shared>,
 }
 
 impl Principal {
@@ -79,13 +79,17 @@ impl Principal {
         /// Its place in the map of names, and the counts of three `Arc`s.
         const PLACE: u64 = 56 + 48;
         let samples = if limiter == Limiter::Windowed { SAMPLES_BYTES } else { 0 };
-        (size_of::<Self>() + size_of::<Life>()) as u64 + PLACE + SmallSet::BYTES + samples + name.len() as u64
+        (size_of::<Self>() + size_of::<Shared>()) as u64
+            + PLACE
+            + SmallSet::BYTES
+            + samples
+            + name.len() as u64
     }
 
-    pub(crate) fn new(id: PrincipalId, name: Arc<str>, held: Held, known_before: u64) -> Self {
+    pub(crate) fn new(id: PrincipalId, name: Arc<str>, held: NameMemory, known_before: u64) -> Self {
         let (throttled, re_recorded, rate, gate) = Default::default();
-        let life = Arc::new(Life { name, held, known_before, throttled, re_recorded, rate });
-        Self { id, is_new: true, keys: Keys::new(), gate, sources: None, admitted: 0, ghost_hits: 0, life }
+        let shared = Arc::new(Shared { name, held, known_before, throttled, re_recorded, rate });
+        Self { id, is_new: true, keys: Keys::new(), gate, sources: None, admitted: 0, ghost_hits: 0, shared }
     }
 
     pub(crate) fn with(&self, keys: Keys) -> Self {
@@ -116,13 +120,13 @@ impl Principal {
     pub(crate) fn stats(&self, known: u64, window: Window, seed: u64) -> Stats {
         let sources_bytes = if self.sources.is_some() { SOURCES_BYTES } else { 0 };
         Stats {
-            known: known.wrapping_sub(self.life.known_before),
+            known: known.wrapping_sub(self.shared.known_before),
             admitted: self.admitted,
-            throttled: self.life.throttled.load(Relaxed),
-            re_recorded: self.life.re_recorded.load(Relaxed),
+            throttled: self.shared.throttled.load(Relaxed),
+            re_recorded: self.shared.re_recorded.load(Relaxed),
             ghost_hits: self.ghost_hits,
-            bytes: self.keys.layer_bytes() + self.life.held.1.bytes() + sources_bytes,
-            rate_per_hour: self.life.rate.per_hour(window.now_ms, window.window_ms),
+            bytes: self.keys.layer_bytes() + self.shared.held.1.bytes() + sources_bytes,
+            rate_per_hour: self.shared.rate.per_hour(window.now_ms, window.window_ms),
             tokens: self.gate.tokens(window.now_ms).unwrap_or(f64::NAN),
             quota_per_hour: self.gate.quota.map_or(f64::NAN, |quota| quota.rate_per_hour()),
             ..self.keys.stats(window, seed)

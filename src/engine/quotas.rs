@@ -6,7 +6,7 @@
 
 use super::names::Names;
 use super::{Engine, Principal, PrincipalId};
-use crate::memory::{Budget, Held, Reservation};
+use crate::memory::{Budget, NameMemory, Reservation};
 use crate::sync::{fence, Arc, Ordering::SeqCst, Swap};
 use crate::{config::Config, error::ConfigError, quota::Quota};
 
@@ -14,7 +14,7 @@ use crate::{config::Config, error::ConfigError, quota::Quota};
 const BYTES_PER_OWN_QUOTA: u64 = 256;
 
 /// A name's quota, and its place and memory, which all later quotas of the name share.
-type OwnQuota = (Option<Quota>, Arc<(Reservation, Held)>);
+type OwnQuota = (Option<Quota>, Arc<(Reservation, NameMemory)>);
 
 pub(super) struct Quotas {
     default: Swap<Quota>,
@@ -92,9 +92,9 @@ impl Engine {
     /// that quota. So a thread that has read an older quota fails with its swap.
     fn with_quota(&self, old: &Principal) -> Principal {
         let own =
-            self.quotas.own.get(&old.life.name, |own| own.0).filter(|_| old.id != PrincipalId::OVERFLOW);
+            self.quotas.own.get(&old.shared.name, |own| own.0).filter(|_| old.id != PrincipalId::OVERFLOW);
         let quota = own.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());
-        let (terms, now_ms) = (self.config.terms(), self.time.latest_ms());
+        let (terms, now_ms) = (self.config.limiter_config(), self.time.latest_ms());
         let gate = old.gate.changed(quota, own.is_some(), terms, now_ms);
         let times = gate.period_ms(terms.window_ms) / old.gate.period_ms(terms.window_ms);
         let sources = old.sources.as_ref().map(|it| Arc::new((it.0.stretched(times, now_ms), it.1.clone())));

@@ -11,7 +11,7 @@
 
 use super::{free::FreeSlots, known::KnownCounts, names::Names, slot::Slot, Principal, PrincipalId};
 use crate::sync::{Arc, Ordering::Relaxed};
-use crate::{config::Config, memory::Held};
+use crate::{config::Config, memory::NameMemory};
 
 pub(super) struct Registry {
     /// One for each principal, and the last for the overflow gate.
@@ -60,7 +60,12 @@ impl Registry {
     }
 
     /// Adds a name and its principal. `None` if there is no slot, or `hold` finds no memory.
-    pub(super) fn add(&self, name: &str, at_ms: u64, hold: impl Fn() -> Option<Held>) -> Option<PrincipalId> {
+    pub(super) fn add(
+        &self,
+        name: &str,
+        at_ms: u64,
+        hold: impl Fn() -> Option<NameMemory>,
+    ) -> Option<PrincipalId> {
         // The slot comes first. Without one, the reservation might evict layers for nothing.
         let number = self.free.pop()?;
         let Some(memory) = hold() else {
@@ -90,7 +95,7 @@ impl Registry {
 
     /// Frees the slot of a principal that a sweep has taken out.
     pub(super) fn free(&self, principal: &Principal) {
-        self.forget(&principal.life.name, principal.id);
+        self.forget(&principal.shared.name, principal.id);
         self.free.push(self.slot_of(principal.id) as u32);
     }
 }

@@ -72,8 +72,8 @@ impl Engine {
         restored.principals += u64::from(!is_overflow);
         let (slot, empty) = (self.registry.slot_of(id), self.registry.with(id, Principal::clone)?);
         self.registry.known.restore(slot, known);
-        empty.life.throttled.store(throttled, Relaxed);
-        empty.life.re_recorded.store(re_recorded, Relaxed);
+        empty.shared.throttled.store(throttled, Relaxed);
+        empty.shared.re_recorded.store(re_recorded, Relaxed);
         let principal = Principal { keys, gate, admitted, ghost_hits, ..empty };
         self.registry.slots[slot].store(Some(principal), last_call_ms);
         self.apply_quota(id);
@@ -94,7 +94,7 @@ impl Engine {
         writer.list(self.registry.principals().filter(|principal| !principal.is_new), |writer, principal| {
             let slot = self.registry.slot_of(principal.id);
             let stats = principal.stats(self.registry.known.of(slot), window, seed);
-            writer.list(principal.life.name.bytes(), |writer, byte| writer.0.push(byte));
+            writer.list(principal.shared.name.bytes(), |writer, byte| writer.0.push(byte));
             writer.0.push((principal.id == PrincipalId::OVERFLOW).into());
             writer.numbers([self.registry.slots[slot].last_call_ms.load(Relaxed), stats.known]);
             writer.numbers([stats.admitted, stats.throttled, stats.re_recorded, stats.ghost_hits]);

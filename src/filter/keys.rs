@@ -101,7 +101,7 @@ impl Keys {
 
     /// Whether an absent key expired less than a period ago. If so, it was forgotten too soon.
     pub(crate) fn is_ghost(&self, Lookup { key, hash, window }: Lookup) -> bool {
-        let is_ghost = |start_ms| window.is_of_use(start_ms) && !window.is_live(start_ms);
+        let is_ghost = |start_ms| window.is_retained(start_ms) && !window.is_live(start_ms);
         self.layers.iter().any(|layer| is_ghost(layer.start_ms) && layer.contains(hash))
             || self.small.recorded_ms(key).is_some_and(is_ghost)
     }
@@ -152,12 +152,12 @@ impl Keys {
     }
 
     fn uses_small(&self, window: Window) -> bool {
-        self.small.entries().any(|(_, recorded_ms)| window.is_of_use(recorded_ms))
+        self.small.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms))
     }
 
     /// How many of the oldest layers are past their ghost period.
     pub(crate) fn expired(&self, window: Window) -> usize {
-        self.layers.iter().skip_while(|layer| window.is_of_use(layer.start_ms)).count()
+        self.layers.iter().skip_while(|layer| window.is_retained(layer.start_ms)).count()
     }
 
     /// Without the layers and the exact set that are past their ghost period.
@@ -208,8 +208,9 @@ impl Keys {
         // A forged snapshot may hold more entries than a set, and loses them.
         let with =
             |set: SmallSet, [key, now_ms]: [_; 2]| set.with(key, Window { now_ms, ..window }).unwrap_or(set);
-        let small = small.into_iter().filter(|entry| window.is_of_use(entry[1])).fold(SmallSet::EMPTY, with);
-        let of_use = saved.iter().rev().take_while(|(start_ms, ..)| window.is_of_use(*start_ms));
+        let small =
+            small.into_iter().filter(|entry| window.is_retained(entry[1])).fold(SmallSet::EMPTY, with);
+        let of_use = saved.iter().rev().take_while(|(start_ms, ..)| window.is_retained(*start_ms));
         let layers = of_use.map_while(|(_, bytes, make)| budget.reserve(*bytes).map(make)).collect();
         Some((Self { layers, small: Arc::new(small), pending: None }, saved.len()))
     }

@@ -42,7 +42,7 @@ impl SmallSet {
         // An entry that can still show a ghost is used last.
         let index = self
             .index_of(key)
-            .or(oldest.filter(|&index| !window.is_of_use(self.recorded_ms[index])))
+            .or(oldest.filter(|&index| !window.is_retained(self.recorded_ms[index])))
             .or((self.used < SMALL_CAPACITY).then_some(self.used))
             .or(oldest.filter(|&index| !window.is_live(self.recorded_ms[index])))?;
         let mut next = self.clone();

@@ -20,7 +20,7 @@ impl Window {
     }
 
     /// Live, or a ghost: expired less than a layer period ago.
-    pub(crate) fn is_of_use(self, start_ms: u64) -> bool {
+    pub(crate) fn is_retained(self, start_ms: u64) -> bool {
         self.now_ms.saturating_sub(start_ms) < self.window_ms + self.period_ms
     }
 }

@@ -15,13 +15,13 @@
 
 use super::bucket::Refill;
 use super::shared_bucket::{Level, SharedBucket};
-use super::terms::{Limiter, Quota, Terms};
+use super::terms::{Limiter, LimiterConfig, Quota};
 use super::windowed_limiter::{SampleCount, Span, WindowedLimiter};
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
 
 /// What a limiter had left when a snapshot was taken.
-struct Left {
+struct SavedBalance {
     since_ms: u64,
     /// Until then, it counts for the first quota that the host sets for the name.
     until_ms: u64,
@@ -30,7 +30,8 @@ struct Left {
     taken: Vec<SampleCount>,
 }
 
-const FULL: Left = Left { since_ms: 0, until_ms: u64::MAX, level: Level::FULL, taken: Vec::new() };
+const FULL: SavedBalance =
+    SavedBalance { since_ms: 0, until_ms: u64::MAX, level: Level::FULL, taken: Vec::new() };
 
 /// The limiter of one quota.
 #[derive(Clone)]
@@ -39,22 +40,22 @@ enum Meter {
     Window(WindowedLimiter),
 }
 
-fn refill(quota: Quota, terms: Terms) -> Refill {
-    Refill::new(quota.rate_per_hour(), quota.capacity(terms.window_ms))
+fn refill(quota: Quota, config: LimiterConfig) -> Refill {
+    Refill::new(quota.rate_per_hour(), quota.capacity(config.window_ms))
 }
 
-fn span(quota: Quota, terms: Terms) -> Span {
-    Span::new(quota.rate_per_hour(), quota.capacity(terms.window_ms))
+fn span(quota: Quota, config: LimiterConfig) -> Span {
+    Span::new(quota.rate_per_hour(), quota.capacity(config.window_ms))
 }
 
 impl Meter {
-    fn with(quota: Quota, terms: Terms, left: &Left) -> Self {
-        match terms.limiter {
+    fn with(quota: Quota, config: LimiterConfig, left: &SavedBalance) -> Self {
+        match config.limiter {
             Limiter::TokenBucket => {
-                Self::Bucket(SharedBucket::holding(refill(quota, terms), left.level, left.since_ms))
+                Self::Bucket(SharedBucket::holding(refill(quota, config), left.level, left.since_ms))
             }
             Limiter::Windowed => {
-                let span = span(quota, terms);
+                let span = span(quota, config);
                 // What a bucket had spent becomes one sample, as if all of it had come last.
                 let count = span.limit.saturating_sub(left.level.bucket as u32);
                 let spent = [SampleCount { last_ms: left.since_ms, count }];
@@ -65,12 +66,12 @@ impl Meter {
     }
 
     /// The limiter of the next quota, with what this one has left.
-    fn next(&self, quota: Quota, terms: Terms, now_ms: u64) -> Self {
+    fn next(&self, quota: Quota, config: LimiterConfig, now_ms: u64) -> Self {
         match self {
             Self::Bucket(bucket) => {
-                Self::Bucket(SharedBucket::holding(refill(quota, terms), bucket.level(now_ms), now_ms))
+                Self::Bucket(SharedBucket::holding(refill(quota, config), bucket.level(now_ms), now_ms))
             }
-            Self::Window(window) => Self::Window(window.next(span(quota, terms))),
+            Self::Window(window) => Self::Window(window.next(span(quota, config))),
         }
     }
 
@@ -95,7 +96,7 @@ pub(crate) struct Gate {
     pub(crate) quota: Option<Quota>,
     /// Counts against the quota. Without one, it is the limiter of the last quota, if any.
     meter: Option<Meter>,
-    restored: Option<Arc<Left>>,
+    restored: Option<Arc<SavedBalance>>,
     /// Tokens that were charged, modulo 2^32. Only used after a restore.
     charged: u32,
 }
@@ -109,7 +110,7 @@ impl Gate {
             // Nothing was taken after the snapshot, whatever it says.
             Some(SampleCount { last_ms: last_ms.min(since_ms), count: count.min(u32::MAX.into()) as u32 })
         })?;
-        let left = Left { since_ms, until_ms, level: Level { bucket, reserve }, taken };
+        let left = SavedBalance { since_ms, until_ms, level: Level { bucket, reserve }, taken };
         Some(Self { restored: bucket.is_finite().then(|| Arc::new(left)), ..Self::default() })
     }
 
@@ -145,25 +146,38 @@ impl Gate {
     }
 
     /// The gate with another quota. `is_own` if that was set for its name.
-    pub(crate) fn changed(&self, quota: Option<Quota>, is_own: bool, terms: Terms, now_ms: u64) -> Self {
+    pub(crate) fn changed(
+        &self,
+        quota: Option<Quota>,
+        is_own: bool,
+        config: LimiterConfig,
+        now_ms: u64,
+    ) -> Self {
         let Some(new) = quota else { return Self { quota, ..self.clone() } };
         let meter = match (&self.meter, self.restored.as_deref()) {
             (Some(meter), Some(restored)) if is_own && now_ms < restored.until_ms => {
-                self.corrected(meter.next(new, terms, now_ms), restored, new, terms, now_ms)
+                self.corrected(meter.next(new, config, now_ms), restored, new, config, now_ms)
             }
             (Some(meter), _) if self.quota == quota => meter.clone(),
-            (Some(meter), _) => meter.next(new, terms, now_ms),
-            (None, Some(restored)) => Meter::with(new, terms, restored),
-            (None, None) => Meter::with(new, terms, &Left { since_ms: now_ms, ..FULL }),
+            (Some(meter), _) => meter.next(new, config, now_ms),
+            (None, Some(restored)) => Meter::with(new, config, restored),
+            (None, None) => Meter::with(new, config, &SavedBalance { since_ms: now_ms, ..FULL }),
         };
         Self { quota, meter: Some(meter), restored: self.restored.clone().filter(|_| !is_own), ..*self }
     }
 
     /// The limiter of the first quota that is set for the name after a restore. `next` is made from
     /// what the limiter in force has left.
-    fn corrected(&self, next: Meter, restored: &Left, quota: Quota, terms: Terms, now_ms: u64) -> Meter {
+    fn corrected(
+        &self,
+        next: Meter,
+        restored: &SavedBalance,
+        quota: Quota,
+        config: LimiterConfig,
+        now_ms: u64,
+    ) -> Meter {
         // As if the quota had been in force since the snapshot, without a charge.
-        let before = Meter::with(quota, terms, restored);
+        let before = Meter::with(quota, config, restored);
         match (next, &before) {
             // A smaller default quota has cut the tokens.
             (Meter::Bucket(bucket), _) => {
@@ -220,8 +234,8 @@ mod tests {
     use super::*;
 
     const HOUR: u64 = 3_600_000;
-    const BUCKET: Terms = Terms { limiter: Limiter::TokenBucket, window_ms: HOUR };
-    const WINDOWED: Terms = Terms { limiter: Limiter::Windowed, window_ms: HOUR };
+    const BUCKET: LimiterConfig = LimiterConfig { limiter: Limiter::TokenBucket, window_ms: HOUR };
+    const WINDOWED: LimiterConfig = LimiterConfig { limiter: Limiter::Windowed, window_ms: HOUR };
 
     fn quota(rate: f64, burst: f64) -> Option<Quota> {
         Some(Quota::per_hour(rate, burst).unwrap())
@@ -229,12 +243,12 @@ mod tests {
 
     struct Test {
         gate: Gate,
-        terms: Terms,
+        config: LimiterConfig,
     }
 
     impl Test {
-        fn new(rate: f64, burst: f64, terms: Terms) -> Self {
-            Self { gate: Gate::default().changed(quota(rate, burst), false, terms, 0), terms }
+        fn new(rate: f64, burst: f64, config: LimiterConfig) -> Self {
+            Self { gate: Gate::default().changed(quota(rate, burst), false, config, 0), config }
         }
 
         fn admits(&mut self, now_ms: u64) -> bool {
@@ -246,7 +260,7 @@ mod tests {
         }
 
         fn set(&mut self, quota: Option<Quota>, is_own: bool, now_ms: u64) {
-            self.gate = self.gate.changed(quota, is_own, self.terms, now_ms);
+            self.gate = self.gate.changed(quota, is_own, self.config, now_ms);
         }
 
         fn tokens(&self, now_ms: u64) -> f64 {
@@ -256,9 +270,9 @@ mod tests {
 
     #[test]
     fn a_burst_comes_at_once_or_evenly_spaced() {
-        for terms in [BUCKET, WINDOWED] {
-            assert_eq!(Test::new(100.0, 1.0, terms).admitted(200, 0), 100);
-            let mut even = Test::new(3600.0, 0.0, terms);
+        for config in [BUCKET, WINDOWED] {
+            assert_eq!(Test::new(100.0, 1.0, config).admitted(200, 0), 100);
+            let mut even = Test::new(3600.0, 0.0, config);
             let passed: Vec<_> = (0..10_000).filter(|&now| even.admits(now)).collect();
             assert_eq!(passed, (0..10).map(|n| n * 1000).collect::<Vec<_>>());
         }
@@ -277,7 +291,7 @@ mod tests {
 
     #[test]
     fn a_names_quota_gets_the_restored_tokens_even_if_it_equals_the_default() {
-        let mut test = Test { gate: Gate { restored: Some(FULL.into()), ..Gate::default() }, terms: BUCKET };
+        let mut test = Test { gate: Gate { restored: Some(FULL.into()), ..Gate::default() }, config: BUCKET };
         test.set(quota(10.0, 1.0), false, 0);
         test.set(quota(100.0, 1.0), false, 0);
         assert_eq!(test.tokens(0), 10.0);
@@ -321,15 +335,15 @@ mod tests {
 
     #[test]
     fn without_a_quota_nothing_is_throttled_and_the_next_one_goes_on() {
-        for terms in [BUCKET, WINDOWED] {
-            let mut test = Test::new(10.0, 1.0, terms);
+        for config in [BUCKET, WINDOWED] {
+            let mut test = Test::new(10.0, 1.0, config);
             assert_eq!(test.admitted(7, 0), 7);
             test.set(None, true, 0);
             assert_eq!((test.admitted(1000, 0), test.gate.tokens(0)), (1000, None));
-            assert!(!test.gate.is_as_new(0), "{terms:?}: a new one would be full");
+            assert!(!test.gate.is_as_new(0), "{config:?}: a new one would be full");
             test.set(None, false, 0);
             test.set(quota(10.0, 1.0), true, 0);
-            assert!((test.tokens(0) - 3.0).abs() < 1e-6, "{terms:?}");
+            assert!((test.tokens(0) - 3.0).abs() < 1e-6, "{config:?}");
         }
     }
 }

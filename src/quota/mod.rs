@@ -21,5 +21,5 @@ pub(crate) mod windowed_limiter;
 pub use bucket::Refill;
 pub use gcra::{Charge, Gcra};
 pub use sources::SourceCount;
-pub(crate) use terms::Terms;
+pub(crate) use terms::LimiterConfig;
 pub use terms::{Limiter, Quota};

@@ -21,7 +21,7 @@ pub enum Limiter {
 
 /// What a gate needs to make a limiter.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Terms {
+pub(crate) struct LimiterConfig {
     pub(crate) limiter: Limiter,
     pub(crate) window_ms: u64,
 }

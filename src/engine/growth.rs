@@ -6,7 +6,7 @@
 
 use super::{principal::SOURCES_BYTES, slot::Slot, Engine, Principal, PrincipalId};
 use crate::filter::{Layer, Overfill, Window};
-use crate::memory::{Held, Reservation};
+use crate::memory::{NameMemory, Reservation};
 use crate::quota::sources::Sources;
 use crate::sync::{pause, Arc, Ordering::Relaxed};
 use std::collections::BinaryHeap;
@@ -66,7 +66,7 @@ impl Engine {
         self.registry.change(id, |old| old.sources.is_none().then(|| with(old)));
     }
 
-    pub(super) fn reserve_for_name(&self, bytes: u64) -> Option<Held> {
+    pub(super) fn reserve_for_name(&self, bytes: u64) -> Option<NameMemory> {
         Some((self.names_budget.reserve(bytes)?, self.reserve(bytes, true)?))
     }
 
