@@ -79,8 +79,21 @@ impl Drop for Reservation {
     }
 }
 
-/// The bytes of a name: in the part of the memory that names may take, and in all of it.
-pub(crate) type NameMemory = (Reservation, Reservation);
+/// Bytes that belong to a name. They count twice: in the names' part of the memory, and in all of it.
+pub(crate) struct NameMemory {
+    _in_names_part: Reservation,
+    in_total: Reservation,
+}
+
+impl NameMemory {
+    pub(crate) fn new(in_names_part: Reservation, in_total: Reservation) -> Self {
+        Self { _in_names_part: in_names_part, in_total }
+    }
+
+    pub(crate) fn bytes(&self) -> u64 {
+        self.in_total.bytes()
+    }
+}
 
 #[cfg(test)]
 mod tests {

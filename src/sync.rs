@@ -7,6 +7,9 @@
 
 pub(crate) use std::sync::Arc;
 
+/// The two counts that an `Arc` allocates beside its value.
+pub(crate) const ARC_BYTES: u64 = 2 * size_of::<usize>() as u64;
+
 #[cfg(not(tollgate_loom))]
 mod real {
     use super::{step, Arc};

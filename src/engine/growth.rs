@@ -4,10 +4,9 @@
 //! left. So many principals cannot starve the layers. Nor can large layers keep a new name out:
 //! they are evicted for it. No caller may hold a value here, or its layers could not come free.
 
-use super::{principal::SOURCES_BYTES, slot::Slot, Engine, Principal, PrincipalId};
+use super::{principal::CountedSources, slot::Slot, Engine, Principal, PrincipalId};
 use crate::filter::{Layer, Overfill, Window};
 use crate::memory::{NameMemory, Reservation};
-use crate::quota::sources::Sources;
 use crate::sync::{pause, Arc, Ordering::Relaxed};
 use std::collections::BinaryHeap;
 
@@ -16,7 +15,7 @@ const FEW_PAUSES: u32 = 8;
 /// They take about a tenth of a second.
 const MANY_PAUSES: u32 = 110;
 /// An eviction also frees a sixteenth of the memory, so that the next one is not due at once.
-const FREE_AFTER_EVICTION: u64 = 16;
+const EVICTION_HEADROOM_DIVISOR: u64 = 16;
 
 /// How far a call has come that needs another layer.
 #[derive(Default)]
@@ -25,84 +24,126 @@ pub(super) struct Growth {
     pauses: u32,
 }
 
+/// How long a call waits for memory.
+#[derive(Clone, Copy, PartialEq)]
+enum Patience {
+    /// The call can do without it for a while.
+    Brief,
+    Long,
+}
+
 impl Engine {
     /// Takes one step towards a layer with room.
     #[cold]
     pub(super) fn grow(&self, slot: &Slot, id: PrincipalId, window: Window, growth: &mut Growth) {
         // If each thread made a layer, they would evict for memory that nobody needs. But the thread
         // that makes it may be gone, so nobody waits for long.
-        if slot.growing.swap(1, Relaxed) != 0 && growth.pauses < MANY_PAUSES {
+        let is_another_growing = slot.growing.swap(1, Relaxed) != 0;
+        if is_another_growing && growth.pauses < MANY_PAUSES {
             pause(growth.pauses);
-            *growth = Growth { overfill: Overfill::Double, pauses: growth.pauses + 1 };
+            growth.pauses += 1;
+            growth.overfill = Overfill::Double;
             return;
         }
+        if self.try_to_add_layer(id, window) {
+            growth.overfill = Overfill::Any;
+        }
+        slot.growing.store(0, Relaxed);
+    }
+
+    /// Returns `true` if it has added a layer or found no memory for one, and `false` if another
+    /// thread was faster.
+    fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> bool {
         let next_layer = |principal: &Principal| {
             let rate = principal.gate.quota.map(|quota| quota.rate_per_hour());
             let sizing = if rate.is_some() { &self.sizing.under_quota() } else { &self.sizing };
             let least = sizing.start_capacity(rate, window.window_ms, self.config.layers());
             principal.keys.next_layer(sizing, least, window)
         };
-        if let Some((start_ms, shape)) = self.registry.with(id, next_layer).flatten() {
-            // A full layer of this period will do for a while, so only the first one is waited for.
-            let memory = self.reserve(Layer::bytes_for(shape), shape.growth == 0);
-            let add =
-                |layer| self.registry.change(id, |old| Some(old.with(old.keys.with_layer(&layer, window)?)));
-            if memory.is_none_or(|memory| add(Layer::new(start_ms, shape, memory))) {
-                growth.overfill = Overfill::Any;
-            }
-        }
-        slot.growing.store(0, Relaxed);
+        let Some((start_ms, shape)) = self.registry.with(id, next_layer).flatten() else { return false };
+        // A full layer of this period will do for a while, so only the first one is waited for.
+        let patience = if shape.growth == 0 { Patience::Long } else { Patience::Brief };
+        let Some(memory) = self.reserve(Layer::bytes_for(shape), patience) else { return true };
+        let layer = Layer::new(start_ms, shape, memory);
+        self.registry.change(id, |old| {
+            let keys = old.keys.with_layer(&layer, window)?;
+            Some(old.with(keys))
+        })
     }
 
     /// Lets a principal count its sources, if there is memory for that.
     #[cold]
     pub(super) fn add_sources(&self, id: PrincipalId, now_ms: u64) {
-        let Some(held) = self.reserve_for_name(SOURCES_BYTES) else {
+        let Some(memory) = self.reserve_for_name(CountedSources::BYTES) else {
             self.ignored_sources.fetch_add(1, Relaxed);
             return;
         };
-        let sources = Some(Arc::new((Sources::new(now_ms), Arc::new(held))));
-        let with = |old: &Principal| Principal { sources: sources.clone(), ..old.clone() };
-        self.registry.change(id, |old| old.sources.is_none().then(|| with(old)));
+        let sources = Arc::new(CountedSources::new(memory, now_ms));
+        self.registry.change(id, |old| {
+            if old.sources.is_some() {
+                return None;
+            }
+            Some(Principal { sources: Some(Arc::clone(&sources)), ..old.clone() })
+        });
     }
 
     pub(super) fn reserve_for_name(&self, bytes: u64) -> Option<NameMemory> {
-        Some((self.names_budget.reserve(bytes)?, self.reserve(bytes, true)?))
+        let in_names_part = self.names_budget.reserve(bytes)?;
+        let in_total = self.reserve(bytes, Patience::Long)?;
+        Some(NameMemory::new(in_names_part, in_total))
     }
 
-    /// Evicts layers if need be, and waits for their readers. In the end, a patient caller evicts
-    /// others in place of those with readers.
-    fn reserve(&self, bytes: u64, is_patient: bool) -> Option<Reservation> {
-        let evict = |free| {
-            self.evict(free);
-            self.budget.reserve(bytes)
+    /// Evicts layers if need be, and waits for their readers.
+    fn reserve(&self, bytes: u64, patience: Patience) -> Option<Reservation> {
+        let pauses = match patience {
+            Patience::Brief => FEW_PAUSES,
+            Patience::Long => MANY_PAUSES,
         };
-        for n in 0..if is_patient { MANY_PAUSES } else { FEW_PAUSES } {
-            match self.budget.reserve(bytes).or_else(|| evict(bytes)) {
-                None => pause(n),
-                reserved => return reserved,
+        for paused in 0..pauses {
+            if let Some(reserved) = self.budget.reserve(bytes) {
+                return Some(reserved);
             }
+            self.evict(bytes);
+            if let Some(reserved) = self.budget.reserve(bytes) {
+                return Some(reserved);
+            }
+            pause(paused);
         }
-        is_patient.then(|| evict(bytes.saturating_add(self.budget.leaving())))?
+        if patience == Patience::Brief {
+            return None;
+        }
+        // The evicted layers still have readers. Evict further layers instead of failing.
+        self.evict(bytes.saturating_add(self.budget.leaving()));
+        self.budget.reserve(bytes)
     }
 
     /// Drops the oldest layers of the largest principals until `bytes` and a little more will fit.
     fn evict(&self, bytes: u64) {
-        let wanted = bytes.saturating_add(self.budget.limit / FREE_AFTER_EVICTION);
-        let slots = &self.registry.slots;
-        let size =
-            |n: usize| Some((slots[n].load().as_ref()?.keys.layer_bytes(), n)).filter(|size| size.0 > 0);
-        let mut largest: Option<BinaryHeap<_>> = None;
+        let wanted = bytes.saturating_add(self.budget.limit / EVICTION_HEADROOM_DIVISOR);
+        if self.budget.will_fit(wanted) {
+            return;
+        }
+        let numbers = 0..self.registry.slots.len();
+        let mut by_size: BinaryHeap<_> = numbers.filter_map(|number| self.layer_bytes_in(number)).collect();
         // Other threads may evict, too.
         while !self.budget.will_fit(wanted) {
-            let largest = largest.get_or_insert_with(|| (0..slots.len()).filter_map(size).collect());
-            let Some((_, n)) = largest.pop() else { break };
-            let before = slots[n].change(|old| Some(old.with(old.keys.without_oldest(1))));
-            if let Some(oldest) = before.as_ref().and_then(|before| before.keys.layers.last()) {
-                oldest.info.memory.leave();
-                self.evicted_layers.fetch_add(1, Relaxed);
-            }
-            largest.extend(size(n));
+            let Some((_, largest)) = by_size.pop() else { break };
+            self.evict_oldest_layer(&self.registry.slots[largest]);
+            by_size.extend(self.layer_bytes_in(largest));
+        }
+    }
+
+    /// The bytes of a slot's layers, and the slot's number. `None` if it has no layer.
+    fn layer_bytes_in(&self, number: usize) -> Option<(u64, usize)> {
+        let bytes = self.registry.slots[number].load().as_ref()?.keys.layer_bytes();
+        (bytes > 0).then_some((bytes, number))
+    }
+
+    fn evict_oldest_layer(&self, slot: &Slot) {
+        let Some(before) = slot.change(|old| Some(old.with(old.keys.without_oldest(1)))) else { return };
+        if let Some(oldest) = before.keys.layers.last() {
+            oldest.info.memory.leave();
+            self.evicted_layers.fetch_add(1, Relaxed);
         }
     }
 }

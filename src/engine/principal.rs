@@ -6,7 +6,7 @@
 use crate::filter::{Keys, Lookup, SmallSet, Window};
 use crate::quota::gate::{Gate, Refused};
 use crate::quota::{sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
-use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
+use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
 use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
 
 /// The handle of a principal, as a number that a host can keep.
@@ -45,7 +45,7 @@ impl PrincipalId {
 /// What all values of a principal share.
 pub(crate) struct Shared {
     pub(crate) name: Arc<str>,
-    held: NameMemory,
+    memory: NameMemory,
     /// The slot's Known count when this principal moved in.
     known_before: u64,
     pub(crate) throttled: AtomicU64,
@@ -53,10 +53,21 @@ pub(crate) struct Shared {
     pub(crate) rate: Sliding,
 }
 
-/// The counts of the sources, and their memory, which all later counts share.
-type HeldSources = (Sources, Arc<NameMemory>);
-/// With the counts of two `Arc`s.
-pub(crate) const SOURCES_BYTES: u64 = size_of::<(HeldSources, NameMemory, [usize; 4])>() as u64;
+/// The counts of a principal's sources, and their memory.
+#[derive(Clone)]
+pub(crate) struct CountedSources {
+    pub(crate) counts: Sources,
+    /// All later counts of the principal share it.
+    _memory: Arc<NameMemory>,
+}
+
+impl CountedSources {
+    pub(crate) const BYTES: u64 = (size_of::<Self>() + size_of::<NameMemory>()) as u64 + 2 * ARC_BYTES;
+
+    pub(crate) fn new(memory: NameMemory, now_ms: u64) -> Self {
+        Self { counts: Sources::new(now_ms), _memory: Arc::new(memory) }
+    }
+}
 
 #[derive(Clone)]
 pub(crate) struct Principal {
@@ -67,7 +78,7 @@ pub(crate) struct Principal {
     pub(crate) keys: Keys,
     pub(crate) gate: Gate,
     /// Made for the first new key whose call names a source.
-    pub(crate) sources: Option<Arc<HeldSources>>,
+    pub(crate) sources: Option<Arc<CountedSources>>,
     pub(crate) admitted: u64,
     pub(crate) ghost_hits: u64,
     pub(crate) shared: Arc<Shared>,
@@ -76,20 +87,33 @@ pub(crate) struct Principal {
 impl Principal {
     /// The bytes of a principal besides its layers.
     pub(crate) fn bytes_for(name: &str, limiter: Limiter) -> u64 {
-        /// Its place in the map of names, and the counts of three `Arc`s.
-        const PLACE: u64 = 56 + 48;
+        const PLACE_IN_MAP_BYTES: u64 = 56;
+        let value = size_of::<Self>() as u64 + ARC_BYTES;
+        let shared = size_of::<Shared>() as u64 + ARC_BYTES;
+        let name = name.len() as u64 + ARC_BYTES + PLACE_IN_MAP_BYTES;
         let samples = if limiter == Limiter::Windowed { SAMPLES_BYTES } else { 0 };
-        (size_of::<Self>() + size_of::<Shared>()) as u64
-            + PLACE
-            + SmallSet::BYTES
-            + samples
-            + name.len() as u64
+        value + shared + name + samples + SmallSet::BYTES
     }
 
-    pub(crate) fn new(id: PrincipalId, name: Arc<str>, held: NameMemory, known_before: u64) -> Self {
-        let (throttled, re_recorded, rate, gate) = Default::default();
-        let shared = Arc::new(Shared { name, held, known_before, throttled, re_recorded, rate });
-        Self { id, is_new: true, keys: Keys::new(), gate, sources: None, admitted: 0, ghost_hits: 0, shared }
+    pub(crate) fn new(id: PrincipalId, name: Arc<str>, memory: NameMemory, known_before: u64) -> Self {
+        let shared = Shared {
+            name,
+            memory,
+            known_before,
+            throttled: AtomicU64::new(0),
+            re_recorded: AtomicU64::new(0),
+            rate: Sliding::new(),
+        };
+        Self {
+            id,
+            is_new: true,
+            keys: Keys::new(),
+            gate: Gate::default(),
+            sources: None,
+            admitted: 0,
+            ghost_hits: 0,
+            shared: Arc::new(shared),
+        }
     }
 
     pub(crate) fn with(&self, keys: Keys) -> Self {
@@ -98,8 +122,8 @@ impl Principal {
 
     /// What a source brought recently. Without memory for the counts, each has brought nothing.
     pub(crate) fn count_of(&self, source: u64, window: Window) -> f64 {
-        let period_ms = self.gate.period_ms(window.window_ms);
-        self.sources.as_deref().map_or(0.0, |(counts, _)| counts.count(source, period_ms, window.now_ms))
+        let Some(sources) = &self.sources else { return 0.0 };
+        sources.counts.count(source, self.gate.period_ms(window.window_ms), window.now_ms)
     }
 
     /// The principal after it has paid for a new key.
@@ -109,23 +133,23 @@ impl Principal {
         let gate = self.gate.charge(source.map(|source| self.count_of(source, lookup.window)), now_ms)?;
         let mut next = Self { gate, admitted: self.admitted.wrapping_add(1), ..self.clone() };
         next.ghost_hits = self.ghost_hits.wrapping_add(self.keys.is_ghost(lookup).into());
-        if let (Some(source), Some((counts, held))) = (source, self.sources.as_deref()) {
-            let counts = counts.with(source, self.gate.period_ms(window_ms), now_ms);
-            next.sources = Some(Arc::new((counts, Arc::clone(held))));
+        if let (Some(source), Some(sources)) = (source, &mut next.sources) {
+            let counts = sources.counts.with(source, self.gate.period_ms(window_ms), now_ms);
+            Arc::make_mut(sources).counts = counts;
         }
         Ok(next)
     }
 
     /// `known` is the slot's Known count.
     pub(crate) fn stats(&self, known: u64, window: Window, seed: u64) -> Stats {
-        let sources_bytes = if self.sources.is_some() { SOURCES_BYTES } else { 0 };
+        let sources_bytes = if self.sources.is_some() { CountedSources::BYTES } else { 0 };
         Stats {
             known: known.wrapping_sub(self.shared.known_before),
             admitted: self.admitted,
             throttled: self.shared.throttled.load(Relaxed),
             re_recorded: self.shared.re_recorded.load(Relaxed),
             ghost_hits: self.ghost_hits,
-            bytes: self.keys.layer_bytes() + self.shared.held.1.bytes() + sources_bytes,
+            bytes: self.keys.layer_bytes() + self.shared.memory.bytes() + sources_bytes,
             rate_per_hour: self.shared.rate.per_hour(window.now_ms, window.window_ms),
             tokens: self.gate.tokens(window.now_ms).unwrap_or(f64::NAN),
             quota_per_hour: self.gate.quota.map_or(f64::NAN, |quota| quota.rate_per_hour()),

@@ -13,8 +13,19 @@ use crate::{config::Config, error::ConfigError, quota::Quota};
 /// The bytes of a name with its own quota: key, value, and their place in the map.
 const BYTES_PER_OWN_QUOTA: u64 = 256;
 
-/// A name's quota, and its place and memory, which all later quotas of the name share.
-type OwnQuota = (Option<Quota>, Arc<(Reservation, NameMemory)>);
+/// What was set for one name.
+#[derive(Clone)]
+struct OwnQuota {
+    quota: Option<Quota>,
+    /// All later quotas of the name share it.
+    place: Arc<Place>,
+}
+
+/// What a name with its own quota takes.
+struct Place {
+    _one_of_the_names: Reservation,
+    _memory: NameMemory,
+}
 
 pub(super) struct Quotas {
     default: Swap<Quota>,
@@ -45,16 +56,15 @@ impl Engine {
     /// for one more.
     pub fn set_quota(&self, name: &str, quota: Option<Quota>, now_ms: u64) -> Result<(), ConfigError> {
         self.time.advance(now_ms);
-        let reserve = || {
-            let place = self.quotas.places.reserve(1)?;
-            Some(Arc::new((place, self.reserve_for_name(BYTES_PER_OWN_QUOTA + name.len() as u64)?)))
-        };
-        let next = |own: Option<&OwnQuota>| Some((quota, own.map(|own| own.1.clone()).or_else(reserve)?));
-        if self.quotas.own.update(&name.into(), next).is_none() {
-            let (names, bytes) = (self.config.max_principals(), self.config.max_memory_bytes());
-            let range =
-                format!("at most max_principals = {names}, and fit into half of max_memory_bytes = {bytes}");
-            return Err(ConfigError { field: "names with a quota", value: "too many".to_owned(), range });
+        let stored = self.quotas.own.update(&name.into(), |before| {
+            let place = match before {
+                Some(before) => Arc::clone(&before.place),
+                None => Arc::new(self.reserve_place(name)?),
+            };
+            Some(OwnQuota { quota, place })
+        });
+        if stored.is_none() {
+            return Err(self.too_many_names());
         }
         self.apply_quota_of(name);
         Ok(())
@@ -75,12 +85,35 @@ impl Engine {
         self.time.advance(now_ms);
         self.quotas.default.store(quota);
         fence(SeqCst); // before the slots are read
-        self.registry.slots.iter().for_each(|slot| _ = slot.change(|old| Some(self.with_quota(old))));
+        for slot in &self.registry.slots {
+            slot.change(|old| Some(self.with_quota(old)));
+        }
+    }
+
+    fn reserve_place(&self, name: &str) -> Option<Place> {
+        Some(Place {
+            _one_of_the_names: self.quotas.places.reserve(1)?,
+            _memory: self.reserve_for_name(BYTES_PER_OWN_QUOTA + name.len() as u64)?,
+        })
+    }
+
+    fn too_many_names(&self) -> ConfigError {
+        let names = self.config.max_principals();
+        let bytes = self.config.max_memory_bytes();
+        ConfigError {
+            field: "names with a quota",
+            value: "too many".to_owned(),
+            range: format!(
+                "at most max_principals = {names}, and fit into half of max_memory_bytes = {bytes}"
+            ),
+        }
     }
 
     pub(super) fn apply_quota_of(&self, name: &str) {
         fence(SeqCst); // before the name and its quota are read
-        self.registry.find(name).inspect(|&id| self.apply_quota(id));
+        if let Some(id) = self.registry.find(name) {
+            self.apply_quota(id);
+        }
     }
 
     /// For a principal that can be found. It is no longer new afterwards.
@@ -91,13 +124,20 @@ impl Engine {
     /// The quota and the time are read after the value, and the value is replaced even if it has
     /// that quota. So a thread that has read an older quota fails with its swap.
     fn with_quota(&self, old: &Principal) -> Principal {
-        let own =
-            self.quotas.own.get(&old.shared.name, |own| own.0).filter(|_| old.id != PrincipalId::OVERFLOW);
+        let own = match old.id {
+            PrincipalId::OVERFLOW => None,
+            _ => self.quotas.own.get(&old.shared.name, |own| own.quota),
+        };
         let quota = own.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());
-        let (terms, now_ms) = (self.config.limiter_config(), self.time.latest_ms());
-        let gate = old.gate.changed(quota, own.is_some(), terms, now_ms);
-        let times = gate.period_ms(terms.window_ms) / old.gate.period_ms(terms.window_ms);
-        let sources = old.sources.as_ref().map(|it| Arc::new((it.0.stretched(times, now_ms), it.1.clone())));
-        Principal { gate, sources, ..old.clone() }
+        let config = self.config.limiter_config();
+        let now_ms = self.time.latest_ms();
+        let mut next = old.clone();
+        next.gate = old.gate.changed(quota, own.is_some(), config, now_ms);
+        if let Some(sources) = &mut next.sources {
+            let times = next.gate.period_ms(config.window_ms) / old.gate.period_ms(config.window_ms);
+            let counts = sources.counts.stretched(times, now_ms);
+            Arc::make_mut(sources).counts = counts;
+        }
+        next
     }
 }

@@ -27,8 +27,13 @@ impl Registry {
         let count = config.max_principals();
         let slots: Box<[_]> = (0..=count).map(|_| Slot::vacant()).collect();
         slots[count as usize].store(Some(overflow), 0);
-        let (names, known) = (Names::new(count, config.seed()), KnownCounts::new(slots.len()));
-        Self { slots, slot_bits: count.ilog2() + 1, names, free: FreeSlots::new(count), known }
+        Self {
+            known: KnownCounts::new(slots.len()),
+            slots,
+            slot_bits: count.ilog2() + 1,
+            names: Names::new(count, config.seed()),
+            free: FreeSlots::new(count),
+        }
     }
 
     /// The slot may hold another principal by now. If the number is no handle, it may not exist.
@@ -42,12 +47,16 @@ impl Registry {
 
     /// Runs `read` on the handle's principal. `None` if the handle is stale. Wait-free.
     pub(super) fn with<T>(&self, id: PrincipalId, read: impl FnOnce(&Principal) -> T) -> Option<T> {
-        self.slots.get(self.slot_of(id))?.load().as_deref().filter(|principal| principal.id == id).map(read)
+        let loaded = self.slots.get(self.slot_of(id))?.load();
+        let principal = loaded.as_deref().filter(|principal| principal.id == id)?;
+        Some(read(principal))
     }
 
     /// [`Slot::change`], for a handle that was given out. `false` if nothing has changed.
     pub(super) fn change(&self, id: PrincipalId, next: impl Fn(&Principal) -> Option<Principal>) -> bool {
-        self.slots[self.slot_of(id)].change(|old| if old.id == id { next(old) } else { None }).is_some()
+        let slot = &self.slots[self.slot_of(id)];
+        let before = slot.change(|old| if old.id == id { next(old) } else { None });
+        before.is_some()
     }
 
     /// All principals, the overflow gate last.
@@ -59,23 +68,24 @@ impl Registry {
         self.names.get(name, |&id| id)
     }
 
-    /// Adds a name and its principal. `None` if there is no slot, or `hold` finds no memory.
+    /// Adds a name and its principal. `None` if there is no slot, or `reserve` finds no memory.
     pub(super) fn add(
         &self,
         name: &str,
         at_ms: u64,
-        hold: impl Fn() -> Option<NameMemory>,
+        reserve: impl Fn() -> Option<NameMemory>,
     ) -> Option<PrincipalId> {
         // The slot comes first. Without one, the reservation might evict layers for nothing.
         let number = self.free.pop()?;
-        let Some(memory) = hold() else {
+        let Some(memory) = reserve() else {
             self.free.push(number);
             return None;
         };
-        let (slot, name) = (&self.slots[number as usize], Arc::from(name));
-        // A slot number never has all its bits set, so no handle equals the overflow gate's.
-        let id =
-            PrincipalId(slot.generation.fetch_add(1, Relaxed).wrapping_add(1) << self.slot_bits | number);
+        let slot = &self.slots[number as usize];
+        let name = Arc::from(name);
+        let generation = slot.generation.fetch_add(1, Relaxed).wrapping_add(1);
+        let id = PrincipalId(generation << self.slot_bits | number);
+        debug_assert_ne!(id, PrincipalId::OVERFLOW, "no slot number has all its bits set");
         let principal = Principal::new(id, Arc::clone(&name), memory, self.known.of(number as usize));
         // Stored before the map publishes its handle, so whoever finds the handle finds it.
         slot.store(Some(principal), at_ms);

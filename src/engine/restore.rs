@@ -3,9 +3,12 @@
 //! Principals are saved one by one while calls go on, and restored as if their names were interned.
 
 use super::{Engine, Principal, PrincipalId};
+use crate::config::Config;
+use crate::filter::{Keys, Window};
+use crate::memory::{Budget, NameMemory};
+use crate::quota::gate::Gate;
 use crate::snapshot::{Reader, Restored, SnapshotError, Writer};
 use crate::sync::Ordering::Relaxed;
-use crate::{config::Config, filter::Keys, memory::Budget, quota::gate::Gate};
 
 impl Engine {
     /// Creates an engine that knows what a snapshot holds, and returns it with what could be kept.
@@ -50,34 +53,43 @@ impl Engine {
     }
 
     fn read_principal(&self, reader: &mut Reader<'_>, taken_ms: u64, restored: &mut Restored) -> Option<()> {
-        let (name, is_overflow) = (str::from_utf8(reader.slice::<1>()?.as_flattened()).ok()?, reader.flag()?);
+        let name = str::from_utf8(reader.slice::<1>()?.as_flattened()).ok()?;
+        let is_overflow = reader.flag()?;
         let [last_call_ms, known, admitted, throttled, re_recorded, ghost_hits] = reader.numbers()?;
-        // Nothing is evicted for it, and a name that comes twice is left out.
-        let bytes = Principal::bytes_for(name, self.config.limiter());
-        let hold = || self.names_budget.reserve(bytes).zip(self.budget.reserve(bytes));
-        let id = match self.registry.find(name) {
-            _ if is_overflow => Some(PrincipalId::OVERFLOW),
-            None => self.registry.add(name, last_call_ms, hold),
-            Some(_) => None,
-        };
-        let (window, nothing) = (self.window(self.time.latest_ms()), Budget::new(0));
+        let id = if is_overflow { Some(PrincipalId::OVERFLOW) } else { self.add_saved(name, last_call_ms) };
+        let window = self.window(self.time.latest_ms());
         let gate = Gate::read(reader, taken_ms, window.now_ms + window.window_ms)?;
-        let (keys, saved) = Keys::read(reader, window, if id.is_some() { &self.budget } else { &nothing })?;
+        // The layers of a principal that is left out are only skipped.
+        let budget = if id.is_some() { &self.budget } else { &Budget::new(0) };
+        let (keys, saved_layers) = Keys::read(reader, window, budget)?;
         restored.layers += keys.layers.len() as u64;
-        restored.layers_left_out += (saved - keys.layers.len()) as u64;
+        restored.layers_left_out += (saved_layers - keys.layers.len()) as u64;
         let Some(id) = id else {
             restored.principals_left_out += 1;
             return Some(());
         };
         restored.principals += u64::from(!is_overflow);
-        let (slot, empty) = (self.registry.slot_of(id), self.registry.with(id, Principal::clone)?);
-        self.registry.known.restore(slot, known);
+
+        let number = self.registry.slot_of(id);
+        let empty = self.registry.with(id, Principal::clone)?;
+        self.registry.known.restore(number, known);
         empty.shared.throttled.store(throttled, Relaxed);
         empty.shared.re_recorded.store(re_recorded, Relaxed);
         let principal = Principal { keys, gate, admitted, ghost_hits, ..empty };
-        self.registry.slots[slot].store(Some(principal), last_call_ms);
+        self.registry.slots[number].store(Some(principal), last_call_ms);
         self.apply_quota(id);
         Some(())
+    }
+
+    /// Adds a name of a snapshot, and evicts nothing for it. A name that comes twice is left out.
+    fn add_saved(&self, name: &str, last_call_ms: u64) -> Option<PrincipalId> {
+        if self.registry.find(name).is_some() {
+            return None;
+        }
+        let bytes = Principal::bytes_for(name, self.config.limiter());
+        let reserve =
+            || Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?));
+        self.registry.add(name, last_call_ms, reserve)
     }
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
@@ -87,20 +99,24 @@ impl Engine {
     /// bytes secret.
     #[must_use]
     pub fn snapshot(&self, now_ms: u64) -> Vec<u8> {
-        let (window, seed) = (self.window(self.time.at(now_ms)), self.config.seed());
+        let window = self.window(self.time.at(now_ms));
         let mut writer = Writer::new(self.budget.used());
-        writer.numbers([seed, window.now_ms, self.time.lead_ms()]);
+        writer.numbers([self.config.seed(), window.now_ms, self.time.lead_ms()]);
         // A new principal holds nothing yet, and may still lose the race for its name.
-        writer.list(self.registry.principals().filter(|principal| !principal.is_new), |writer, principal| {
-            let slot = self.registry.slot_of(principal.id);
-            let stats = principal.stats(self.registry.known.of(slot), window, seed);
-            writer.list(principal.shared.name.bytes(), |writer, byte| writer.0.push(byte));
-            writer.0.push((principal.id == PrincipalId::OVERFLOW).into());
-            writer.numbers([self.registry.slots[slot].last_call_ms.load(Relaxed), stats.known]);
-            writer.numbers([stats.admitted, stats.throttled, stats.re_recorded, stats.ghost_hits]);
-            principal.gate.write(writer, window.now_ms);
-            principal.keys.write(writer, window);
-        });
+        let principals = self.registry.principals().filter(|principal| !principal.is_new);
+        writer.list(principals, |writer, principal| self.write_principal(writer, &principal, window));
         writer.finish()
+    }
+
+    fn write_principal(&self, writer: &mut Writer, principal: &Principal, window: Window) {
+        let number = self.registry.slot_of(principal.id);
+        let last_call_ms = self.registry.slots[number].last_call_ms.load(Relaxed);
+        let stats = principal.stats(self.registry.known.of(number), window, self.config.seed());
+        writer.list(principal.shared.name.bytes(), |writer, byte| writer.0.push(byte));
+        writer.0.push((principal.id == PrincipalId::OVERFLOW).into());
+        writer.numbers([last_call_ms, stats.known]);
+        writer.numbers([stats.admitted, stats.throttled, stats.re_recorded, stats.ghost_hits]);
+        principal.gate.write(writer, window.now_ms);
+        principal.keys.write(writer, window);
     }
 }

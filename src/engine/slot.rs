@@ -21,8 +21,12 @@ pub(super) struct Slot {
 
 impl Slot {
     pub(super) fn vacant() -> Self {
-        let (last_call_ms, generation, growing) = Default::default();
-        Self { principal: Swap::new(None), last_call_ms, generation, growing }
+        Self {
+            principal: Swap::new(None),
+            last_call_ms: AtomicU64::new(0),
+            generation: AtomicU32::new(0),
+            growing: AtomicU32::new(0),
+        }
     }
 
     /// Only for a slot whose handle no caller has.
@@ -47,18 +51,22 @@ impl Slot {
     /// Publishes `next`, unless another thread was faster. It first sets the bits of the pending
     /// key, so that no value follows that misses an admitted one.
     #[must_use]
-    pub(super) fn replace(&self, held: &Loaded, next: Option<Principal>) -> bool {
-        held.iter().for_each(|old| old.keys.settle());
-        self.principal.replace(held, next)
+    pub(super) fn replace(&self, loaded: &Loaded, next: Option<Principal>) -> bool {
+        if let Some(old) = loaded.as_deref() {
+            old.keys.settle();
+        }
+        self.principal.replace(loaded, next)
     }
 
     /// Publishes what `next` makes of the principal, and returns the value before. `None` if there
     /// is no principal or no change. Lock-free: `next` runs again if another thread was faster.
     pub(super) fn change(&self, next: impl Fn(&Principal) -> Option<Principal>) -> Option<Arc<Principal>> {
         loop {
-            let held = self.load();
-            if self.replace(&held, Some(next(held.as_deref()?)?)) {
-                return held.clone();
+            let loaded = self.load();
+            let old = loaded.as_ref()?;
+            let next = next(old)?;
+            if self.replace(&loaded, Some(next)) {
+                return Some(Arc::clone(old));
             }
         }
     }
@@ -68,10 +76,13 @@ impl Slot {
     /// The time of the last call is read after the value, and a call notes its time before it swaps.
     /// So if a key was admitted meanwhile, this sees the call's time, or fails with its swap.
     pub(super) fn retire(&self, window: Window) -> Option<Arc<Principal>> {
-        let held = self.load();
+        let loaded = self.load();
         let is_idle = !window.is_live(self.last_call_ms.load(Relaxed));
-        let idle =
-            held.as_ref().filter(|it| is_idle && it.is_listed() && it.gate.is_as_new(window.now_ms))?;
-        self.replace(&held, None).then(|| Arc::clone(idle))
+        let principal = loaded.as_ref()?;
+        let may_go = is_idle && principal.is_listed() && principal.gate.is_as_new(window.now_ms);
+        if may_go && self.replace(&loaded, None) {
+            return Some(Arc::clone(principal));
+        }
+        None
     }
 }

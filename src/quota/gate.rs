@@ -75,6 +75,14 @@ impl Meter {
         }
     }
 
+    /// Milliseconds in which one token comes.
+    fn interval_ms(&self) -> u64 {
+        match self {
+            Self::Bucket(bucket) => bucket.refill().interval_ms(),
+            Self::Window(window) => window.span.interval_ms(),
+        }
+    }
+
     fn tokens(&self, now_ms: u64) -> f64 {
         match self {
             Self::Bucket(bucket) => bucket.level(now_ms).bucket,
@@ -136,13 +144,20 @@ impl Gate {
     /// [`period_ms`](Self::period_ms), if the call names a source.
     pub(crate) fn charge(&self, count: Option<f64>, now_ms: u64) -> Result<Self, Refused> {
         let Some(meter) = self.meter() else { return Ok(self.clone()) };
-        let (next, interval_ms) = match meter {
-            Meter::Bucket(it) => (it.charge(count, now_ms).map(Meter::Bucket), it.refill().interval_ms()),
+        let next = match meter {
+            Meter::Bucket(bucket) => bucket.charge(count, now_ms).map(Meter::Bucket),
             // It promises a bound for every window, and has no reserve to share by source.
-            Meter::Window(it) => (it.charge(now_ms).map(Meter::Window), it.span.interval_ms()),
+            Meter::Window(window) => window.charge(now_ms).map(Meter::Window),
         };
-        let meter = Some(next.map_err(|wait_ms| Refused { wait_ms, interval_ms })?);
-        Ok(Self { meter, restored: self.restored.clone(), charged: self.charged.wrapping_add(1), ..*self })
+        match next {
+            Ok(next) => Ok(Self {
+                quota: self.quota,
+                meter: Some(next),
+                restored: self.restored.clone(),
+                charged: self.charged.wrapping_add(1),
+            }),
+            Err(wait_ms) => Err(Refused { wait_ms, interval_ms: meter.interval_ms() }),
+        }
     }
 
     /// The gate with another quota. `is_own` if that was set for its name.

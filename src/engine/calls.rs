@@ -1,0 +1,116 @@
+//! The public calls about keys. decide.rs has what they share.
+
+use super::{decide::Ask, Engine, Principal, PrincipalId};
+use crate::decision::{Decision, Touch};
+use crate::filter::Found;
+use crate::quota::SourceCount;
+
+impl Engine {
+    /// Decides about one key. Remembers an admitted key, and records a known one again when due.
+    ///
+    /// Wait-free for most known keys, and otherwise lock-free: see [Progress](crate#progress).
+    #[inline]
+    pub fn track(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
+        self.ask(id, key, Ask::Charge { source: None }, now_ms)
+    }
+
+    /// Decides about one key that comes from a source within the principal.
+    ///
+    /// A source is any 64-bit number, such as a hash of the caller's address. Sources share the
+    /// principal's quota. The more new keys a source brought recently, the more tokens it has to
+    /// leave for the others. A source that brought none is refused only when all tokens are gone.
+    ///
+    /// To make that possible, the bucket holds up to twice as much. One source alone can have what
+    /// [`Quota::capacity`](crate::Quota::capacity) allows at once, and all sources together twice
+    /// that. The rate is the same. With [`Limiter::Windowed`](crate::Limiter::Windowed) sources are
+    /// counted, but not held back.
+    ///
+    /// [`track`](Self::track) answers as if no call named a source.
+    #[inline]
+    pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
+        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms)
+    }
+
+    /// Looks for a key, but does not admit it if it is new.
+    ///
+    /// This is for hosts that check something else before a key is charged. After [`Touch::New`]
+    /// they go on with [`track`](Self::track) or [`remember`](Self::remember). A known key is
+    /// recorded again when that is due. Wait-free or lock-free, like `track`.
+    ///
+    /// # Examples
+    /// ```
+    /// use tollgate::{Config, Decision, Engine, Touch};
+    ///
+    /// let engine = Engine::new(Config::builder().seed(0x5eed).build()?);
+    /// let alice = engine.intern("alice", 0);
+    /// assert_eq!(engine.touch(alice, 7, 0), Touch::New);
+    /// // The host finds the key in its own records, so it must not be charged.
+    /// assert_eq!(engine.remember(alice, 7, 0), Decision::Known);
+    /// assert_eq!(engine.touch(alice, 7, 0), Touch::Known);
+    /// # Ok::<(), tollgate::ConfigError>(())
+    /// ```
+    #[inline]
+    pub fn touch(&self, id: PrincipalId, key: u64, now_ms: u64) -> Touch {
+        match self.ask(id, key, Ask::Touch, now_ms) {
+            Decision::Known => Touch::Known,
+            Decision::Stale => Touch::Stale,
+            _ => Touch::New,
+        }
+    }
+
+    /// Records a key without charging it, because the host knows it already.
+    ///
+    /// Returns [`Decision::Known`] or [`Decision::Stale`]. The call only counts in
+    /// [`Stats::re_recorded`], since it decides nothing.
+    pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
+        self.ask(id, key, Ask::Record, now_ms)
+    }
+
+    /// Returns `true` if [`track`](Self::track) would answer Known, and `false` for a stale handle.
+    /// Changes nothing. Wait-free.
+    #[must_use]
+    pub fn contains(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
+        let lookup = self.lookup(key, self.time.at(now_ms));
+        let is_known = |principal: &Principal| !matches!(principal.keys.find(lookup), Found::Absent);
+        self.registry.with(id, is_known).unwrap_or(false)
+    }
+
+    /// Returns the milliseconds until [`track`](Self::track) would admit a new key.
+    ///
+    /// 0 means at once, and `None` a stale handle. The result assumes that `ahead` other new keys
+    /// are admitted first, and that no more come. Nothing is charged or counted. Wait-free.
+    #[must_use]
+    pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
+        self.registry.with(id, |principal| principal.gate.wait_ms(None, ahead, self.time.at(now_ms)))
+    }
+
+    /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key.
+    ///
+    /// Like [`wait_ms`](Self::wait_ms), but the `ahead` others come from the same source. If there
+    /// are any, the result is an estimate.
+    #[must_use]
+    pub fn wait_ms_from(&self, id: PrincipalId, source: u64, ahead: u32, now_ms: u64) -> Option<u64> {
+        let window = self.window(self.time.at(now_ms));
+        self.registry.with(id, |principal| {
+            let brought = principal.count_of(source, window);
+            principal.gate.wait_ms(Some(brought), ahead, window.now_ms)
+        })
+    }
+
+    /// Returns the sources that brought most of a principal's new keys, the heaviest first, or
+    /// `None` for a stale handle.
+    ///
+    /// Only admitted keys count. A count falls to 1/e in the time in which the quota's burst
+    /// refills. Without a quota, and with [`Limiter::Windowed`](crate::Limiter::Windowed), that
+    /// time is a window. At most 64 sources are counted. Those below half a key are left out.
+    #[must_use]
+    pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
+        let now_ms = self.time.at(now_ms);
+        self.registry.with(id, |principal| match &principal.sources {
+            Some(sources) => {
+                sources.counts.heaviest(principal.gate.period_ms(self.config.window_ms()), now_ms)
+            }
+            None => Vec::new(),
+        })
+    }
+}

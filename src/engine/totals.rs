@@ -1,0 +1,85 @@
+//! The statistics of one principal, and their sums.
+
+use super::{Engine, Principal, PrincipalId};
+use crate::filter::Window;
+use crate::stats::{Stats, Totals};
+use crate::sync::AtomicU64;
+use crate::sync::Ordering::{Acquire, Relaxed, Release};
+
+/// The counts of a principal that stay in the totals when it is dropped.
+pub(super) type LastingCounts = [AtomicU64; 4];
+
+/// The fields that [`LastingCounts`] stands for, in its order.
+fn lasting_counts(stats: &mut Stats) -> [&mut u64; 4] {
+    [&mut stats.admitted, &mut stats.throttled, &mut stats.re_recorded, &mut stats.ghost_hits]
+}
+
+/// Adds the statistics of one principal. Sums saturate, because a restored count may be any number.
+fn add(sum: &mut Stats, one: &Stats) {
+    sum.admitted = sum.admitted.saturating_add(one.admitted);
+    sum.throttled = sum.throttled.saturating_add(one.throttled);
+    sum.re_recorded = sum.re_recorded.saturating_add(one.re_recorded);
+    sum.ghost_hits = sum.ghost_hits.saturating_add(one.ghost_hits);
+    sum.live_pids = sum.live_pids.saturating_add(one.live_pids);
+    sum.layers = sum.layers.saturating_add(one.layers);
+    sum.bytes = sum.bytes.saturating_add(one.bytes);
+    sum.rate_per_hour += one.rate_per_hour;
+    sum.fill = sum.fill.max(one.fill);
+    sum.false_positive_rate = sum.false_positive_rate.max(one.false_positive_rate);
+}
+
+impl Engine {
+    /// Returns the statistics of one principal, or `None` for a stale handle.
+    #[must_use]
+    pub fn stats(&self, id: PrincipalId, now_ms: u64) -> Option<Stats> {
+        let known = self.registry.known.of(self.registry.slot_of(id));
+        let window = self.window(self.time.at(now_ms));
+        self.registry.with(id, |principal| principal.stats(known, window, self.config.seed()))
+    }
+
+    /// Returns the statistics of all principals together, including dropped ones.
+    #[must_use]
+    pub fn totals(&self, now_ms: u64) -> Totals {
+        let window = self.window(self.time.at(now_ms));
+        let known = self.registry.known.total();
+        let mut sum = Stats { known, tokens: f64::NAN, quota_per_hour: f64::NAN, ..Stats::default() };
+        for (count, dropped) in lasting_counts(&mut sum).into_iter().zip(&self.dropped) {
+            // Before the principals, so that none is counted both here and there.
+            *count = dropped.load(Acquire);
+        }
+        let mut principals = 0;
+        for principal in self.registry.principals() {
+            add(&mut sum, &principal.stats(0, window, self.config.seed()));
+            principals += u64::from(principal.is_listed());
+        }
+        // A principal that is being dropped may be missed. A monitoring system would take a counter
+        // that falls for a restart.
+        for (count, returned) in lasting_counts(&mut sum).into_iter().zip(&self.returned) {
+            let highest_before = returned.fetch_max(*count, Relaxed);
+            *count = highest_before.max(*count);
+        }
+        Totals {
+            stats: sum,
+            principals,
+            overflow_interns: self.overflow_interns.load(Relaxed),
+            evicted_layers: self.evicted_layers.load(Relaxed),
+            memory_bytes: self.budget.used(),
+            time_jumps: self.time.jumps(),
+        }
+    }
+
+    /// Returns how often a source was ignored, because there was no memory to count it.
+    #[must_use]
+    pub fn ignored_sources(&self) -> u64 {
+        self.ignored_sources.load(Relaxed)
+    }
+
+    /// For a principal that a sweep has taken out of its slot.
+    pub(super) fn keep_counts_of_dropped(&self, principal: &Principal, window: Window) {
+        let mut stats = principal.stats(0, window, self.config.seed());
+        for (dropped, last) in self.dropped.iter().zip(lasting_counts(&mut stats)) {
+            // Whoever reads these counts must not find the principal and count it twice.
+            dropped.fetch_add(*last, Release);
+        }
+    }
+}
