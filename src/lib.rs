@@ -57,7 +57,7 @@
 //! assert!(matches!(engine.track(alice, 9, 3), Decision::Throttled { .. }));
 //! # Ok::<(), tollgate::ConfigError>(())
 //! ```
-// Only src/ffi and src/jni allow unsafe code.
+// Only src/ffi, src/jni and src/filter/vector.rs allow unsafe code.
 #![deny(unsafe_code)]
 
 /// Compiles and runs the program of docs/library.md with the other examples.

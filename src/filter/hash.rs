@@ -24,12 +24,6 @@ impl KeyHash {
         Self { block: (hash >> 64) as u64, bits: hash as u64 }
     }
 
-    /// The number of the bit in word `word` (0 to 7) of the block.
-    #[inline]
-    pub(crate) fn bit(self, word: usize) -> u32 {
-        (self.bits >> (6 * word)) as u32 & 63
-    }
-
     /// A number that does not depend on the key's place in a filter: the 16 bits that no word uses.
     pub(crate) fn spread(self) -> u16 {
         (self.bits >> 48) as u16
@@ -48,7 +42,7 @@ mod tests {
             let hash = KeyHash::new(key, 7);
             blocks[(hash.block >> 58) as usize] += 1;
             for (word, seen) in bits.iter_mut().enumerate() {
-                seen[hash.bit(word) as usize] += 1;
+                seen[(hash.bits >> (6 * word) & 63) as usize] += 1;
             }
         }
         // Each cell should have 1,000. Six standard deviations are 190.

@@ -90,6 +90,8 @@ impl Keys {
 
     #[inline(always)]
     pub(crate) fn find(&self, Lookup { key, hash, window }: Lookup) -> Found<'_> {
+        // The cache misses of all layers overlap.
+        self.layers.iter().for_each(|layer| layer.prefetch(hash));
         let mut live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms));
         let layer = live.find(|layer| self.pending == Some(hash) || layer.contains(hash));
         match layer.map(|layer| layer.start_ms).or_else(|| self.small.recorded_ms(key)) {

@@ -6,29 +6,20 @@
 //! Each layer puts a key into another block. Otherwise false positives would feed themselves: a key
 //! that an overfull block wrongly calls known is recorded again in the next layer, and would
 //! overfill the same block there.
-//!
-//! Bits are read and set relaxed. A principal's next value is published with release after the bits
-//! of all earlier admissions are set, and read with acquire (src/engine/slot.rs). So whoever sees a
-//! value sees these bits.
 
+use super::block::{Block, WORDS};
 use super::hash::KeyHash;
 use super::shape::Shape;
+use super::vector;
 use crate::memory::Reservation;
 use crate::snapshot::{Reader, Writer};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// Words of a block. loom explores all orders in which they are read; two show all that eight can.
-const WORDS: usize = if cfg!(all(tollgate_loom, not(tollgate_shuttle))) { 2 } else { 8 };
 /// The false-positive rate is measured on at most 64 KiB. A model checker would explore each load.
 const SAMPLED_BLOCKS: usize = if cfg!(tollgate_loom) { 0 } else { 1024 };
 /// A layer's `Info`, its place in a list, and the counts of their `Arc`s.
 const BYTES_BESIDE_BLOCKS: u64 = 256;
-
-/// One cache line.
-#[repr(align(64))]
-#[derive(Default)]
-struct Block([AtomicU64; WORDS]);
 
 /// Clones share their bits and counts.
 #[derive(Clone)]
@@ -87,7 +78,7 @@ impl Layer {
     }
 
     fn words(&self) -> impl Iterator<Item = &AtomicU64> {
-        self.blocks.iter().flat_map(|block| &block.0)
+        self.blocks.iter().flat_map(Block::words)
     }
 
     pub(crate) fn recorded(&self) -> u64 {
@@ -99,34 +90,34 @@ impl Layer {
     pub(crate) fn false_positive_rate(&self) -> f64 {
         let sample = &self.blocks[..self.blocks.len().min(SAMPLED_BLOCKS)];
         let share_set = |bits: &AtomicU64| f64::from(bits.load(Relaxed).count_ones()) / f64::from(u64::BITS);
-        let rates = sample.iter().map(|block| block.0.iter().map(share_set).product::<f64>());
+        let rates = sample.iter().map(|block| block.words().iter().map(share_set).product::<f64>());
         rates.sum::<f64>() / sample.len().max(1) as f64
     }
 
-    #[inline]
-    fn block_of(&self, hash: KeyHash) -> usize {
-        ((u128::from(hash.block.wrapping_mul(self.salt)) * self.blocks.len() as u128) >> 64) as usize
+    #[inline(always)]
+    fn block_of(&self, hash: KeyHash) -> &Block {
+        let salted = u128::from(hash.block.wrapping_mul(self.salt));
+        let number = (salted * self.blocks.len() as u128) >> 64;
+        &self.blocks[number as usize]
     }
 
     /// Reads one cache line. Wait-free.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn contains(&self, hash: KeyHash) -> bool {
-        // Reads all eight without a branch: they share a cache line, and a hit needs all of them.
-        let words = self.blocks[self.block_of(hash)].0.iter().enumerate();
-        words.fold(1, |found, (word, bits)| found & (bits.load(Relaxed) >> hash.bit(word))) != 0
+        self.block_of(hash).contains(hash.bits)
     }
 
-    /// Sets the key's bits. Returns whether one of them was unset. Wait-free.
+    /// Lets the processor begin to fetch a key's cache line.
+    #[inline(always)]
+    pub(crate) fn prefetch(&self, hash: KeyHash) {
+        vector::prefetch(self.block_of(hash));
+    }
+
+    /// Sets the key's bits. Returns whether this call has set one of them. Wait-free.
     pub(crate) fn set(&self, hash: KeyHash) -> bool {
-        let mut flipped = false;
-        for (word, bits) in self.blocks[self.block_of(hash)].0.iter().enumerate() {
-            let mask = 1 << hash.bit(word);
-            // Loads first: a bit that is set already needs no exclusive cache line.
-            if bits.load(Relaxed) & mask == 0 {
-                flipped |= bits.fetch_or(mask, Relaxed) & mask == 0;
-            }
-        }
-        flipped
+        let block = self.block_of(hash);
+        // Reads first: bits that are set already need no exclusive cache line.
+        !block.contains(hash.bits) && block.insert(hash.bits)
     }
 
     /// Records a key, and counts it if it was not here. A pending one counts whoever set its bits.
@@ -181,14 +172,6 @@ mod tests {
     #[test]
     fn distinct_keys_count_once() {
         assert_eq!(layer(shape(10), [7; 9]).recorded(), 1);
-    }
-
-    #[test]
-    fn bits_of_two_threads_in_one_word_add_up() {
-        let layer = &layer(shape(1), []);
-        std::thread::scope(|scope| (0..2).for_each(|key| _ = scope.spawn(move || layer.set(hash(key)))));
-        let both = (0..WORDS).map(|word| 1 << hash(0).bit(word) | 1 << hash(1).bit(word));
-        assert!(layer.words().map(|bits| bits.load(Relaxed)).eq(both));
     }
 
     #[test]

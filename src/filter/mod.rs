@@ -4,6 +4,7 @@
 //! |---|---|
 //! | keys | what a principal remembers at one moment, and the rules of growth and expiry |
 //! | layer | one Bloom filter, for the keys of one stretch of time |
+//! | block, vector | one cache line of a layer, and its test in vector instructions |
 //! | small | the exact set of a principal with up to 64 keys |
 //! | shape, size | how large a layer must be for its false-positive rate |
 //! | hash | a key's place in a layer |
@@ -11,12 +12,14 @@
 //!
 //! All are plain values, except the bits and counts of a layer.
 
+mod block;
 mod hash;
 mod keys;
 mod layer;
 mod shape;
 mod size;
 mod small;
+mod vector;
 mod window;
 
 pub(crate) use hash::KeyHash;

@@ -1,0 +1,160 @@
+//! The test of a block in vector instructions, and prefetch.
+//!
+//! The processor decides at run time: AVX2 on x86-64, NEON on ARM64. Other processors use the scalar
+//! code of block.rs. So do the model checkers, Miri and ThreadSanitizer (cfg `tollgate_scalar`),
+//! because they can't see into assembly.
+//!
+//! # Why the loads are assembly
+//! Other threads set bits while a block is read, and Rust has no atomic vector load. An intrinsic
+//! would be a data race. The compiler assumes nothing about assembly, and the processor reads each
+//! byte whole. Bits are only ever set, and a key needs one bit of each word. So each answer is one
+//! that eight relaxed loads could have given.
+
+#![allow(unsafe_code, reason = "the one file beside the two boundaries that may")]
+
+use super::block::Block;
+
+const IS_CHECKED: bool = cfg!(any(tollgate_loom, tollgate_scalar, miri));
+
+/// Where each word's six bits begin in a hash.
+#[cfg(any(target_arch = "x86_64", target_arch = "aarch64"))]
+const SHIFTS: [i64; 8] = [0, 6, 12, 18, 24, 30, 36, 42];
+
+/// Whether the block has the eight bits. `None` if the scalar code must answer.
+#[inline(always)]
+pub(super) fn contains(block: &Block, bits: u64) -> Option<bool> {
+    if IS_CHECKED {
+        return None;
+    }
+    processor::contains(block, bits)
+}
+
+/// Lets the processor begin to fetch a block, so that several cache misses overlap.
+#[inline(always)]
+pub(super) fn prefetch(block: &Block) {
+    if !IS_CHECKED {
+        processor::prefetch(block);
+    }
+}
+
+#[cfg(target_arch = "x86_64")]
+mod processor {
+    use super::{Block, SHIFTS};
+    use std::arch::x86_64::{
+        __m256i, _mm256_and_si256, _mm256_andnot_si256, _mm256_castsi256_pd, _mm256_movemask_pd,
+        _mm256_set1_epi64x, _mm256_setr_epi64x, _mm256_sllv_epi64, _mm256_srlv_epi64, _mm_prefetch,
+        _MM_HINT_T0,
+    };
+
+    #[inline(always)]
+    pub(super) fn contains(block: &Block, bits: u64) -> Option<bool> {
+        if !is_x86_feature_detected!("avx2") {
+            return None;
+        }
+        // SAFETY: the processor has AVX2.
+        Some(unsafe { contains_avx2(block, bits) })
+    }
+
+    #[target_feature(enable = "avx2")]
+    fn contains_avx2(block: &Block, bits: u64) -> bool {
+        let low: __m256i;
+        let high: __m256i;
+        // SAFETY: a block is 64 bytes, aligned to 64. The head of this file explains the race.
+        unsafe {
+            std::arch::asm!(
+                "vmovdqa {low}, [{block}]",
+                "vmovdqa {high}, [{block} + 32]",
+                block = in(reg) block,
+                low = out(ymm_reg) low,
+                high = out(ymm_reg) high,
+                options(nostack, readonly, preserves_flags),
+            );
+        }
+        let bits = _mm256_set1_epi64x(bits as i64);
+        // Moves the key's bit of four words to their sign bits: by 63 less the bit's number.
+        let to_signs = |words, first: usize| {
+            let shifts = &SHIFTS[first..];
+            let shifts = _mm256_setr_epi64x(shifts[0], shifts[1], shifts[2], shifts[3]);
+            let distances = _mm256_andnot_si256(_mm256_srlv_epi64(bits, shifts), _mm256_set1_epi64x(63));
+            _mm256_sllv_epi64(words, distances)
+        };
+        let signs = _mm256_and_si256(to_signs(low, 0), to_signs(high, 4));
+        _mm256_movemask_pd(_mm256_castsi256_pd(signs)) == 0b1111
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch(block: &Block) {
+        // SAFETY: each x86-64 has this instruction, and it reads nothing that the program sees.
+        unsafe { _mm_prefetch::<_MM_HINT_T0>(std::ptr::from_ref(block).cast()) };
+    }
+}
+
+#[cfg(target_arch = "aarch64")]
+mod processor {
+    use super::{Block, SHIFTS};
+    use std::arch::aarch64::{
+        uint64x2_t, vandq_s64, vandq_u64, vcombine_s64, vdup_n_s64, vdupq_n_s64, vgetq_lane_u64, vnegq_s64,
+        vshlq_s64, vshlq_u64,
+    };
+
+    #[inline(always)]
+    pub(super) fn contains(block: &Block, bits: u64) -> Option<bool> {
+        if !std::arch::is_aarch64_feature_detected!("neon") {
+            return None;
+        }
+        // SAFETY: the processor has NEON.
+        Some(unsafe { contains_neon(block, bits) })
+    }
+
+    #[inline]
+    #[target_feature(enable = "neon")]
+    fn contains_neon(block: &Block, bits: u64) -> bool {
+        let first: uint64x2_t;
+        let second: uint64x2_t;
+        let third: uint64x2_t;
+        let fourth: uint64x2_t;
+        // SAFETY: a block is 64 bytes, aligned to 64. The head of this file explains the race.
+        unsafe {
+            std::arch::asm!(
+                "ldp {first:q}, {second:q}, [{block}]",
+                "ldp {third:q}, {fourth:q}, [{block}, #32]",
+                block = in(reg) block,
+                first = out(vreg) first,
+                second = out(vreg) second,
+                third = out(vreg) third,
+                fourth = out(vreg) fourth,
+                options(nostack, readonly, preserves_flags),
+            );
+        }
+        let bits = vdupq_n_s64(bits as i64);
+        // Moves the key's bit of two words to their lowest bits. A negative shift goes right.
+        let to_lowest = |words, word: usize| {
+            let shifts = vcombine_s64(vdup_n_s64(-SHIFTS[word]), vdup_n_s64(-SHIFTS[word + 1]));
+            let numbers = vandq_s64(vshlq_s64(bits, shifts), vdupq_n_s64(63));
+            vshlq_u64(words, vnegq_s64(numbers))
+        };
+        let low = vandq_u64(to_lowest(first, 0), to_lowest(second, 2));
+        let high = vandq_u64(to_lowest(third, 4), to_lowest(fourth, 6));
+        let all = vandq_u64(low, high);
+        vgetq_lane_u64::<0>(all) & vgetq_lane_u64::<1>(all) & 1 == 1
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch(block: &Block) {
+        // SAFETY: each ARM64 has this instruction, and it reads nothing that the program sees.
+        unsafe {
+            std::arch::asm!("prfm pldl1keep, [{}]", in(reg) block, options(nostack, readonly, preserves_flags));
+        }
+    }
+}
+
+#[cfg(not(any(target_arch = "x86_64", target_arch = "aarch64")))]
+mod processor {
+    use super::Block;
+
+    pub(super) fn contains(_: &Block, _: u64) -> Option<bool> {
+        None
+    }
+
+    pub(super) fn prefetch(_: &Block) {}
+}
