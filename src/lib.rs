@@ -69,6 +69,7 @@ mod config;
 mod decision;
 mod error;
 mod memory;
+mod small_map;
 pub mod snapshot;
 mod stats;
 mod sync;

@@ -62,7 +62,8 @@ pub(crate) struct CountedSources {
 }
 
 impl CountedSources {
-    pub(crate) const BYTES: u64 = (size_of::<Self>() + size_of::<NameMemory>()) as u64 + 2 * ARC_BYTES;
+    pub(crate) const BYTES: u64 =
+        (size_of::<Self>() + size_of::<NameMemory>()) as u64 + 2 * ARC_BYTES + Sources::BYTES;
 
     pub(crate) fn new(memory: NameMemory, now_ms: u64) -> Self {
         Self { counts: Sources::new(now_ms), _memory: Arc::new(memory) }
@@ -70,6 +71,7 @@ impl CountedSources {
 }
 
 #[derive(Clone)]
+#[repr(C)] // what a known key reads comes first
 pub(crate) struct Principal {
     pub(crate) id: PrincipalId,
     /// Its name is not in the map yet, or its quota not applied. Sweeps leave it alone, and whoever
@@ -134,8 +136,7 @@ impl Principal {
         let mut next = Self { gate, admitted: self.admitted.wrapping_add(1), ..self.clone() };
         next.ghost_hits = self.ghost_hits.wrapping_add(self.keys.is_ghost(lookup).into());
         if let (Some(source), Some(sources)) = (source, &mut next.sources) {
-            let counts = sources.counts.with(source, self.gate.period_ms(window_ms), now_ms);
-            Arc::make_mut(sources).counts = counts;
+            Arc::make_mut(sources).counts.add(source, self.gate.period_ms(window_ms), now_ms);
         }
         Ok(next)
     }

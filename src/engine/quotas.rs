@@ -135,8 +135,7 @@ impl Engine {
         next.gate = old.gate.changed(quota, own.is_some(), config, now_ms);
         if let Some(sources) = &mut next.sources {
             let times = next.gate.period_ms(config.window_ms) / old.gate.period_ms(config.window_ms);
-            let counts = sources.counts.stretched(times, now_ms);
-            Arc::make_mut(sources).counts = counts;
+            Arc::make_mut(sources).counts.stretch(times, now_ms);
         }
         next
     }

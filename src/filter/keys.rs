@@ -26,10 +26,11 @@ use crate::stats::Stats;
 use crate::sync::{Arc, Ordering::Relaxed};
 
 #[derive(Clone)]
+#[repr(C)] // what a known key reads comes first
 pub(crate) struct Keys {
     /// The newest first.
     pub(crate) layers: Arc<[Layer]>,
-    pub(crate) small: Arc<SmallSet>,
+    pub(crate) small: SmallSet,
     /// A key of the newest layer whose bits may not be set yet.
     pub(crate) pending: Option<KeyHash>,
 }
@@ -66,7 +67,7 @@ pub(crate) enum Overfill {
 
 impl Keys {
     pub(crate) fn new() -> Self {
-        Self { layers: Arc::default(), small: Arc::new(SmallSet::EMPTY), pending: None }
+        Self { layers: Arc::default(), small: SmallSet::new(), pending: None }
     }
 
     fn live_layers(&self, window: Window) -> &[Layer] {
@@ -109,11 +110,10 @@ impl Keys {
     }
 
     /// What is remembered after a key is recorded. `None` if that takes another layer.
-    pub(crate) fn with(self, Lookup { key, hash, window }: Lookup, overfill: Overfill) -> Option<Self> {
-        if let Some(small) =
-            self.live_layers(window).is_empty().then(|| self.small.with(key, window)).flatten()
-        {
-            return Some(Self { small: Arc::new(small), pending: None, ..self });
+    pub(crate) fn with(mut self, Lookup { key, hash, window }: Lookup, overfill: Overfill) -> Option<Self> {
+        if self.live_layers(window).is_empty() && self.small.has_room_for(key, window) {
+            self.small.record(key, window);
+            return Some(Self { pending: None, ..self });
         }
         let fits = overfill == Overfill::Any || self.writable(window, overfill).is_some();
         fits.then_some(Self { pending: Some(hash), ..self })
@@ -164,8 +164,9 @@ impl Keys {
 
     /// Without the layers and the exact set that are past their ghost period.
     pub(crate) fn pruned(&self, window: Window) -> Self {
-        let small = if self.uses_small(window) { self.small.clone() } else { Arc::new(SmallSet::EMPTY) };
-        Self { small, ..self.without_oldest(self.expired(window)) }
+        let mut pruned = self.without_oldest(self.expired(window));
+        pruned.small.drop_expired(window);
+        pruned
     }
 
     pub(crate) fn without_oldest(&self, count: usize) -> Self {
@@ -207,14 +208,17 @@ impl Keys {
     pub(crate) fn read(reader: &mut Reader<'_>, window: Window, budget: &Budget) -> Option<(Self, usize)> {
         let (_open, small, saved) =
             (reader.flag()?, reader.list(Reader::numbers)?, reader.list(Layer::read)?);
-        // A forged snapshot may hold more entries than a set, and loses them.
-        let with =
-            |set: SmallSet, [key, now_ms]: [_; 2]| set.with(key, Window { now_ms, ..window }).unwrap_or(set);
-        let small =
-            small.into_iter().filter(|entry| window.is_retained(entry[1])).fold(SmallSet::EMPTY, with);
+        let mut set = SmallSet::new();
+        for [key, recorded_ms] in small {
+            let then = Window { now_ms: recorded_ms, ..window };
+            // A forged snapshot may hold more entries than a set, and loses them.
+            if window.is_retained(recorded_ms) && set.has_room_for(key, then) {
+                set.record(key, then);
+            }
+        }
         let of_use = saved.iter().rev().take_while(|(start_ms, ..)| window.is_retained(*start_ms));
         let layers = of_use.map_while(|(_, bytes, make)| budget.reserve(*bytes).map(make)).collect();
-        Some((Self { layers, small: Arc::new(small), pending: None }, saved.len()))
+        Some((Self { layers, small: set, pending: None }, saved.len()))
     }
 }
 

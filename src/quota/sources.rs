@@ -8,6 +8,8 @@
 //! A counter holds its source, and the moment at which its count has fallen to one. At `now` the
 //! count is `exp((moment - now) / period)`. So it falls to 1/e in a period without being touched.
 
+use crate::small_map::SmallMap;
+
 /// Counters of one principal. If more sources than that are heavy, nobody is held back.
 const COUNTERS: usize = 64;
 
@@ -21,31 +23,29 @@ pub struct SourceCount {
     pub new_ids: f64,
 }
 
-#[derive(Clone, Copy)]
-struct Counter {
-    source: u64,
-    /// When the count is one, in milliseconds since `first_ms`.
-    one_at: f64,
-}
+/// For each source, the moment at which its count is one, in milliseconds since `first_ms`.
+type Moments = SmallMap<f64, COUNTERS>;
 
-impl Counter {
-    /// The cap keeps the count finite for a thread whose time is many periods behind.
-    fn count(&self, now: f64, period_ms: f64) -> f64 {
-        const MOST_PERIODS: f64 = 30.0;
-        ((self.one_at - now) / period_ms).min(MOST_PERIODS).exp()
-    }
+/// The count at `now` of a counter that is one at `one_at`.
+fn count_at(now: f64, one_at: f64, period_ms: f64) -> f64 {
+    /// Keeps the count finite for a thread whose time is many periods behind.
+    const MOST_PERIODS: f64 = 30.0;
+    ((one_at - now) / period_ms).min(MOST_PERIODS).exp()
 }
 
 /// The counters at one moment.
 #[derive(Clone)]
 pub(crate) struct Sources {
     first_ms: u64,
-    counters: [Counter; COUNTERS],
+    moments: Moments,
 }
 
 impl Sources {
+    /// The bytes that the counters hold outside this value.
+    pub(crate) const BYTES: u64 = Moments::BYTES;
+
     pub(crate) fn new(first_ms: u64) -> Self {
-        Self { first_ms, counters: [Counter { source: 0, one_at: f64::NEG_INFINITY }; COUNTERS] }
+        Self { first_ms, moments: Moments::new() }
     }
 
     fn since_first(&self, now_ms: u64) -> f64 {
@@ -54,41 +54,55 @@ impl Sources {
 
     /// What a source brought recently; 0 if it has no counter.
     pub(crate) fn count(&self, source: u64, period_ms: f64, now_ms: u64) -> f64 {
-        let now = self.since_first(now_ms);
-        let counter = self.counters.iter().find(|counter| counter.source == source);
-        counter.map_or(0.0, |counter| counter.count(now, period_ms))
+        match self.moments.get(source) {
+            Some(one_at) => count_at(self.since_first(now_ms), one_at, period_ms),
+            None => 0.0,
+        }
     }
 
-    /// The counters after one more key.
-    pub(crate) fn with(&self, source: u64, period_ms: f64, now_ms: u64) -> Self {
-        let (mut counters, now) = (self.counters, self.since_first(now_ms));
-        let index = counters.iter().position(|counter| counter.source == source).unwrap_or_else(|| {
-            counters.sort_unstable_by(|a, b| b.one_at.total_cmp(&a.one_at));
-            let lost = (counters[COUNTERS - 1].count(now, period_ms) - 0.75).max(0.0);
-            for it in &mut counters[COUNTERS / 2..] {
-                it.one_at = now + period_ms * (it.count(now, period_ms) - lost).ln();
-            }
-            COUNTERS - 1
-        });
-        let one_at = now + period_ms * self.count(source, period_ms, now_ms).ln_1p();
-        counters[index] = Counter { source, one_at };
-        Self { counters, ..*self }
+    /// Counts one more key.
+    pub(crate) fn add(&mut self, source: u64, period_ms: f64, now_ms: u64) {
+        let now = self.since_first(now_ms);
+        let before = self.count(source, period_ms, now_ms);
+        if self.moments.is_full() && self.moments.get(source).is_none() {
+            self.free_lightest(period_ms, now);
+        }
+        self.moments.insert(source, now + period_ms * before.ln_1p());
     }
 
-    /// The same counts, for a period that is `times` as long.
-    pub(crate) fn stretched(&self, times: f64, now_ms: u64) -> Self {
+    /// Frees the counter of the lightest source. The lighter half of the counts falls first.
+    #[cold]
+    fn free_lightest(&mut self, period_ms: f64, now: f64) {
+        let mut lightest_first: Vec<_> = self.moments.entries().collect();
+        lightest_first.sort_unstable_by(|(_, one), (_, other)| one.total_cmp(other));
+        let (lightest, one_at) = lightest_first[0];
+        self.moments.remove(lightest);
+        let lost = count_at(now, one_at, period_ms) - 0.75;
+        if lost <= 0.0 {
+            return;
+        }
+        for &(source, one_at) in &lightest_first[1..COUNTERS / 2] {
+            let count = count_at(now, one_at, period_ms) - lost;
+            self.moments.insert(source, now + period_ms * count.ln());
+        }
+    }
+
+    /// Keeps the counts when the period becomes `times` as long.
+    pub(crate) fn stretch(&mut self, times: f64, now_ms: u64) {
         let now = self.since_first(now_ms);
-        let stretch = |it: Counter| Counter { one_at: now + (it.one_at - now) * times, ..it };
-        Self { counters: self.counters.map(stretch), ..*self }
+        let before = self.moments.clone();
+        for (source, one_at) in before.entries() {
+            self.moments.insert(source, now + (one_at - now) * times);
+        }
     }
 
     /// Sources that brought a key recently, the heaviest first.
     pub(crate) fn heaviest(&self, period_ms: f64, now_ms: u64) -> Vec<SourceCount> {
         let now = self.since_first(now_ms);
-        let read = |it: Counter| SourceCount { source: it.source, new_ids: it.count(now, period_ms) };
-        let mut counts = self.counters.map(read).to_vec();
+        let read = |(source, one_at)| SourceCount { source, new_ids: count_at(now, one_at, period_ms) };
+        let mut counts: Vec<_> = self.moments.entries().map(read).collect();
         counts.retain(|count| count.new_ids >= 0.5);
-        counts.sort_by(|a, b| b.new_ids.total_cmp(&a.new_ids));
+        counts.sort_by(|one, other| other.new_ids.total_cmp(&one.new_ids));
         counts
     }
 }
@@ -113,7 +127,7 @@ mod tests {
             for (source, pause) in keys {
                 let source = source % sources_to_draw;
                 now += pause;
-                counted = counted.with(source, HOUR, now);
+                counted.add(source, HOUR, now);
                 let times = times.entry(source).or_default();
                 times.push(now);
                 let truth: f64 = times.iter().map(|at| (-((now - at) as f64) / HOUR).exp()).sum();
@@ -126,7 +140,7 @@ mod tests {
     }
 
     fn many(mut sources: Sources, source: impl IntoIterator<Item = u64>, now_ms: u64) -> Sources {
-        source.into_iter().for_each(|source| sources = sources.with(source, HOUR, now_ms));
+        source.into_iter().for_each(|source| sources.add(source, HOUR, now_ms));
         sources
     }
 
@@ -140,7 +154,8 @@ mod tests {
 
     #[test]
     fn a_count_falls_also_after_a_change_to_a_much_shorter_period() {
-        let sources = many(Sources::new(0), [7; 100], 0).with(7, 1000.0, 0);
+        let mut sources = many(Sources::new(0), [7; 100], 0);
+        sources.add(7, 1000.0, 0);
         assert!(sources.count(7, 1000.0, 0).is_finite());
         assert!(sources.count(7, 1000.0, 60_000) < 1e-9);
     }

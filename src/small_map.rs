@@ -1,0 +1,202 @@
+//! A map of up to 64 numbers that is cheap to clone and then change.
+//!
+//! Each change of a principal makes a new value, and the old one must stay as it is. So the newest
+//! few entries stand in the map itself. The others stand in an array that clones share, and a word
+//! says which of its places count. Only when the newest entries overflow is that array copied.
+//!
+//! A map with few entries is read without a second cache miss.
+
+use crate::sync::{Arc, ARC_BYTES};
+
+/// Entries that stand in the map itself.
+const INLINE: usize = 4;
+
+#[derive(Clone, Copy, Default)]
+struct Entry<V> {
+    key: u64,
+    value: V,
+}
+
+#[derive(Clone)]
+#[repr(C)] // what a lookup reads first comes first
+pub(crate) struct SmallMap<V, const CAPACITY: usize> {
+    newest_count: usize,
+    newest: [Entry<V>; INLINE],
+    /// A bit for each place of `older` that holds an entry. No key has two entries.
+    older_used: u64,
+    older: Arc<[Entry<V>]>,
+}
+
+impl<V: Copy + Default, const CAPACITY: usize> SmallMap<V, CAPACITY> {
+    const OLDER: usize = CAPACITY.saturating_sub(INLINE);
+
+    /// The bytes of the shared array.
+    pub(crate) const BYTES: u64 = (Self::OLDER * size_of::<Entry<V>>()) as u64 + ARC_BYTES;
+
+    pub(crate) fn new() -> Self {
+        const { assert!(CAPACITY <= u64::BITS as usize) };
+        Self {
+            newest_count: 0,
+            newest: [Entry::default(); INLINE],
+            older_used: 0,
+            older: std::iter::repeat_n(Entry::default(), Self::OLDER).collect(),
+        }
+    }
+
+    pub(crate) fn is_full(&self) -> bool {
+        self.newest_count + self.older_used.count_ones() as usize == CAPACITY
+    }
+
+    #[inline]
+    pub(crate) fn get(&self, key: u64) -> Option<V> {
+        if let Some(place) = self.newest_place_of(key) {
+            return Some(self.newest[place].value);
+        }
+        self.older_place_of(key).map(|place| self.older[place].value)
+    }
+
+    #[inline]
+    fn newest_place_of(&self, key: u64) -> Option<usize> {
+        // Without a branch for each entry, because nobody can predict which one it is.
+        let mut matches = 0_u32;
+        for (place, entry) in self.newest.iter().enumerate() {
+            matches |= u32::from(entry.key == key) << place;
+        }
+        let place = matches.trailing_zeros() as usize;
+        (place < self.newest_count).then_some(place)
+    }
+
+    #[inline]
+    fn older_place_of(&self, key: u64) -> Option<usize> {
+        let end = (u64::BITS - self.older_used.leading_zeros()) as usize;
+        let mut entries = self.older[..end].iter().enumerate();
+        entries.position(|(place, entry)| entry.key == key && self.is_used(place))
+    }
+
+    #[inline]
+    fn is_used(&self, place: usize) -> bool {
+        self.older_used >> place & 1 == 1
+    }
+
+    /// The map must hold the key, or have room for it.
+    pub(crate) fn insert(&mut self, key: u64, value: V) {
+        self.remove(key);
+        debug_assert!(!self.is_full());
+        if self.newest_count == INLINE {
+            self.move_newest_to_older();
+        }
+        self.newest[self.newest_count] = Entry { key, value };
+        self.newest_count += 1;
+    }
+
+    /// Moves as many as fit. That is at least one, because the map is not full.
+    fn move_newest_to_older(&mut self) {
+        let older = Arc::make_mut(&mut self.older);
+        while self.newest_count > 0 {
+            let free = self.older_used.trailing_ones();
+            let Some(place) = older.get_mut(free as usize) else { break };
+            self.newest_count -= 1;
+            *place = self.newest[self.newest_count];
+            self.older_used |= 1 << free;
+        }
+    }
+
+    pub(crate) fn remove(&mut self, key: u64) {
+        if let Some(place) = self.newest_place_of(key) {
+            self.newest_count -= 1;
+            self.newest[place] = self.newest[self.newest_count];
+        } else if let Some(place) = self.older_place_of(key) {
+            self.older_used &= !(1 << place);
+        }
+    }
+
+    /// Removes the entries whose value `keep` refuses.
+    pub(crate) fn retain(&mut self, keep: impl Fn(V) -> bool) {
+        for place in (0..self.newest_count).rev() {
+            if !keep(self.newest[place].value) {
+                self.remove(self.newest[place].key);
+            }
+        }
+        for place in self.older_places() {
+            if !keep(self.older[place].value) {
+                self.older_used &= !(1 << place);
+            }
+        }
+    }
+
+    /// The places of `older` that are used now.
+    fn older_places(&self) -> impl Iterator<Item = usize> {
+        let mut rest = self.older_used;
+        std::iter::from_fn(move || {
+            let place = (rest != 0).then(|| rest.trailing_zeros())?;
+            rest &= rest - 1;
+            Some(place as usize)
+        })
+    }
+
+    /// The keys and their values, in no order.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, V)> + '_ {
+        let older = self.older_places().map(|place| &self.older[place]);
+        older.chain(&self.newest[..self.newest_count]).map(|entry| (entry.key, entry.value))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+    use std::collections::BTreeMap;
+
+    type Map = SmallMap<u64, 64>;
+
+    proptest! {
+        #![proptest_config(ProptestConfig {
+            cases: 64,
+            rng_seed: prop::test_runner::RngSeed::Fixed(39),
+            ..ProptestConfig::default()
+        })]
+
+        #[test]
+        fn a_map_equals_a_plain_one_and_no_change_reaches_a_clone(
+            changes in prop::collection::vec((0..100_u8, 0..80_u64, 0..1000_u64), 1..400),
+        ) {
+            let mut map = Map::new();
+            let mut plain = BTreeMap::new();
+            let mut clones = Vec::new();
+            for (kind, key, value) in changes {
+                if kind == 0 {
+                    map.retain(|held| held > value);
+                    plain.retain(|_, held| *held > value);
+                } else if kind < 10 {
+                    map.remove(key);
+                    plain.remove(&key);
+                } else if plain.len() < 64 || plain.contains_key(&key) {
+                    map.insert(key, value);
+                    plain.insert(key, value);
+                }
+                clones.push((map.clone(), plain.clone()));
+            }
+            for (map, plain) in clones {
+                prop_assert!((0..80).all(|key| map.get(key) == plain.get(&key).copied()));
+                prop_assert_eq!(map.is_full(), plain.len() == 64);
+                prop_assert_eq!(map.entries().count(), plain.len());
+                prop_assert_eq!(map.entries().collect::<BTreeMap<_, _>>(), plain);
+            }
+        }
+    }
+
+    #[test]
+    fn few_changes_copy_the_array() {
+        let copies = |keys: &mut dyn Iterator<Item = u64>| {
+            let mut map = Map::new();
+            let copied = |key: &u64| {
+                let before = map.clone();
+                map.insert(*key, 0);
+                !Arc::ptr_eq(&before.older, &map.older)
+            };
+            keys.filter(copied).count()
+        };
+        assert_eq!(copies(&mut (0..64)), 15);
+        assert_eq!(copies(&mut (0..1000).map(|n| n % 4)), 0);
+    }
+}
