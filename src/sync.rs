@@ -39,9 +39,9 @@ mod real {
 
         /// Puts `next` in place of `current`. `false` if another value was there already.
         #[must_use]
-        pub(crate) fn replace(&self, current: &Guard<T>, next: Option<T>) -> bool {
+        pub(crate) fn replace(&self, current: &Guard<T>, next: Option<Arc<T>>) -> bool {
             step();
-            let previous = self.0.compare_and_swap(current, next.map(Arc::new));
+            let previous = self.0.compare_and_swap(current, next);
             previous.as_ref().map(Arc::as_ptr) == current.as_ref().map(Arc::as_ptr)
         }
     }

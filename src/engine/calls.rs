@@ -11,7 +11,7 @@ impl Engine {
     /// Wait-free for most known keys, and otherwise lock-free: see [Progress](crate#progress).
     #[inline]
     pub fn track(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Charge { source: None }, now_ms)
+        self.ask(id, key, Ask::Charge { source: None }, now_ms).decision()
     }
 
     /// Decides about one key that comes from a source within the principal.
@@ -28,7 +28,7 @@ impl Engine {
     /// [`track`](Self::track) answers as if no call named a source.
     #[inline]
     pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms)
+        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms).decision()
     }
 
     /// Looks for a key, but does not admit it if it is new.
@@ -51,11 +51,7 @@ impl Engine {
     /// ```
     #[inline]
     pub fn touch(&self, id: PrincipalId, key: u64, now_ms: u64) -> Touch {
-        match self.ask(id, key, Ask::Touch, now_ms) {
-            Decision::Known => Touch::Known,
-            Decision::Stale => Touch::Stale,
-            _ => Touch::New,
-        }
+        self.ask(id, key, Ask::Touch, now_ms).touch()
     }
 
     /// Records a key without charging it, because the host knows it already.
@@ -63,15 +59,16 @@ impl Engine {
     /// Returns [`Decision::Known`] or [`Decision::Stale`]. The call only counts in
     /// [`Stats::re_recorded`], since it decides nothing.
     pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Record, now_ms)
+        self.ask(id, key, Ask::Record, now_ms).decision()
     }
 
     /// Returns `true` if [`track`](Self::track) would answer Known, and `false` for a stale handle.
     /// Changes nothing. Wait-free.
     #[must_use]
     pub fn contains(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
-        let lookup = self.lookup(key, self.time.at(now_ms));
-        let is_known = |principal: &Principal| !matches!(principal.keys.find(lookup), Found::Absent);
+        let window = self.window(self.time.at(now_ms));
+        let key = self.hashed(key);
+        let is_known = |principal: &Principal| principal.keys.find(key, window) != Found::Absent;
         self.registry.with(id, is_known).unwrap_or(false)
     }
 

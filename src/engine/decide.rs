@@ -1,19 +1,19 @@
-//! Decides about one key.
+//! The way of a call, from its handle to its outcome.
 //!
 //! A call loads its principal's value and looks for the key. If it was recorded within the last
-//! layer period, it is Known: that is the way of nearly all calls. If the quota refuses, the call
-//! only counts that. Otherwise it makes the next value and swaps it in. If another call was faster,
-//! it begins again.
+//! layer period, it is Known: that is the way of nearly all calls. Otherwise the call makes a draft
+//! of the next value (draft.rs) and swaps it in. If another call was faster, it begins again.
 //!
 //! So to admit a key and to charge it are one atomic step. A thread that is stopped in between
 //! holds up nobody: either its swap has not come, and nothing is charged; or it has, and the value
 //! holds all that others need. What takes memory comes before, with a swap of its own (growth.rs).
 
+use super::draft::{Draft, Lack};
+use super::growth::Growth;
 use super::slot::{Loaded, Slot};
-use super::{growth::Growth, retry::retry_after, Engine, Principal, PrincipalId};
-use crate::decision::Decision;
-use crate::filter::{Found, KeyHash, Lookup};
-use crate::sync::{step, Ordering::Relaxed};
+use super::{Engine, Principal, PrincipalId};
+use crate::decision::{Decision, Touch};
+use crate::filter::{HashedKey, Window};
 
 /// What a call wants to do with a key that is not known.
 #[derive(Clone, Copy, PartialEq)]
@@ -23,94 +23,176 @@ pub(super) enum Ask {
     Record,
 }
 
-impl Engine {
+/// A [`Decision`] or a [`Touch`].
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Outcome {
+    Known,
+    Admitted,
+    Throttled { retry_after_ms: u32 },
+    Stale,
+    New,
+}
+
+impl Outcome {
     #[inline]
-    pub(super) fn lookup(&self, key: u64, now_ms: u64) -> Lookup {
-        Lookup { key, hash: KeyHash::new(key, self.config.seed()), window: self.window(now_ms) }
+    pub(super) fn decision(self) -> Decision {
+        match self {
+            Self::Known => Decision::Known,
+            Self::Admitted => Decision::Admitted,
+            Self::Throttled { retry_after_ms } => Decision::Throttled { retry_after_ms },
+            Self::Stale => Decision::Stale,
+            Self::New => unreachable!("only a touch leaves a key new"),
+        }
     }
 
-    /// With [`Ask::Touch`], Admitted only means that the key is new.
-    #[inline(always)]
-    pub(super) fn ask(&self, id: PrincipalId, key: u64, ask: Ask, now_ms: u64) -> Decision {
-        let (now_ms, number) = (self.time.advance(now_ms), self.registry.slot_of(id));
-        let Some(slot) = self.registry.slots.get(number) else { return Decision::Stale };
-        let (Lookup { hash, window, .. }, held) = (self.lookup(key, now_ms), slot.load());
-        let Some(principal) = held.as_deref().filter(|held| held.id == id) else { return Decision::Stale };
-        slot.note_call(now_ms);
-        let decision = match principal.keys.recent_layer(window) {
-            Some(newest) if newest.contains(hash) => Decision::Known,
-            None if principal.keys.small.recorded_ms(key).is_some_and(|ms| window.is_recent(ms)) => {
-                Decision::Known
-            }
-            _ => self.decide(slot, held, id, &Lookup { key, hash, window }, ask),
-        };
-        if decision == Decision::Known && ask != Ask::Record {
-            self.registry.known.add(number);
+    #[inline]
+    pub(super) fn touch(self) -> Touch {
+        match self {
+            Self::Known => Touch::Known,
+            Self::New => Touch::New,
+            Self::Stale => Touch::Stale,
+            Self::Admitted | Self::Throttled { .. } => unreachable!("a touch charges nothing"),
         }
-        decision
-    }
-
-    #[inline(never)]
-    fn decide(&self, slot: &Slot, mut held: Loaded, id: PrincipalId, &lookup: &Lookup, ask: Ask) -> Decision {
-        let (window, mut growth) = (lookup.window, Growth::default());
-        let mut needs_sources = matches!(ask, Ask::Charge { source: Some(_) });
-        while let Some(old) = held.as_deref().filter(|held| held.id == id) {
-            let found = old.keys.find(lookup);
-            let next = match (&found, ask) {
-                (Found::Recent, _) => return Decision::Known,
-                (Found::Absent, Ask::Touch) => return Decision::Admitted,
-                (Found::Absent, _) if needs_sources && old.sources.is_none() => {
-                    drop(held);
-                    self.add_sources(id, window.now_ms);
-                    (held, needs_sources) = (slot.load(), false);
-                    continue;
-                }
-                (Found::Absent, Ask::Charge { source }) => match old.charged(source, lookup) {
-                    Ok(next) => next,
-                    Err(refused) => {
-                        old.shared.throttled.fetch_add(1, Relaxed);
-                        let (spread, most_ms) = (lookup.hash.spread(), self.config.max_throttle_ms());
-                        return Decision::Throttled { retry_after_ms: retry_after(refused, spread, most_ms) };
-                    }
-                },
-                _ => match old.keys.writable(window, growth.overfill) {
-                    // No swap is needed to keep sweeps away: the call that added this layer noted its
-                    // time, less than a period ago.
-                    Some(newest) => {
-                        newest.insert(lookup.hash, false);
-                        return re_recorded(old, &found);
-                    }
-                    None => old.clone(),
-                },
-            };
-            let Some(keys) = next.keys.with(lookup, growth.overfill) else {
-                drop(held);
-                self.grow(slot, id, window, &mut growth);
-                held = slot.load();
-                continue;
-            };
-            let (pending_in, is_charged) =
-                (keys.pending.and(old.keys.layers.first()), next.admitted != old.admitted);
-            if slot.replace(&held, Some(Principal { keys, ..next })) {
-                step();
-                pending_in.inspect(|newest| newest.insert(lookup.hash, true));
-                if !is_charged {
-                    return re_recorded(old, &found);
-                }
-                old.shared.rate.record(window.now_ms, window.window_ms);
-                return Decision::Admitted;
-            }
-            held = slot.load();
-        }
-        Decision::Stale
     }
 }
 
-/// Counts a key that was recorded uncharged. `found` is its older record.
-fn re_recorded(principal: &Principal, found: &Found<'_>) -> Decision {
-    principal.shared.re_recorded.fetch_add(1, Relaxed);
-    if let Found::Older(Some(layer)) = found {
-        layer.info.moved.fetch_add(1, Relaxed);
+/// What all keys of a call share.
+#[derive(Clone, Copy)]
+pub(super) struct Call<'a> {
+    pub(super) id: PrincipalId,
+    pub(super) slot: &'a Slot,
+    pub(super) slot_number: usize,
+    pub(super) window: Window,
+    pub(super) ask: Ask,
+}
+
+impl Call<'_> {
+    /// The call's principal in a loaded value. `None` if the handle is stale.
+    ///
+    /// It notes the time of the call, which must come before any swap: see [`Slot::retire`].
+    #[inline(always)]
+    pub(super) fn enter<'v>(&self, loaded: &'v Loaded) -> Option<&'v Principal> {
+        let principal = loaded.as_deref().filter(|principal| principal.id == self.id)?;
+        self.slot.note_call(self.window.now_ms);
+        Some(principal)
     }
-    Decision::Known
+}
+
+/// What a call has tried to get memory for one key.
+#[derive(Default)]
+pub(super) struct Attempt {
+    pub(super) growth: Growth,
+    pub(super) has_asked_for_source_counts: bool,
+}
+
+impl Engine {
+    /// Moves the engine's time, and finds the handle's slot. `None` if the number is no handle.
+    #[inline(always)]
+    pub(super) fn begin(&self, id: PrincipalId, ask: Ask, now_ms: u64) -> Option<Call<'_>> {
+        let window = self.window(self.time.advance(now_ms));
+        let slot_number = self.registry.slot_of(id);
+        let slot = self.registry.slots.get(slot_number)?;
+        Some(Call { id, slot, slot_number, window, ask })
+    }
+
+    #[inline(always)]
+    pub(super) fn hashed(&self, key: u64) -> HashedKey {
+        HashedKey::new(key, self.config.seed())
+    }
+
+    /// A whole call about one key.
+    #[inline(always)]
+    pub(super) fn ask(&self, id: PrincipalId, key: u64, ask: Ask, now_ms: u64) -> Outcome {
+        let Some(call) = self.begin(id, ask, now_ms) else { return Outcome::Stale };
+        let key = self.hashed(key);
+        let loaded = call.slot.load();
+        let Some(principal) = call.enter(&loaded) else { return Outcome::Stale };
+        if principal.keys.is_recent(key, call.window) {
+            self.count_known(&call, 1);
+            return Outcome::Known;
+        }
+        principal.keys.prefetch(key.hash);
+        self.decide_one(call, loaded, key.key)
+    }
+
+    #[inline(never)]
+    pub(super) fn decide_one(&self, call: Call<'_>, loaded: Loaded, key: u64) -> Outcome {
+        let mut outcome = [Outcome::Stale];
+        self.decide(&call, loaded, &[key], &mut outcome);
+        outcome[0]
+    }
+
+    /// Decides about keys in their order. They take one swap, unless one of them needs memory.
+    #[inline(always)]
+    pub(super) fn decide(&self, call: &Call<'_>, mut loaded: Loaded, keys: &[u64], outcomes: &mut [Outcome]) {
+        let mut decided = 0;
+        // Belongs to the first key that is not decided.
+        let mut attempt = Attempt::default();
+        loop {
+            let Some(principal) = call.enter(&loaded) else {
+                outcomes[decided..].fill(Outcome::Stale);
+                break;
+            };
+            let mut draft = Draft::new(call, principal, self.config.max_throttle_ms());
+            let (drafted, lack) = self.fill(&mut draft, &keys[decided..], &mut outcomes[decided..], &attempt);
+            let is_published = draft.publish(&loaded);
+            if is_published && drafted > 0 {
+                decided += drafted;
+                attempt = Attempt::default();
+            }
+            if decided == keys.len() {
+                break;
+            }
+            drop(draft);
+            // A loaded value would keep evicted layers in memory.
+            drop(loaded);
+            if let (true, Some(lack)) = (is_published, lack) {
+                self.supply(call, lack, &mut attempt);
+            }
+            loaded = call.slot.load();
+        }
+        let known = outcomes.iter().filter(|&&outcome| outcome == Outcome::Known).count();
+        if known > 0 {
+            self.count_known(call, known);
+        }
+    }
+
+    /// Decides about keys until one needs memory. Returns how many it has decided, and that lack.
+    #[inline(always)]
+    fn fill(
+        &self,
+        draft: &mut Draft<'_>,
+        keys: &[u64],
+        outcomes: &mut [Outcome],
+        first_attempt: &Attempt,
+    ) -> (usize, Option<Lack>) {
+        let later_attempt = Attempt::default();
+        for (index, &key) in keys.iter().enumerate() {
+            let attempt = if index == 0 { first_attempt } else { &later_attempt };
+            match draft.decide(self.hashed(key), attempt) {
+                Ok(outcome) => outcomes[index] = outcome,
+                Err(lack) => return (index, Some(lack)),
+            }
+        }
+        (keys.len(), None)
+    }
+
+    #[cold]
+    fn supply(&self, call: &Call<'_>, lack: Lack, attempt: &mut Attempt) {
+        match lack {
+            Lack::Layer => self.grow(call.slot, call.id, call.window, &mut attempt.growth),
+            Lack::SourceCounts => {
+                self.add_sources(call.id, call.window.now_ms);
+                attempt.has_asked_for_source_counts = true;
+            }
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn count_known(&self, call: &Call<'_>, known: usize) {
+        // `remember` decides nothing.
+        if call.ask != Ask::Record {
+            self.registry.known.add(call.slot_number, known as u64);
+        }
+    }
 }

@@ -66,8 +66,12 @@ impl Engine {
         let Some(memory) = self.reserve(Layer::bytes_for(shape), patience) else { return true };
         let layer = Layer::new(start_ms, shape, memory);
         self.registry.change(id, |old| {
-            let keys = old.keys.with_layer(&layer, window)?;
-            Some(old.with(keys))
+            if !old.keys.is_next(&layer, window) {
+                return None;
+            }
+            let mut next = old.successor();
+            next.keys.add_layer(&layer, window);
+            Some(next)
         })
     }
 
@@ -83,7 +87,7 @@ impl Engine {
             if old.sources.is_some() {
                 return None;
             }
-            Some(Principal { sources: Some(Arc::clone(&sources)), ..old.clone() })
+            Some(Principal { sources: Some(Arc::clone(&sources)), ..old.successor() })
         });
     }
 
@@ -140,7 +144,12 @@ impl Engine {
     }
 
     fn evict_oldest_layer(&self, slot: &Slot) {
-        let Some(before) = slot.change(|old| Some(old.with(old.keys.without_oldest(1)))) else { return };
+        let without_oldest = |old: &Principal| {
+            let mut next = old.successor();
+            next.keys.drop_oldest_layers(1);
+            Some(next)
+        };
+        let Some(before) = slot.change(without_oldest) else { return };
         if let Some(oldest) = before.keys.layers.last() {
             oldest.info.memory.leave();
             self.evicted_layers.fetch_add(1, Relaxed);

@@ -23,11 +23,15 @@ impl KnownCounts {
 
     /// Wait-free.
     #[inline]
-    pub(crate) fn add(&self, slot: usize) {
-        match own_row().map(|row| &self.0[row][slot]) {
-            Some(count) => count.store(count.load(Relaxed).wrapping_add(1), Relaxed),
-            None => _ = self.0[OWN_ROWS + thread_number() % SHARED_ROWS][slot].fetch_add(1, Relaxed),
-        }
+    pub(crate) fn add(&self, slot: usize, known: u64) {
+        let Some(row) = own_row() else { return self.add_to_shared_row(slot, known) };
+        let count = &self.0[row][slot];
+        count.store(count.load(Relaxed).wrapping_add(known), Relaxed);
+    }
+
+    fn add_to_shared_row(&self, slot: usize, known: u64) {
+        let row = OWN_ROWS + thread_number() % SHARED_ROWS;
+        self.0[row][slot].fetch_add(known, Relaxed);
     }
 
     /// Goes on from the count in a snapshot. That may be any number, so sums saturate.
@@ -52,7 +56,7 @@ mod tests {
     #[test]
     fn no_count_is_lost_by_threads_that_come_and_go() {
         let counts = KnownCounts::new(2);
-        let work = || (0..500).for_each(|n| counts.add(n % 2));
+        let work = || (0..500).for_each(|n| counts.add(n % 2, 1));
         (0..20).for_each(|_| std::thread::scope(|scope| (0..20).for_each(|_| _ = scope.spawn(work))));
         assert_eq!((counts.of(0), counts.of(1), counts.total()), (100_000, 100_000, 200_000));
     }

@@ -17,6 +17,7 @@ use totals::LastingCounts;
 
 mod calls;
 mod decide;
+mod draft;
 mod free;
 mod growth;
 mod known;

@@ -49,7 +49,7 @@ impl<V: Clone> Names<V> {
             let after = next(entries.iter().find(|(held, _)| held == name).map(|(_, value)| value));
             let others = entries.iter().filter(|(held, _)| held != name).cloned();
             let changed: Box<[_]> = others.chain(after.clone().map(|value| (name.clone(), value))).collect();
-            if bucket.replace(&held, (!changed.is_empty()).then_some(changed)) {
+            if bucket.replace(&held, (!changed.is_empty()).then(|| Arc::new(changed))) {
                 return after;
             }
         }

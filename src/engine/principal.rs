@@ -3,8 +3,8 @@
 //! All that decides about a new key stands in this value. It never changes; src/engine/slot.rs
 //! replaces it as a whole. What changes with nearly every call stands beside it, in [`Shared`].
 
-use crate::filter::{Keys, Lookup, SmallSet, Window};
-use crate::quota::gate::{Gate, Refused};
+use crate::filter::{Keys, SmallSet, Window};
+use crate::quota::gate::Gate;
 use crate::quota::{sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
 use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
@@ -70,7 +70,7 @@ impl CountedSources {
     }
 }
 
-#[derive(Clone)]
+/// Not `Clone`: [`successor`](Self::successor) makes the next value.
 #[repr(C)] // what a known key reads comes first
 pub(crate) struct Principal {
     pub(crate) id: PrincipalId,
@@ -118,8 +118,19 @@ impl Principal {
         }
     }
 
-    pub(crate) fn with(&self, keys: Keys) -> Self {
-        Self { keys, ..self.clone() }
+    /// A copy to change, and then to publish in place of this value.
+    #[inline]
+    pub(crate) fn successor(&self) -> Self {
+        Self {
+            id: self.id,
+            is_new: self.is_new,
+            keys: self.keys.successor(),
+            gate: self.gate.clone(),
+            sources: self.sources.clone(),
+            admitted: self.admitted,
+            ghost_hits: self.ghost_hits,
+            shared: Arc::clone(&self.shared),
+        }
     }
 
     /// What a source brought recently. Without memory for the counts, each has brought nothing.
@@ -128,21 +139,16 @@ impl Principal {
         sources.counts.count(source, self.gate.period_ms(window.window_ms), window.now_ms)
     }
 
-    /// The principal after it has paid for a new key.
-    #[inline(always)]
-    pub(crate) fn charged(&self, source: Option<u64>, lookup: Lookup) -> Result<Self, Refused> {
-        let Window { now_ms, window_ms, .. } = lookup.window;
-        let gate = self.gate.charge(source.map(|source| self.count_of(source, lookup.window)), now_ms)?;
-        let mut next = Self { gate, admitted: self.admitted.wrapping_add(1), ..self.clone() };
-        next.ghost_hits = self.ghost_hits.wrapping_add(self.keys.is_ghost(lookup).into());
-        if let (Some(source), Some(sources)) = (source, &mut next.sources) {
-            Arc::make_mut(sources).counts.add(source, self.gate.period_ms(window_ms), now_ms);
+    /// Counts one more key of a source, if the principal has memory for the counts.
+    pub(crate) fn count_source(&mut self, source: u64, window: Window) {
+        if let Some(sources) = &mut self.sources {
+            let period_ms = self.gate.period_ms(window.window_ms);
+            Arc::make_mut(sources).counts.add(source, period_ms, window.now_ms);
         }
-        Ok(next)
     }
 
     /// `known` is the slot's Known count.
-    pub(crate) fn stats(&self, known: u64, window: Window, seed: u64) -> Stats {
+    pub(crate) fn stats(&self, known: u64, window: Window) -> Stats {
         let sources_bytes = if self.sources.is_some() { CountedSources::BYTES } else { 0 };
         Stats {
             known: known.wrapping_sub(self.shared.known_before),
@@ -154,7 +160,7 @@ impl Principal {
             rate_per_hour: self.shared.rate.per_hour(window.now_ms, window.window_ms),
             tokens: self.gate.tokens(window.now_ms).unwrap_or(f64::NAN),
             quota_per_hour: self.gate.quota.map_or(f64::NAN, |quota| quota.rate_per_hour()),
-            ..self.keys.stats(window, seed)
+            ..self.keys.stats(window)
         }
     }
 

@@ -131,7 +131,7 @@ impl Engine {
         let quota = own.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());
         let config = self.config.limiter_config();
         let now_ms = self.time.latest_ms();
-        let mut next = old.clone();
+        let mut next = old.successor();
         next.gate = old.gate.changed(quota, own.is_some(), config, now_ms);
         if let Some(sources) = &mut next.sources {
             let times = next.gate.period_ms(config.window_ms) / old.gate.period_ms(config.window_ms);

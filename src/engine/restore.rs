@@ -61,7 +61,7 @@ impl Engine {
         let gate = Gate::read(reader, taken_ms, window.now_ms + window.window_ms)?;
         // The layers of a principal that is left out are only skipped.
         let budget = if id.is_some() { &self.budget } else { &Budget::new(0) };
-        let (keys, saved_layers) = Keys::read(reader, window, budget)?;
+        let (keys, saved_layers) = Keys::read(reader, window, self.config.seed(), budget)?;
         restored.layers += keys.layers.len() as u64;
         restored.layers_left_out += (saved_layers - keys.layers.len()) as u64;
         let Some(id) = id else {
@@ -71,7 +71,7 @@ impl Engine {
         restored.principals += u64::from(!is_overflow);
 
         let number = self.registry.slot_of(id);
-        let empty = self.registry.with(id, Principal::clone)?;
+        let empty = self.registry.with(id, Principal::successor)?;
         self.registry.known.restore(number, known);
         empty.shared.throttled.store(throttled, Relaxed);
         empty.shared.re_recorded.store(re_recorded, Relaxed);
@@ -111,7 +111,7 @@ impl Engine {
     fn write_principal(&self, writer: &mut Writer, principal: &Principal, window: Window) {
         let number = self.registry.slot_of(principal.id);
         let last_call_ms = self.registry.slots[number].last_call_ms.load(Relaxed);
-        let stats = principal.stats(self.registry.known.of(number), window, self.config.seed());
+        let stats = principal.stats(self.registry.known.of(number), window);
         writer.list(principal.shared.name.bytes(), |writer, byte| writer.0.push(byte));
         writer.0.push((principal.id == PrincipalId::OVERFLOW).into());
         writer.numbers([last_call_ms, stats.known]);

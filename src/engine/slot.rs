@@ -48,13 +48,10 @@ impl Slot {
         }
     }
 
-    /// Publishes `next`, unless another thread was faster. It first sets the bits of the pending
-    /// key, so that no value follows that misses an admitted one.
+    /// Publishes `next`, unless another thread was faster.
     #[must_use]
-    pub(super) fn replace(&self, loaded: &Loaded, next: Option<Principal>) -> bool {
-        if let Some(old) = loaded.as_deref() {
-            old.keys.settle();
-        }
+    #[inline]
+    pub(super) fn replace(&self, loaded: &Loaded, next: Option<Arc<Principal>>) -> bool {
         self.principal.replace(loaded, next)
     }
 
@@ -65,7 +62,7 @@ impl Slot {
             let loaded = self.load();
             let old = loaded.as_ref()?;
             let next = next(old)?;
-            if self.replace(&loaded, Some(next)) {
+            if self.replace(&loaded, Some(Arc::new(next))) {
                 return Some(Arc::clone(old));
             }
         }

@@ -27,7 +27,9 @@ fn drop_expired_layers(slot: &Slot, window: Window) -> u32 {
         if old.keys.expired(window) == 0 {
             return None;
         }
-        Some(old.with(old.keys.pruned(window)))
+        let mut next = old.successor();
+        next.keys.drop_expired(window);
+        Some(next)
     };
     match slot.change(pruned) {
         Some(before) => before.keys.expired(window) as u32,

@@ -34,7 +34,7 @@ impl Engine {
     pub fn stats(&self, id: PrincipalId, now_ms: u64) -> Option<Stats> {
         let known = self.registry.known.of(self.registry.slot_of(id));
         let window = self.window(self.time.at(now_ms));
-        self.registry.with(id, |principal| principal.stats(known, window, self.config.seed()))
+        self.registry.with(id, |principal| principal.stats(known, window))
     }
 
     /// Returns the statistics of all principals together, including dropped ones.
@@ -49,7 +49,7 @@ impl Engine {
         }
         let mut principals = 0;
         for principal in self.registry.principals() {
-            add(&mut sum, &principal.stats(0, window, self.config.seed()));
+            add(&mut sum, &principal.stats(0, window));
             principals += u64::from(principal.is_listed());
         }
         // A principal that is being dropped may be missed. A monitoring system would take a counter
@@ -76,7 +76,7 @@ impl Engine {
 
     /// For a principal that a sweep has taken out of its slot.
     pub(super) fn keep_counts_of_dropped(&self, principal: &Principal, window: Window) {
-        let mut stats = principal.stats(0, window, self.config.seed());
+        let mut stats = principal.stats(0, window);
         for (dropped, last) in self.dropped.iter().zip(lasting_counts(&mut stats)) {
             // Whoever reads these counts must not find the principal and count it twice.
             dropped.fetch_add(*last, Release);

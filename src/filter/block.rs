@@ -44,7 +44,27 @@ impl Block {
         missing == 0
     }
 
-    /// Sets a key's bits. Returns whether this call has set one of them. Wait-free.
+    /// Whether the block would contain a key after the `others` were set.
+    pub(super) fn contains_with(&self, bits: u64, others: impl Iterator<Item = u64>) -> bool {
+        let mut missing: [u64; WORDS] =
+            std::array::from_fn(|word| mask(bits, word) & !self.0[word].load(Relaxed));
+        for other in others {
+            for (word, missing) in missing.iter_mut().enumerate() {
+                *missing &= !mask(other, word);
+            }
+        }
+        missing == [0; WORDS]
+    }
+
+    /// Sets a key's bits. Wait-free.
+    #[inline]
+    pub(super) fn set(&self, bits: u64) {
+        for (word, held) in self.0.iter().enumerate() {
+            held.fetch_or(mask(bits, word), Relaxed);
+        }
+    }
+
+    /// Like [`set`](Self::set), but returns whether this call has set a bit. That is slower.
     pub(super) fn insert(&self, bits: u64) -> bool {
         let mut has_set_one = false;
         for (word, held) in self.0.iter().enumerate() {

@@ -7,6 +7,20 @@
 
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
+/// A key with its hash.
+#[derive(Clone, Copy)]
+pub(crate) struct HashedKey {
+    pub(crate) key: u64,
+    pub(crate) hash: KeyHash,
+}
+
+impl HashedKey {
+    #[inline]
+    pub(crate) fn new(key: u64, seed: u64) -> Self {
+        Self { key, hash: KeyHash::new(key, seed) }
+    }
+}
+
 /// A key's 128 bits: its block in any layer, and its bit in each word of the block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct KeyHash {

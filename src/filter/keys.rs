@@ -9,48 +9,47 @@
 //! more period it is a ghost, in which only new keys are looked up. After that, the next change
 //! drops it. All layers of a period have the same start and expire together. So a key recorded at
 //! `t < start + W/L` is known until `start + W`, which is after `t + W(L-1)/L`.
-//!
-//! # The pending key
-//! A value is published in one step, but the bits of a key that it adds to a layer can't be set in
-//! the same step. So the value names that key, which counts as recorded. Whoever replaces the value
-//! first sets the bits ([`settle`](Keys::settle)).
 
-use super::hash::KeyHash;
+use super::hash::{HashedKey, KeyHash};
 use super::layer::Layer;
+use super::pending::Pending;
 use super::shape::{Shape, Sizing};
 use super::small::{SmallSet, SMALL_CAPACITY};
 use super::window::Window;
-use crate::memory::Budget;
-use crate::snapshot::{Reader, Writer};
-use crate::stats::Stats;
-use crate::sync::{Arc, Ordering::Relaxed};
+use crate::sync::Arc;
 
-#[derive(Clone)]
+/// Not `Clone`: [`successor`](Self::successor) makes the next value.
 #[repr(C)] // what a known key reads comes first
 pub(crate) struct Keys {
     /// The newest first.
     pub(crate) layers: Arc<[Layer]>,
-    pub(crate) small: SmallSet,
-    /// A key of the newest layer whose bits may not be set yet.
-    pub(crate) pending: Option<KeyHash>,
-}
-
-/// A key with its hash, and the window of the call that brings it.
-#[derive(Clone, Copy)]
-pub(crate) struct Lookup {
-    pub(crate) key: u64,
-    pub(crate) hash: KeyHash,
-    pub(crate) window: Window,
+    pub(super) small: SmallSet,
+    /// Keys that swaps have added to the newest layer, including the pending ones. It stands here
+    /// and not in the layer, so that a swap publishes a key and its count at once.
+    added_to_newest: u64,
+    pending: Pending,
 }
 
 /// Whether a key is known.
-pub(crate) enum Found<'a> {
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Found {
     /// Recorded within the last layer period.
     Recent,
-    /// Recorded earlier, in this layer or in the exact set. It must be recorded again, or it is
+    /// Recorded earlier, in the layer with this index. It must be recorded again, or it is
     /// forgotten while it is in use.
-    Older(Option<&'a Layer>),
+    OlderInLayer(usize),
+    /// The same, in the exact set.
+    OlderInSet,
     Absent,
+}
+
+/// Where a key is recorded.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Destination {
+    Set,
+    NewestLayer,
+    /// There is no live layer, and no memory for one.
+    Nowhere,
 }
 
 /// How many keys more than it has room for a layer takes.
@@ -67,94 +66,181 @@ pub(crate) enum Overfill {
 
 impl Keys {
     pub(crate) fn new() -> Self {
-        Self { layers: Arc::default(), small: SmallSet::new(), pending: None }
+        Self::holding(Vec::new(), SmallSet::new())
     }
 
-    fn live_layers(&self, window: Window) -> &[Layer] {
-        &self.layers[..self.layers.iter().take_while(|layer| window.is_live(layer.start_ms)).count()]
+    pub(super) fn holding(layers: Vec<Layer>, small: SmallSet) -> Self {
+        Self { layers: layers.into(), small, added_to_newest: 0, pending: Pending::default() }
+    }
+
+    /// A copy to change. It names no pending key, so their bits are set first.
+    #[inline]
+    pub(crate) fn successor(&self) -> Self {
+        self.settle();
+        Self {
+            layers: Arc::clone(&self.layers),
+            small: self.small.clone(),
+            added_to_newest: self.added_to_newest,
+            pending: Pending::default(),
+        }
+    }
+
+    /// Sets the bits of the pending keys.
+    #[inline]
+    pub(crate) fn settle(&self) {
+        if let Some(newest) = self.layers.first() {
+            self.pending.settle(newest);
+        }
+    }
+
+    pub(super) fn live_layers(&self, window: Window) -> &[Layer] {
+        let live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms)).count();
+        &self.layers[..live]
     }
 
     /// The newest layer, if it is of this period.
     #[inline]
-    pub(crate) fn recent_layer(&self, window: Window) -> Option<&Layer> {
+    fn recent_layer(&self, window: Window) -> Option<&Layer> {
         self.layers.first().filter(|newest| window.is_recent(newest.start_ms))
     }
 
-    /// The layer that takes a key now, if there is one.
-    pub(crate) fn writable(&self, window: Window, overfill: Overfill) -> Option<&Layer> {
-        self.recent_layer(window).filter(|newest| match overfill {
-            Overfill::None => newest.recorded() < newest.info.shape.capacity,
-            Overfill::Double => newest.recorded() / 2 < newest.info.shape.capacity,
-            Overfill::Any => true,
-        })
+    /// Keys that were recorded in the layer with this index.
+    #[inline]
+    pub(super) fn recorded_in(&self, index: usize) -> u64 {
+        let added = if index == 0 { self.added_to_newest } else { 0 };
+        self.layers[index].recorded().saturating_add(added)
     }
 
+    /// The quick test that nearly all known keys pass. After `false`, [`find`](Self::find) decides.
     #[inline(always)]
-    pub(crate) fn find(&self, Lookup { key, hash, window }: Lookup) -> Found<'_> {
-        // The cache misses of all layers overlap.
-        self.layers.iter().for_each(|layer| layer.prefetch(hash));
-        let mut live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms));
-        let layer = live.find(|layer| self.pending == Some(hash) || layer.contains(hash));
-        match layer.map(|layer| layer.start_ms).or_else(|| self.small.recorded_ms(key)) {
+    pub(crate) fn is_recent(&self, key: HashedKey, window: Window) -> bool {
+        match self.recent_layer(window) {
+            Some(newest) => newest.contains(key.hash),
+            None => self.is_recent_in_set(key.key, window),
+        }
+    }
+
+    #[inline]
+    fn is_recent_in_set(&self, key: u64, window: Window) -> bool {
+        self.small.recorded_ms(key).is_some_and(|recorded_ms| window.is_recent(recorded_ms))
+    }
+
+    /// Lets the processor fetch all that [`find`](Self::find) may read, so that the misses overlap.
+    #[inline]
+    pub(crate) fn prefetch(&self, hash: KeyHash) {
+        for layer in self.layers.iter() {
+            layer.prefetch(layer.place_of(hash));
+        }
+    }
+
+    #[inline]
+    pub(crate) fn find(&self, key: HashedKey, window: Window) -> Found {
+        let live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms));
+        for (index, layer) in live.enumerate() {
+            let place = layer.place_of(key.hash);
+            let is_pending = index == 0 && self.pending.completes(layer, place);
+            if is_pending || layer.contains_at(place) {
+                let is_recent = window.is_recent(layer.start_ms);
+                return if is_recent { Found::Recent } else { Found::OlderInLayer(index) };
+            }
+        }
+        match self.small.recorded_ms(key.key) {
             Some(recorded_ms) if window.is_recent(recorded_ms) => Found::Recent,
-            Some(recorded_ms) if window.is_live(recorded_ms) => Found::Older(layer),
+            Some(recorded_ms) if window.is_live(recorded_ms) => Found::OlderInSet,
             _ => Found::Absent,
         }
     }
 
     /// Whether an absent key expired less than a period ago. If so, it was forgotten too soon.
-    pub(crate) fn is_ghost(&self, Lookup { key, hash, window }: Lookup) -> bool {
-        let is_ghost = |start_ms| window.is_retained(start_ms) && !window.is_live(start_ms);
-        self.layers.iter().any(|layer| is_ghost(layer.start_ms) && layer.contains(hash))
-            || self.small.recorded_ms(key).is_some_and(is_ghost)
+    #[inline]
+    pub(crate) fn is_ghost(&self, key: HashedKey, window: Window) -> bool {
+        let is_ghost = |recorded_ms| window.is_retained(recorded_ms) && !window.is_live(recorded_ms);
+        let is_in_layer =
+            self.layers.iter().any(|layer| is_ghost(layer.start_ms) && layer.contains(key.hash));
+        is_in_layer || self.small.recorded_ms(key.key).is_some_and(is_ghost)
     }
 
-    /// What is remembered after a key is recorded. `None` if that takes another layer.
-    pub(crate) fn with(mut self, Lookup { key, hash, window }: Lookup, overfill: Overfill) -> Option<Self> {
-        if self.live_layers(window).is_empty() && self.small.has_room_for(key, window) {
-            self.small.record(key, window);
-            return Some(Self { pending: None, ..self });
-        }
-        let fits = overfill == Overfill::Any || self.writable(window, overfill).is_some();
-        fits.then_some(Self { pending: Some(hash), ..self })
+    /// Where a key goes now. `None` if it needs another layer.
+    #[inline]
+    pub(crate) fn destination(&self, key: u64, window: Window, overfill: Overfill) -> Option<Destination> {
+        let Some(newest) = self.layers.first().filter(|newest| window.is_live(newest.start_ms)) else {
+            if self.small.has_room_for(key, window) {
+                return Some(Destination::Set);
+            }
+            return (overfill == Overfill::Any).then_some(Destination::Nowhere);
+        };
+        let is_recent = window.is_recent(newest.start_ms);
+        let capacity = newest.info.shape.capacity;
+        let takes_it = match overfill {
+            Overfill::None => is_recent && self.recorded_in(0) < capacity,
+            Overfill::Double => is_recent && self.recorded_in(0) / 2 < capacity,
+            Overfill::Any => true,
+        };
+        takes_it.then_some(Destination::NewestLayer)
     }
 
-    /// Sets the bits of the pending key. Doing that twice does no harm.
-    pub(crate) fn settle(&self) {
-        if let (Some(hash), Some(newest)) = (self.pending, self.layers.first()) {
-            newest.set(hash);
+    /// Records a key in this value alone. Others see it once the value is published.
+    #[inline]
+    pub(crate) fn record(&mut self, key: HashedKey, destination: Destination, window: Window) {
+        match destination {
+            Destination::Set => self.small.record(key.key, window),
+            Destination::NewestLayer => {
+                self.small.remove(key.key);
+                self.pending.push(self.layers[0].place_of(key.hash));
+                self.added_to_newest += 1;
+            }
+            Destination::Nowhere => {}
         }
     }
 
     /// Start and shape of the next layer. `None` if the newest one has room. Within a period, each
     /// layer has twice the capacity of the one before.
     pub(crate) fn next_layer(&self, sizing: &Sizing, least: u64, window: Window) -> Option<(u64, Shape)> {
-        if let Some(newest) = self.recent_layer(window) {
-            let Shape { capacity, growth, .. } = newest.info.shape;
-            let shape = sizing.shape(capacity.saturating_mul(2), growth.saturating_add(1));
-            return (newest.recorded() >= capacity).then_some((newest.start_ms, shape));
+        let Some(newest) = self.recent_layer(window) else {
+            let capacity = Sizing::grid_capacity(least, self.needed_for_a_period(window));
+            return Some((window.now_ms, sizing.shape(capacity, 0)));
+        };
+        let Shape { capacity, growth, .. } = newest.info.shape;
+        if self.recorded_in(0) < capacity {
+            return None;
         }
-        // A new period starts with what the busiest live one needed. So two windows after a burst,
-        // nothing is left of its size.
-        let periods = self.live_layers(window).chunk_by(|one, next| one.start_ms == next.start_ms);
-        let recorded = periods.map(|period| period.iter().map(Layer::recorded).fold(0, u64::saturating_add));
+        Some((newest.start_ms, sizing.shape(capacity.saturating_mul(2), growth.saturating_add(1))))
+    }
+
+    /// What the busiest live period needed. So two windows after a burst, nothing is left of its
+    /// size.
+    fn needed_for_a_period(&self, window: Window) -> u64 {
         // A set that overflowed has its 64 keys to record again, and more will come.
-        let needed =
-            recorded.fold(if self.uses_small(window) { 2 * SMALL_CAPACITY as u64 } else { 0 }, u64::max);
-        Some((window.now_ms, sizing.shape(Sizing::grid_capacity(least, needed), 0)))
+        let uses_set = self.small.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms));
+        let mut needed = if uses_set { 2 * SMALL_CAPACITY as u64 } else { 0 };
+        let mut first = 0;
+        for period in self.live_layers(window).chunk_by(|one, next| one.start_ms == next.start_ms) {
+            let recorded = (first..first + period.len()).map(|index| self.recorded_in(index));
+            needed = needed.max(recorded.fold(0, u64::saturating_add));
+            first += period.len();
+        }
+        needed
     }
 
-    /// With a new layer. `None` if that is no longer the next one.
-    pub(crate) fn with_layer(&self, layer: &Layer, window: Window) -> Option<Self> {
-        let after = |newest: &Layer| (newest.start_ms, newest.info.shape.growth.saturating_add(1));
-        let next = self.recent_layer(window).map_or((window.now_ms, 0), after);
-        let kept = self.pruned(window);
-        let layers = [layer].into_iter().chain(&*kept.layers).cloned().collect();
-        (next == (layer.start_ms, layer.info.shape.growth)).then_some(Self { layers, pending: None, ..kept })
+    /// Whether a layer is still the next one. Another thread may have added one since it was made.
+    pub(crate) fn is_next(&self, layer: &Layer, window: Window) -> bool {
+        let next = match self.recent_layer(window) {
+            Some(newest) => (newest.start_ms, newest.info.shape.growth.saturating_add(1)),
+            None => (window.now_ms, 0),
+        };
+        next == (layer.start_ms, layer.info.shape.growth)
     }
 
-    fn uses_small(&self, window: Window) -> bool {
-        self.small.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms))
+    pub(crate) fn add_layer(&mut self, layer: &Layer, window: Window) {
+        debug_assert!(self.is_next(layer, window));
+        self.drop_expired(window);
+        let mut layers = vec![layer.clone()];
+        layers.extend(self.layers.iter().cloned());
+        if let Some(newest_before) = layers.get_mut(1) {
+            newest_before.published = newest_before.published.saturating_add(self.added_to_newest);
+        }
+        self.added_to_newest = 0;
+        self.layers = layers.into();
     }
 
     /// How many of the oldest layers are past their ghost period.
@@ -162,118 +248,88 @@ impl Keys {
         self.layers.iter().skip_while(|layer| window.is_retained(layer.start_ms)).count()
     }
 
-    /// Without the layers and the exact set that are past their ghost period.
-    pub(crate) fn pruned(&self, window: Window) -> Self {
-        let mut pruned = self.without_oldest(self.expired(window));
-        pruned.small.drop_expired(window);
-        pruned
+    /// Drops the layers and the keys of the exact set that are past their ghost period.
+    pub(crate) fn drop_expired(&mut self, window: Window) {
+        self.drop_oldest_layers(self.expired(window));
+        self.small.drop_expired(window);
     }
 
-    pub(crate) fn without_oldest(&self, count: usize) -> Self {
-        Self { layers: self.layers[..self.layers.len().saturating_sub(count)].into(), ..self.clone() }
+    pub(crate) fn drop_oldest_layers(&mut self, count: usize) {
+        let kept = self.layers.len().saturating_sub(count);
+        self.layers = self.layers[..kept].into();
     }
 
     pub(crate) fn layer_bytes(&self) -> u64 {
         self.layers.iter().map(|layer| layer.info.memory.bytes()).sum()
-    }
-
-    /// The part of the statistics that follows from what is remembered.
-    pub(crate) fn stats(&self, window: Window, seed: u64) -> Stats {
-        // A key that was recorded again in a newer layer must not count twice.
-        let counts = |&(key, recorded_ms): &(u64, u64)| {
-            let mut newer = self.layers.iter().take_while(|layer| layer.start_ms > recorded_ms);
-            window.is_live(recorded_ms) && !newer.any(|layer| layer.contains(KeyHash::new(key, seed)))
-        };
-        let stayed = |layer: &Layer| layer.recorded().saturating_sub(layer.info.moved.load(Relaxed));
-        let fill = |layer: &Layer| layer.recorded() as f64 / layer.info.shape.capacity as f64;
-        let (small, live) = (self.small.entries().filter(counts).count() as u64, self.live_layers(window));
-        let passes: f64 = live.iter().map(|layer| 1.0 - layer.false_positive_rate()).product();
-        Stats {
-            live_pids: live.iter().map(stayed).fold(small, u64::saturating_add),
-            layers: live.len() as u64,
-            fill: live.first().map_or(small as f64 / SMALL_CAPACITY as f64, fill),
-            false_positive_rate: 1.0 - passes,
-            ..Stats::default()
-        }
-    }
-
-    pub(crate) fn write(&self, writer: &mut Writer, window: Window) {
-        self.settle();
-        writer.0.push(self.live_layers(window).is_empty().into());
-        writer.list(self.small.entries().map(<[_; 2]>::from), Writer::numbers);
-        writer.list(self.layers.iter().rev(), |writer, layer| layer.write(writer));
-    }
-
-    /// Reads what is of use and fits, the newest layers first. Also returns how many were saved.
-    pub(crate) fn read(reader: &mut Reader<'_>, window: Window, budget: &Budget) -> Option<(Self, usize)> {
-        let (_open, small, saved) =
-            (reader.flag()?, reader.list(Reader::numbers)?, reader.list(Layer::read)?);
-        let mut set = SmallSet::new();
-        for [key, recorded_ms] in small {
-            let then = Window { now_ms: recorded_ms, ..window };
-            // A forged snapshot may hold more entries than a set, and loses them.
-            if window.is_retained(recorded_ms) && set.has_room_for(key, then) {
-                set.record(key, then);
-            }
-        }
-        let of_use = saved.iter().rev().take_while(|(start_ms, ..)| window.is_retained(*start_ms));
-        let layers = of_use.map_while(|(_, bytes, make)| budget.reserve(*bytes).map(make)).collect();
-        Some((Self { layers, small: set, pending: None }, saved.len()))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::memory::Budget;
 
-    fn lookup(key: u64, now_ms: u64) -> Lookup {
-        Lookup { key, hash: KeyHash::new(key, 3), window: Window { now_ms, window_ms: 400, period_ms: 100 } }
+    fn hashed(key: u64) -> HashedKey {
+        HashedKey::new(key, 3)
+    }
+
+    fn at(now_ms: u64) -> Window {
+        Window { now_ms, window_ms: 400, period_ms: 100 }
+    }
+
+    fn layer(start_ms: u64, shape: Shape) -> Layer {
+        Layer::new(start_ms, shape, Budget::new(0).reserve(0).unwrap())
     }
 
     /// Records a key, after a layer if that takes one.
-    fn with(keys: &Keys, lookup: Lookup) -> Keys {
-        keys.settle();
-        keys.clone().with(lookup, Overfill::None).unwrap_or_else(|| {
-            let (start_ms, shape) =
-                keys.next_layer(&Sizing::new(1e-6, 4, 1 << 30), 1, lookup.window).unwrap();
-            let layer = Layer::new(start_ms, shape, Budget::new(0).reserve(0).unwrap());
-            with(&keys.with_layer(&layer, lookup.window).unwrap(), lookup)
-        })
+    fn with(keys: &Keys, key: u64, now_ms: u64) -> Keys {
+        let window = at(now_ms);
+        let mut next = keys.successor();
+        if next.destination(key, window, Overfill::None).is_none() {
+            let (start_ms, shape) = next.next_layer(&Sizing::new(1e-6, 4, 1 << 30), 1, window).unwrap();
+            next.add_layer(&layer(start_ms, shape), window);
+        }
+        let destination = next.destination(key, window, Overfill::None).unwrap();
+        next.record(hashed(key), destination, window);
+        next
+    }
+
+    fn grown() -> Keys {
+        (0..70).fold(Keys::new(), |keys, key| with(&keys, key, 0))
     }
 
     #[test]
     fn a_key_is_known_before_its_bits_are_set_and_after_its_value_is_replaced() {
-        let (grown, one) =
-            ((0..70).fold(Keys::new(), |keys, key| with(&keys, lookup(key, 0))), lookup(100, 0));
-        let first = with(&grown, one);
-        assert!(!first.layers[0].contains(one.hash) && matches!(first.find(one), Found::Recent));
-        let forgets = first.clone().with(lookup(200, 0), Overfill::None).unwrap();
-        assert!(matches!(forgets.find(one), Found::Absent), "nobody has settled it");
-        first.settle();
-        assert!(matches!((forgets.find(one), grown.find(one)), (Found::Recent, Found::Recent)));
+        let key = hashed(100);
+        let first = with(&grown(), 100, 0);
+        assert!(!first.layers[0].contains(key.hash));
+        assert_eq!(first.find(key, at(0)), Found::Recent);
+        assert_eq!(with(&first, 200, 0).find(key, at(0)), Found::Recent);
     }
 
     #[test]
     fn a_key_goes_from_the_set_to_a_layer_and_expires_with_it() {
-        let small = with(&Keys::new(), lookup(1, 0));
-        assert!(matches!(small.find(lookup(1, 99)), Found::Recent));
-        assert!(matches!(small.find(lookup(1, 399)), Found::Older(None)));
-        let grown = (100..164).fold(small, |keys, key| with(&keys, lookup(key, 50)));
-        assert!(matches!(grown.find(lookup(1, 399)), Found::Older(None)), "the set stays");
-        let (again, later) = (with(&grown, lookup(1, 399)), [798, 799, 899].map(|now_ms| lookup(1, now_ms)));
-        again.settle();
-        assert_eq!(later.map(|later| matches!(again.find(later), Found::Absent)), [false, true, true]);
-        assert_eq!(later.map(|later| again.is_ghost(later)), [false, true, false]);
-        assert!(again.pruned(later[2].window).layers.is_empty());
+        let key = hashed(1);
+        let small = with(&Keys::new(), 1, 0);
+        assert_eq!(
+            [99, 100, 400].map(|now_ms| small.find(key, at(now_ms))),
+            [Found::Recent, Found::OlderInSet, Found::Absent]
+        );
+        let grown = (100..164).fold(small, |keys, key| with(&keys, key, 50));
+        assert_eq!(grown.find(key, at(399)), Found::OlderInSet, "the set stays");
+        let mut again = with(&grown, 1, 399).successor();
+        let later = [798, 799, 899].map(at);
+        assert_eq!(later.map(|later| again.find(key, later) == Found::Absent), [false, true, true]);
+        assert_eq!(later.map(|later| again.is_ghost(key, later)), [false, true, false]);
+        again.drop_expired(later[2]);
+        assert!(again.layers.is_empty());
     }
 
     /// Lookups end at the first layer that has expired, so it would hide the newer period.
     #[test]
     fn a_layer_made_for_an_earlier_period_is_not_added() {
-        let grown = (0..70).fold(Keys::new(), |keys, key| with(&keys, lookup(key, 0)));
-        let shape = Shape { capacity: 1, blocks: 1, growth: 1 };
-        let second = Layer::new(0, shape, Budget::new(0).reserve(0).unwrap());
-        let takes = |keys: &Keys| keys.with_layer(&second, lookup(0, 0).window).is_some();
-        assert!(takes(&grown) && !takes(&with(&grown, lookup(70, 100))));
+        let second = layer(0, Shape { capacity: 1, blocks: 1, growth: 1 });
+        assert!(grown().is_next(&second, at(0)));
+        assert!(!with(&grown(), 70, 100).is_next(&second, at(0)));
     }
 }

@@ -21,7 +21,14 @@ const SAMPLED_BLOCKS: usize = if cfg!(tollgate_loom) { 0 } else { 1024 };
 /// A layer's `Info`, its place in a list, and the counts of their `Arc`s.
 const BYTES_BESIDE_BLOCKS: u64 = 256;
 
-/// Clones share their bits and counts.
+/// A key's block and bits in one layer.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Place {
+    pub(super) block: usize,
+    bits: u64,
+}
+
+/// Clones share their bits and their `info`.
 #[derive(Clone)]
 pub(crate) struct Layer {
     /// The start of its layer period. All layers of a period have the same.
@@ -30,6 +37,8 @@ pub(crate) struct Layer {
     salt: u64,
     blocks: Arc<[Block]>,
     pub(crate) info: Arc<Info>,
+    /// Keys that came with a swap. While the layer is the newest, `Keys` counts the further ones.
+    pub(super) published: u64,
 }
 
 /// On a cache line of its own, away from what every lookup reads.
@@ -37,10 +46,42 @@ pub(crate) struct Layer {
 pub(crate) struct Info {
     pub(crate) shape: Shape,
     pub(crate) memory: Reservation,
-    /// Keys recorded here.
-    recorded: AtomicU64,
-    /// How many of them were recorded again in a newer layer. They must not count as live twice.
-    pub(crate) moved: AtomicU64,
+    /// Keys that were recorded here without a swap.
+    inserted: AtomicU64,
+    /// Keys that were recorded again in a newer layer. They must not count as live twice.
+    moved: AtomicU64,
+}
+
+/// A layer in a snapshot, before it takes memory.
+pub(super) struct SavedLayer<'a> {
+    pub(super) start_ms: u64,
+    pub(super) shape: Shape,
+    recorded: u64,
+    moved: u64,
+    words: &'a [[u8; 8]],
+}
+
+impl<'a> SavedLayer<'a> {
+    pub(super) fn read(reader: &mut Reader<'a>) -> Option<Self> {
+        let [start_ms, capacity, growth, recorded, moved] = reader.numbers()?;
+        let words = reader.slice()?;
+        if capacity == 0 || words.is_empty() || !words.len().is_multiple_of(WORDS) {
+            return None;
+        }
+        let growth = if reader.version < 3 { UNSALTED } else { growth.try_into().ok()? };
+        let shape = Shape { capacity, blocks: (words.len() / WORDS) as u64, growth };
+        Some(Self { start_ms, shape, recorded, moved, words })
+    }
+
+    pub(super) fn restore(&self, memory: Reservation) -> Layer {
+        let mut layer = Layer::new(self.start_ms, self.shape, memory);
+        for (held, &word) in layer.words().zip(self.words) {
+            held.store(u64::from_le_bytes(word), Relaxed);
+        }
+        layer.published = self.recorded;
+        layer.info.moved.store(self.moved, Relaxed);
+        layer
+    }
 }
 
 impl Layer {
@@ -50,81 +91,96 @@ impl Layer {
     }
 
     pub(crate) fn new(start_ms: u64, shape: Shape, memory: Reservation) -> Self {
-        let info = Arc::new(Info { shape, memory, recorded: AtomicU64::new(0), moved: AtomicU64::new(0) });
-        let blocks = (0..shape.blocks as usize).map(|_| Block::default()).collect();
-        Self { start_ms, salt: salt(start_ms, shape.growth), blocks, info }
+        Self {
+            start_ms,
+            salt: salt(start_ms, shape.growth),
+            blocks: (0..shape.blocks as usize).map(|_| Block::default()).collect(),
+            info: Arc::new(Info { shape, memory, inserted: AtomicU64::new(0), moved: AtomicU64::new(0) }),
+            published: 0,
+        }
     }
 
-    /// Returns the start and the bytes of a layer, and a function that makes it.
-    pub(crate) fn read<'a>(reader: &mut Reader<'a>) -> Option<(u64, u64, impl Fn(Reservation) -> Self + 'a)> {
-        let ([start_ms, capacity, growth, recorded, moved], words) = (reader.numbers()?, reader.slice()?);
-        let growth = if reader.version < 3 { UNSALTED } else { growth.try_into().ok()? };
-        let shape = Shape { capacity, blocks: (words.len() / WORDS) as u64, growth };
-        let make = move |reservation| {
-            let layer = Self::new(start_ms, shape, reservation);
-            layer.words().zip(words).for_each(|(bits, &word)| bits.store(u64::from_le_bytes(word), Relaxed));
-            layer.info.recorded.store(recorded, Relaxed);
-            layer.info.moved.store(moved, Relaxed);
-            layer
-        };
-        let is_whole = capacity > 0 && !words.is_empty() && words.len().is_multiple_of(WORDS);
-        is_whole.then_some((start_ms, Self::bytes_for(shape), make))
-    }
-
-    pub(crate) fn write(&self, writer: &mut Writer) {
-        let (Shape { capacity, growth, .. }, moved) = (self.info.shape, self.info.moved.load(Relaxed));
-        writer.numbers([self.start_ms, capacity, growth.into(), self.recorded(), moved]);
-        writer.list(self.words().map(|bits| [bits.load(Relaxed)]), Writer::numbers);
+    pub(super) fn write(&self, writer: &mut Writer, recorded: u64) {
+        let Shape { capacity, growth, .. } = self.info.shape;
+        writer.numbers([self.start_ms, capacity, growth.into(), recorded, self.moved()]);
+        writer.list(self.words().map(|held| [held.load(Relaxed)]), Writer::numbers);
     }
 
     fn words(&self) -> impl Iterator<Item = &AtomicU64> {
         self.blocks.iter().flat_map(Block::words)
     }
 
-    pub(crate) fn recorded(&self) -> u64 {
-        self.info.recorded.load(Relaxed)
+    /// Keys recorded here, as far as the layer itself counts them.
+    #[inline]
+    pub(super) fn recorded(&self) -> u64 {
+        self.published.saturating_add(self.info.inserted.load(Relaxed))
+    }
+
+    pub(super) fn moved(&self) -> u64 {
+        self.info.moved.load(Relaxed)
+    }
+
+    /// Notes that a key of this layer was inserted into a newer one.
+    pub(crate) fn note_moved(&self) {
+        self.info.moved.fetch_add(1, Relaxed);
     }
 
     /// The share of never-seen keys that this layer calls known, measured on its bits. Keys spread
     /// over the blocks at random, so the first blocks are a fair sample.
-    pub(crate) fn false_positive_rate(&self) -> f64 {
+    pub(super) fn false_positive_rate(&self) -> f64 {
         let sample = &self.blocks[..self.blocks.len().min(SAMPLED_BLOCKS)];
-        let share_set = |bits: &AtomicU64| f64::from(bits.load(Relaxed).count_ones()) / f64::from(u64::BITS);
+        let share_set = |held: &AtomicU64| f64::from(held.load(Relaxed).count_ones()) / f64::from(u64::BITS);
         let rates = sample.iter().map(|block| block.words().iter().map(share_set).product::<f64>());
         rates.sum::<f64>() / sample.len().max(1) as f64
     }
 
     #[inline(always)]
-    fn block_of(&self, hash: KeyHash) -> &Block {
+    pub(super) fn place_of(&self, hash: KeyHash) -> Place {
         let salted = u128::from(hash.block.wrapping_mul(self.salt));
-        let number = (salted * self.blocks.len() as u128) >> 64;
-        &self.blocks[number as usize]
+        let block = (salted * self.blocks.len() as u128) >> 64;
+        Place { block: block as usize, bits: hash.bits }
     }
 
     /// Reads one cache line. Wait-free.
     #[inline(always)]
-    pub(crate) fn contains(&self, hash: KeyHash) -> bool {
-        self.block_of(hash).contains(hash.bits)
+    pub(super) fn contains(&self, hash: KeyHash) -> bool {
+        self.contains_at(self.place_of(hash))
+    }
+
+    #[inline(always)]
+    pub(super) fn contains_at(&self, place: Place) -> bool {
+        self.blocks[place.block].contains(place.bits)
+    }
+
+    /// Whether the layer would contain a key after its `neighbours` in the block were set.
+    #[cold]
+    pub(super) fn contains_with(&self, place: Place, neighbours: impl Iterator<Item = Place>) -> bool {
+        self.blocks[place.block].contains_with(place.bits, neighbours.map(|neighbour| neighbour.bits))
     }
 
     /// Lets the processor begin to fetch a key's cache line.
     #[inline(always)]
-    pub(crate) fn prefetch(&self, hash: KeyHash) {
-        vector::prefetch(self.block_of(hash));
+    pub(super) fn prefetch(&self, place: Place) {
+        vector::prefetch(&self.blocks[place.block]);
     }
 
-    /// Sets the key's bits. Returns whether this call has set one of them. Wait-free.
-    pub(crate) fn set(&self, hash: KeyHash) -> bool {
-        let block = self.block_of(hash);
+    /// Sets the bits of a key that its value counts. Wait-free.
+    #[inline]
+    pub(super) fn set(&self, place: Place) {
         // Reads first: bits that are set already need no exclusive cache line.
-        !block.contains(hash.bits) && block.insert(hash.bits)
+        if !self.contains_at(place) {
+            self.blocks[place.block].set(place.bits);
+        }
     }
 
-    /// Records a key, and counts it if it was not here. A pending one counts whoever set its bits.
-    pub(crate) fn insert(&self, hash: KeyHash, is_pending: bool) {
-        if self.set(hash) || is_pending {
-            self.info.recorded.fetch_add(1, Relaxed);
+    /// Records a key without a swap. Counts it and returns `true` if it was not here. Wait-free.
+    pub(crate) fn insert(&self, hash: KeyHash) -> bool {
+        let place = self.place_of(hash);
+        let is_new = self.blocks[place.block].insert(place.bits);
+        if is_new {
+            self.info.inserted.fetch_add(1, Relaxed);
         }
+        is_new
     }
 }
 
@@ -156,7 +212,7 @@ mod tests {
 
     fn layer(shape: Shape, keys: impl IntoIterator<Item = u64>) -> Layer {
         let layer = Layer::new(7, shape, Budget::new(0).reserve(0).unwrap());
-        keys.into_iter().for_each(|key| layer.insert(hash(key), false));
+        keys.into_iter().for_each(|key| _ = layer.insert(hash(key)));
         layer
     }
 

@@ -3,6 +3,7 @@
 //! | file | holds |
 //! |---|---|
 //! | keys | what a principal remembers at one moment, and the rules of growth and expiry |
+//! | pending, live, saved | of these keys: those whose bits may not be set yet, their count, and their snapshot |
 //! | layer | one Bloom filter, for the keys of one stretch of time |
 //! | block, vector | one cache line of a layer, and its test in vector instructions |
 //! | small | the exact set of a principal with up to 64 keys |
@@ -16,14 +17,17 @@ mod block;
 mod hash;
 mod keys;
 mod layer;
+mod live;
+mod pending;
+mod saved;
 mod shape;
 mod size;
 mod small;
 mod vector;
 mod window;
 
-pub(crate) use hash::KeyHash;
-pub(crate) use keys::{Found, Keys, Lookup, Overfill};
+pub(crate) use hash::HashedKey;
+pub(crate) use keys::{Destination, Found, Keys, Overfill};
 pub(crate) use layer::Layer;
 pub(crate) use shape::Sizing;
 pub use size::FilterSize;

@@ -45,6 +45,10 @@ impl SmallSet {
         self.0.insert(key, window.now_ms.max(before_ms.unwrap_or(0)));
     }
 
+    pub(crate) fn remove(&mut self, key: u64) {
+        self.0.remove(key);
+    }
+
     /// Drops the keys that are past their ghost period.
     pub(crate) fn drop_expired(&mut self, window: Window) {
         self.0.retain(|recorded_ms| window.is_retained(recorded_ms));

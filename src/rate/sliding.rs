@@ -65,27 +65,32 @@ impl Sliding {
     /// Counts one event at `now_ms`. An event that is a window or more behind the latest one may be
     /// left out. Lock-free.
     pub fn record(&self, now_ms: u64, window_ms: u64) {
+        self.record_many(1, now_ms, window_ms);
+    }
+
+    #[inline]
+    pub(crate) fn record_many(&self, events: u32, now_ms: u64, window_ms: u64) {
         let number = now_ms / sample_ms(window_ms);
         let slot = &self.slots[(number % SLOTS as u64) as usize];
         let word = slot.load(Relaxed);
         let (index, count) = unpack(word);
         // Mostly the sample exists, and only its count changes.
-        let counts = index == number as u32 && (1..u32::MAX).contains(&count);
-        if !(counts && slot.compare_exchange(word, word + 1, Relaxed, Relaxed).is_ok()) {
-            Self::record_slowly(slot, number as u32);
+        let counts = index == number as u32 && (1..=u32::MAX - events).contains(&count);
+        if !(counts && slot.compare_exchange(word, word + u64::from(events), Relaxed, Relaxed).is_ok()) {
+            Self::record_slowly(slot, number as u32, events);
         }
     }
 
     #[cold]
-    fn record_slowly(slot: &AtomicU64, index: u32) {
+    fn record_slowly(slot: &AtomicU64, index: u32, events: u32) {
         let _ = slot.fetch_update(Relaxed, Relaxed, |word| {
             let (held, count) = unpack(word);
             if held == index && count > 0 {
-                return Some(pack(index, count.saturating_add(1)));
+                return Some(pack(index, count.saturating_add(events)));
             }
             // The caller slept for a window or longer. Its sample is gone, and so is its event.
             let is_late = count > 0 && held.wrapping_sub(index) <= LATEST;
-            (!is_late).then(|| pack(index, 1))
+            (!is_late).then(|| pack(index, events))
         });
     }
 

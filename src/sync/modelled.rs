@@ -46,9 +46,9 @@ impl<T> Swap<T> {
         value.map_or_else(|| self.load(), |value| Guard(number, value))
     }
 
-    fn add(&self, value: Option<T>) -> u64 {
+    fn add(&self, value: Option<Arc<T>>) -> u64 {
         let mut values = self.values.lock().unwrap();
-        values.push(Some(value.map(Arc::new)));
+        values.push(Some(value));
         values.len() as u64 - 1
     }
 
@@ -62,10 +62,10 @@ impl<T> Swap<T> {
 
     pub(crate) fn store(&self, value: Option<T>) {
         // arc-swap stores by an exchange too.
-        self.retire(self.current.swap(self.add(value), AcqRel));
+        self.retire(self.current.swap(self.add(value.map(Arc::new)), AcqRel));
     }
 
-    pub(crate) fn replace(&self, current: &Guard<T>, next: Option<T>) -> bool {
+    pub(crate) fn replace(&self, current: &Guard<T>, next: Option<Arc<T>>) -> bool {
         let next = self.add(next);
         let replaced = self.current.compare_exchange(current.0, next, AcqRel, Acquire);
         self.retire(replaced.unwrap_or(next));

@@ -1,0 +1,155 @@
+//! Decides about keys on one value of a principal, and makes the next value on the way.
+//!
+//! A draft is private to its call. Its outcomes hold only once it is published, and if another
+//! thread was faster, they are thrown away. A draft that has changed nothing needs no swap.
+
+use super::decide::{Ask, Attempt, Call, Outcome};
+use super::retry::retry_after;
+use super::slot::Loaded;
+use super::Principal;
+use crate::filter::{Destination, Found, HashedKey};
+use crate::sync::{step, Arc, Ordering::Relaxed};
+
+/// Memory that a principal needs before a key can be decided.
+#[derive(Clone, Copy)]
+pub(super) enum Lack {
+    Layer,
+    SourceCounts,
+}
+
+pub(super) struct Draft<'a> {
+    call: &'a Call<'a>,
+    max_throttle_ms: u32,
+    loaded: &'a Principal,
+    /// Made at the first change.
+    next: Option<Principal>,
+    admitted: u32,
+    throttled: u32,
+    re_recorded: u32,
+}
+
+impl<'a> Draft<'a> {
+    #[inline]
+    pub(super) fn new(call: &'a Call<'a>, loaded: &'a Principal, max_throttle_ms: u32) -> Self {
+        Self { call, max_throttle_ms, loaded, next: None, admitted: 0, throttled: 0, re_recorded: 0 }
+    }
+
+    /// The principal with the changes so far.
+    #[inline]
+    fn current(&self) -> &Principal {
+        self.next.as_ref().unwrap_or(self.loaded)
+    }
+
+    #[inline]
+    fn change(&mut self) -> &mut Principal {
+        self.next.get_or_insert_with(|| self.loaded.successor())
+    }
+
+    /// After an error the draft is as before.
+    #[inline]
+    pub(super) fn decide(&mut self, key: HashedKey, attempt: &Attempt) -> Result<Outcome, Lack> {
+        let found = self.current().keys.find(key, self.call.window);
+        match (found, self.call.ask) {
+            (Found::Recent, _) => Ok(Outcome::Known),
+            (Found::Absent, Ask::Touch) => Ok(Outcome::New),
+            (Found::Absent, Ask::Charge { source }) => self.admit(key, source, attempt),
+            (Found::Absent, Ask::Record) | (Found::OlderInLayer(_) | Found::OlderInSet, _) => {
+                self.record_uncharged(key, found, attempt)
+            }
+        }
+    }
+
+    #[inline]
+    fn admit(&mut self, key: HashedKey, source: Option<u64>, attempt: &Attempt) -> Result<Outcome, Lack> {
+        let window = self.call.window;
+        let principal = self.current();
+        if source.is_some() && principal.sources.is_none() && !attempt.has_asked_for_source_counts {
+            return Err(Lack::SourceCounts);
+        }
+        let brought = source.map(|source| principal.count_of(source, window));
+        let charged_gate = match principal.gate.charge(brought, window.now_ms) {
+            Ok(gate) => gate,
+            Err(refused) => {
+                self.throttled += 1;
+                let retry_after_ms = retry_after(refused, key.hash.spread(), self.max_throttle_ms);
+                return Ok(Outcome::Throttled { retry_after_ms });
+            }
+        };
+        let destination = self.destination(key, attempt)?;
+        let is_ghost = principal.keys.is_ghost(key, window);
+
+        let next = self.change();
+        next.gate = charged_gate;
+        next.keys.record(key, destination, window);
+        next.admitted = next.admitted.wrapping_add(1);
+        next.ghost_hits = next.ghost_hits.wrapping_add(is_ghost.into());
+        if let Some(source) = source {
+            next.count_source(source, window);
+        }
+        self.admitted += 1;
+        Ok(Outcome::Admitted)
+    }
+
+    /// Records a key that is known already, to the engine or to the host.
+    fn record_uncharged(&mut self, key: HashedKey, found: Found, attempt: &Attempt) -> Result<Outcome, Lack> {
+        let window = self.call.window;
+        let destination = self.destination(key, attempt)?;
+        if destination == Destination::NewestLayer && found != Found::OlderInSet {
+            self.insert_without_swap(key, found);
+        } else {
+            self.change().keys.record(key, destination, window);
+            self.re_recorded += 1;
+        }
+        Ok(Outcome::Known)
+    }
+
+    /// This holds even if the draft is thrown away, and does no harm then: the key is known anyway.
+    ///
+    /// No swap is needed to keep sweeps away. The call that added the layer noted its time, and the
+    /// layer is live.
+    fn insert_without_swap(&self, key: HashedKey, found: Found) {
+        let layers = &self.loaded.keys.layers;
+        let is_counted = layers[0].insert(key.hash);
+        if let (true, Found::OlderInLayer(index)) = (is_counted, found) {
+            layers[index].note_moved();
+        }
+        self.loaded.shared.re_recorded.fetch_add(1, Relaxed);
+    }
+
+    #[inline]
+    fn destination(&self, key: HashedKey, attempt: &Attempt) -> Result<Destination, Lack> {
+        let keys = &self.current().keys;
+        keys.destination(key.key, self.call.window, attempt.growth.overfill).ok_or(Lack::Layer)
+    }
+
+    /// Makes the outcomes hold, and counts them. `false` if another thread was faster.
+    #[must_use]
+    #[inline]
+    pub(super) fn publish(&mut self, loaded: &Loaded) -> bool {
+        if let Some(next) = self.next.take() {
+            let next = Arc::new(next);
+            if !self.call.slot.replace(loaded, Some(Arc::clone(&next))) {
+                return false;
+            }
+            step();
+            next.keys.settle();
+        }
+        self.count();
+        true
+    }
+
+    #[inline]
+    fn count(&self) {
+        let shared = &self.loaded.shared;
+        let window = self.call.window;
+        if self.admitted > 0 {
+            shared.rate.record_many(self.admitted, window.now_ms, window.window_ms);
+        }
+        if self.throttled > 0 {
+            shared.throttled.fetch_add(self.throttled.into(), Relaxed);
+        }
+        if self.re_recorded > 0 {
+            shared.re_recorded.fetch_add(self.re_recorded.into(), Relaxed);
+        }
+    }
+}

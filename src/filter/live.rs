@@ -1,0 +1,51 @@
+//! Counts the keys that a principal remembers.
+//!
+//! A key counts once, where it was last recorded: in the exact set, or in a layer. When it is
+//! recorded again, the newer layer gains it and the older one loses it.
+
+use super::keys::Keys;
+use super::small::SMALL_CAPACITY;
+use super::window::Window;
+use crate::stats::Stats;
+
+/// Live keys that expire together, a window after `recorded_ms`.
+#[derive(Clone, Copy)]
+struct Cohort {
+    recorded_ms: u64,
+    count: u64,
+}
+
+impl Keys {
+    /// One cohort for each key of the exact set, and one for each layer.
+    fn cohorts(&self, window: Window) -> impl Iterator<Item = Cohort> + '_ {
+        let of_set = self.small.entries().map(|(_, recorded_ms)| Cohort { recorded_ms, count: 1 });
+        let of_layers = self.layers.iter().enumerate().rev().map(|(index, layer)| {
+            let moved = layer.moved();
+            Cohort { recorded_ms: layer.start_ms, count: self.recorded_in(index).saturating_sub(moved) }
+        });
+        of_set.chain(of_layers).filter(move |cohort| window.is_live(cohort.recorded_ms))
+    }
+
+    /// The sum saturates, because a restored count may be any number.
+    fn live_count(&self, window: Window) -> u64 {
+        self.cohorts(window).map(|cohort| cohort.count).fold(0, u64::saturating_add)
+    }
+
+    /// The part of the statistics that follows from what is remembered.
+    pub(crate) fn stats(&self, window: Window) -> Stats {
+        let live_pids = self.live_count(window);
+        let layers = self.live_layers(window);
+        let fill = match layers.first() {
+            Some(newest) => self.recorded_in(0) as f64 / newest.info.shape.capacity as f64,
+            None => live_pids as f64 / SMALL_CAPACITY as f64,
+        };
+        let passes_all: f64 = layers.iter().map(|layer| 1.0 - layer.false_positive_rate()).product();
+        Stats {
+            live_pids,
+            layers: layers.len() as u64,
+            fill,
+            false_positive_rate: 1.0 - passes_all,
+            ..Stats::default()
+        }
+    }
+}
