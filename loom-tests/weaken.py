@@ -28,7 +28,7 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      "a_quota_set_while_the_default_is_followed_holds"),
     ("the pending ID is not settled before a swap", "filter/keys.rs",
      r"self.settle\(\);", "",
-     "racers_on_one_new_id"),
+     "racers_on_one_new_id racers_on_many_new_ids"),
     ("a sweep reads the time of the last call before the value", "engine/slot.rs",
      r"(let loaded = .*)\s+(let is_idle = .*)", r"\2 \1",
      "an_admission_against_a_sweep a_re_record_against_a_sweep"),

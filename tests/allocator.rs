@@ -51,6 +51,12 @@ fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
         assert!(matches!(engine.track(id, 7, 0), Decision::Admitted | Decision::Known));
     }
     check("small sets", 0);
+    let keys: Vec<u64> = (0..256).collect();
+    for &id in &ids[3..1_000] {
+        engine.track_many(id, &keys, 0, &mut [Decision::Known; 256]);
+    }
+    drop(keys);
+    check("many keys", 0);
     for round in 0..200u64 {
         for pid in 0..20_000 {
             let _ = engine.track(ids[round as usize % 3], round << 32 | pid, round * 1000);

@@ -15,6 +15,12 @@ impl Model {
         self.0.track(self.1, pid, now_ms)
     }
 
+    fn track_many(&self, pids: [u64; 2]) -> [Decision; 2] {
+        let mut decisions = [Stale; 2];
+        self.0.track_many(self.1, &pids, 0, &mut decisions);
+        decisions
+    }
+
     fn touch(&self, pid: u64, now_ms: u64) -> Touch {
         self.0.touch(self.1, pid, now_ms)
     }
@@ -57,6 +63,19 @@ fn racers_on_one_new_id() {
         assert_eq!(admitted(decisions.as_flattened()), 2, "{decisions:?}");
         assert_eq!(model.stats(0).tokens, 3.0);
         assert!(model.contains(7, 0) && model.contains(8, 0));
+    });
+}
+
+/// One swap publishes two IDs, and another call asks for the second before its bits are set.
+#[test]
+fn racers_on_many_new_ids() {
+    explore(2, || {
+        let model = model(8, 1..4);
+        let decisions =
+            race(&model, [|model| model.track_many([7, 8]), |model| [model.track(9, 0), model.track(8, 0)]]);
+        assert_eq!(admitted(decisions.as_flattened()), 3, "{decisions:?}");
+        assert_eq!(model.stats(0).tokens, 2.0);
+        assert!([7, 8, 9].iter().all(|&pid| model.contains(pid, 0)));
     });
 }
 

@@ -21,6 +21,7 @@ mod draft;
 mod free;
 mod growth;
 mod known;
+mod many;
 mod names;
 mod principal;
 mod quotas;

@@ -32,9 +32,19 @@ fn track_all(engine: &Engine, now: u64) -> [u8; 3] {
     ["alice", "bob", "carol"].map(|name| (track(name) == Decision::Admitted).into())
 }
 
+/// Like [`track_all`], with more new keys after that one.
+fn track_all_among_many(engine: &Engine) -> [u8; 3] {
+    ["alice", "bob", "carol"].map(|name| {
+        let mut decisions = [Decision::Stale; 3];
+        engine.track_many_from(engine.intern(name, 0), 5, &[1000, 1001, 1002], 0, &mut decisions);
+        (decisions[0] == Decision::Admitted).into()
+    })
+}
+
 fn call(engine: &Engine, name: &str) -> [u8; 3] {
     match name {
         "track" => return track_all(engine, 0),
+        "many" => return track_all_among_many(engine),
         "next period" => return track_all(engine, HOUR / 4),
         "quota" => {
             engine.set_quota("alice", quota(500.0), 0).unwrap();
@@ -66,7 +76,7 @@ fn all_calls(engine: &Engine) -> [u8; 3] {
 
 #[test]
 fn a_thread_that_is_stopped_anywhere_holds_up_nobody() {
-    for name in ["track", "next period", "quota", "default quota", "sweep", "intern", "read"] {
+    for name in ["track", "many", "next period", "quota", "default quota", "sweep", "intern", "read"] {
         let stops_at = |&stop: &u32| {
             let (engine, (answer, answers), mut steps) = (Arc::new(engine()), mpsc::channel(), 0..);
             let mut shared = Some(Arc::clone(&engine));

@@ -11,8 +11,8 @@
 //! `t < start + W/L` is known until `start + W`, which is after `t + W(L-1)/L`.
 
 use super::hash::{HashedKey, KeyHash};
-use super::layer::Layer;
-use super::pending::Pending;
+use super::layer::{Layer, Place};
+use super::pending::{Pending, MOST_PENDING};
 use super::shape::{Shape, Sizing};
 use super::small::{SmallSet, SMALL_CAPACITY};
 use super::window::Window;
@@ -93,6 +93,11 @@ impl Keys {
         }
     }
 
+    /// Whether the pending keys take memory of their own.
+    pub(crate) fn has_pending_list(&self) -> bool {
+        self.pending.is_allocated()
+    }
+
     pub(super) fn live_layers(&self, window: Window) -> &[Layer] {
         let live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms)).count();
         &self.layers[..live]
@@ -123,6 +128,22 @@ impl Keys {
     #[inline]
     fn is_recent_in_set(&self, key: u64, window: Window) -> bool {
         self.small.recorded_ms(key).is_some_and(|recorded_ms| window.is_recent(recorded_ms))
+    }
+
+    /// How many of the first keys pass [`is_recent`](Self::is_recent).
+    #[inline]
+    pub(crate) fn count_recent(&self, keys: &[u64], seed: u64, window: Window) -> usize {
+        debug_assert!(keys.len() <= MOST_PENDING);
+        let Some(newest) = self.recent_layer(window) else {
+            return keys.iter().take_while(|&&key| self.is_recent_in_set(key, window)).count();
+        };
+        // All blocks are on their way before the first one is tested.
+        let mut places = [Place::default(); MOST_PENDING];
+        for (place, &key) in places.iter_mut().zip(keys) {
+            *place = newest.place_of(KeyHash::new(key, seed));
+            newest.prefetch(*place);
+        }
+        places[..keys.len()].iter().take_while(|&&place| newest.contains_at(place)).count()
     }
 
     /// Lets the processor fetch all that [`find`](Self::find) may read, so that the misses overlap.

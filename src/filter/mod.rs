@@ -29,6 +29,7 @@ mod window;
 pub(crate) use hash::HashedKey;
 pub(crate) use keys::{Destination, Found, Keys, Overfill};
 pub(crate) use layer::Layer;
+pub(crate) use pending::MOST_PENDING;
 pub(crate) use shape::Sizing;
 pub use size::FilterSize;
 pub(crate) use small::SmallSet;

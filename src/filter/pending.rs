@@ -29,6 +29,10 @@ impl Pending {
         debug_assert!(self.further.len() < MOST_PENDING);
     }
 
+    pub(super) fn is_allocated(&self) -> bool {
+        !self.further.is_empty()
+    }
+
     fn places(&self) -> impl Iterator<Item = Place> + Clone + '_ {
         self.first.iter().chain(&self.further).copied()
     }

@@ -2,6 +2,7 @@
 
 mod bounds;
 mod clock;
+mod many;
 mod memory;
 mod quota;
 mod racing;

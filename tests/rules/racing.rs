@@ -79,6 +79,39 @@ fn exactly_once_and_one_charge_across_rotation() {
     assert!(stats.layers >= 3, "no rotation happened: {} layers", stats.layers);
 }
 
+/// The calls overlap in their keys, and the quota ends in the middle of one.
+#[test]
+fn racing_calls_with_many_keys_admit_each_once_and_no_more_than_the_quota() {
+    const THREADS: u64 = 3;
+    const CALLS: u64 = 400;
+    const TOKENS: usize = 30_011;
+    let engine = engine(builder().false_positive_rate(1e-6).default_quota(quota(TOKENS as f64, 1.0)));
+    let alice = engine.intern("alice", 0);
+    let together = InStep::new(THREADS);
+    let race = |thread: u64| {
+        let mut admitted = Vec::new();
+        let mut decisions = [Decision::Stale; 150];
+        for call in 0..CALLS {
+            let keys: Vec<_> = (call * 100 + thread * 20..).take(decisions.len()).collect();
+            together.wait(call);
+            engine.track_many(alice, &keys, 0, &mut decisions);
+            for (key, decision) in keys.into_iter().zip(decisions) {
+                let is_refused = matches!(decision, Decision::Throttled { .. });
+                assert!(is_refused || engine.contains(alice, key, 0), "{key} is {decision:?}, and not known");
+                admitted.extend((decision == Decision::Admitted).then_some(key));
+            }
+        }
+        admitted
+    };
+    let admitted: Vec<u64> = std::thread::scope(|scope| {
+        let threads: Vec<_> = (0..THREADS).map(|thread| scope.spawn(move || race(thread))).collect();
+        threads.into_iter().flat_map(|thread| thread.join().unwrap()).collect()
+    });
+    assert_eq!(admitted.len(), TOKENS);
+    assert_eq!(admitted.into_iter().collect::<std::collections::HashSet<_>>().len(), TOKENS);
+    assert_eq!(engine.stats(alice, 0).unwrap().admitted, TOKENS as u64);
+}
+
 /// Interning races with sweeps while the clock jumps past the window each time. No name may end
 /// with a dead handle.
 #[test]

@@ -1,0 +1,89 @@
+//! Many keys in one call get the answers of one call for each key.
+
+use super::random::Random;
+use super::{builder, engine, quota, HOUR, PERIOD};
+use tollgate::{ConfigBuilder, Decision, Engine, Limiter, PrincipalId};
+
+/// A way to ask about the keys of one request.
+type Way = fn(&Engine, PrincipalId, Option<u64>, &[u64], u64) -> Vec<Decision>;
+
+const ONE_BY_ONE: Way = |engine, id, source, keys, now| {
+    let track = |&key: &u64| match source {
+        Some(source) => engine.track_from(id, source, key, now),
+        None => engine.track(id, key, now),
+    };
+    keys.iter().map(track).collect()
+};
+
+const MANY: Way = |engine, id, source, keys, now| {
+    let mut decisions = vec![Decision::Throttled { retry_after_ms: 0 }; keys.len()];
+    match source {
+        Some(source) => engine.track_many_from(id, source, keys, now, &mut decisions),
+        None => engine.track_many(id, keys, now, &mut decisions),
+    }
+    decisions
+};
+
+/// Settings that make false positives, refusals and evictions common.
+fn configs() -> Vec<ConfigBuilder> {
+    let limited = || builder().default_quota(quota(3_000.0, 0.3));
+    vec![
+        builder(),
+        builder().false_positive_rate(0.5).layers(3),
+        limited(),
+        limited().limiter(Limiter::Windowed),
+        builder()
+            .window_ms(12 * HOUR)
+            .layers(64)
+            .false_positive_rate(1e-6)
+            .max_principals(3)
+            .max_memory_bytes(1 << 20),
+    ]
+}
+
+/// Gives the same random requests to two engines, and compares all that they say.
+fn compare_with_single_calls(way: Way) {
+    let mut kinds = [0; 4];
+    let mut evicted_layers = 0;
+    for (round, config) in (0..).zip(configs()) {
+        let engines = [engine(config.clone()), engine(config)];
+        let mut random = Random::new(round);
+        let mut ids = [PrincipalId::from_raw(12_345); 3];
+        let mut now = HOUR;
+        for request in 0..2_500 {
+            now += if request % 1200 == 1199 { 3 * HOUR } else { random.below(PERIOD / 150) };
+            if request % 400 == 399 {
+                assert_eq!(engines[0].sweep(now), engines[1].sweep(now));
+            }
+            let user = random.below(3) as usize;
+            // One user stays in its exact set, one repeats its keys, and one floods.
+            let distinct = [50, 2_000, 1 << 40][user];
+            let count = [0, 1, 2, 63, 64, 65, 129, 700][random.below(8) as usize];
+            let keys: Vec<_> = (0..count).map(|_| random.below(distinct)).collect();
+            let source = Some(random.below(200)).filter(|source| source % 2 == 0);
+            let expected = ONE_BY_ONE(&engines[0], ids[user], source, &keys, now);
+            assert_eq!(way(&engines[1], ids[user], source, &keys, now), expected, "{round}, {request}");
+            expected.iter().for_each(|decision| kinds[decision.pack() as u8 as usize] += 1);
+            // No keys are a call, too.
+            ids[user] = engines.each_ref().map(|engine| engine.intern(["a", "b", "c"][user], now))[0];
+            engines.iter().for_each(|engine| _ = engine.touch(ids[user], u64::MAX, now));
+        }
+        let [single, other] = engines.each_ref().map(|engine| format!("{:?}", engine.totals(now)));
+        assert_eq!(other, single, "{round}");
+        assert!(engines[0].snapshot(now) == engines[1].snapshot(now), "{round}: the snapshots differ");
+        evicted_layers += engines[0].totals(now).evicted_layers;
+    }
+    assert!(kinds.iter().all(|&count| count > 100) && evicted_layers > 0, "{kinds:?}, {evicted_layers}");
+}
+
+#[test]
+fn many_keys_get_the_answers_of_one_call_each() {
+    compare_with_single_calls(MANY);
+}
+
+#[test]
+#[should_panic(expected = "each key needs a place")]
+fn too_few_places_for_the_decisions_are_refused() {
+    let engine = engine(builder());
+    engine.track_many(engine.intern("alice", 0), &[1, 2], 0, &mut [Decision::Known]);
+}
