@@ -88,7 +88,7 @@ pub use config::{Config, ConfigBuilder};
 pub use decision::{
     Decision, Touch, KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STALE, KIND_THROTTLED,
 };
-pub use engine::{Engine, PrincipalId};
+pub use engine::{Engine, Pinned, PrincipalId};
 pub use error::ConfigError;
 pub use filter::FilterSize;
 pub use quota::{Limiter, Quota, SourceCount};

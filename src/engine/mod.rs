@@ -23,6 +23,7 @@ mod growth;
 mod known;
 mod many;
 mod names;
+mod pinned;
 mod principal;
 mod quotas;
 mod registry;
@@ -35,6 +36,7 @@ mod sweep;
 mod time;
 mod totals;
 
+pub use pinned::Pinned;
 pub use principal::PrincipalId;
 
 /// Decides for each principal whether a key is known, new and admitted, or over the quota.

@@ -1,4 +1,4 @@
-//! Many keys in one call get the answers of one call for each key.
+//! Many keys in one call, and those of a pinned principal, get the answers of one call for each key.
 
 use super::random::Random;
 use super::{builder, engine, quota, HOUR, PERIOD};
@@ -22,6 +22,15 @@ const MANY: Way = |engine, id, source, keys, now| {
         None => engine.track_many(id, keys, now, &mut decisions),
     }
     decisions
+};
+
+const PINNED: Way = |engine, id, source, keys, now| {
+    let mut pinned = engine.pin(id, now);
+    let track = |&key: &u64| match source {
+        Some(source) => pinned.track_from(source, key),
+        None => pinned.track(key),
+    };
+    keys.iter().map(track).collect()
 };
 
 /// Settings that make false positives, refusals and evictions common.
@@ -79,6 +88,24 @@ fn compare_with_single_calls(way: Way) {
 #[test]
 fn many_keys_get_the_answers_of_one_call_each() {
     compare_with_single_calls(MANY);
+}
+
+#[test]
+fn a_pinned_principal_gets_the_answers_of_one_call_each() {
+    compare_with_single_calls(PINNED);
+}
+
+#[test]
+fn a_pinned_principal_sees_what_other_calls_have_changed() {
+    let engine = engine(builder().default_quota(quota(2.0, 1.0)));
+    let alice = engine.intern("alice", 0);
+    let mut pinned = engine.pin(alice, 0);
+    assert_eq!(engine.track(alice, 1, 0), Decision::Admitted);
+    assert_eq!(pinned.track(1), Decision::Known);
+    assert_eq!(engine.track(alice, 2, 0), Decision::Admitted);
+    assert!(matches!(pinned.track(3), Decision::Throttled { .. }));
+    assert_eq!(engine.sweep(5 * HOUR).principals, 1);
+    assert_eq!(pinned.track(4), Decision::Stale);
 }
 
 #[test]
