@@ -39,6 +39,7 @@ pub struct Config {
     layers: u32,
     false_positive_rate: f64,
     default_quota: Option<Quota>,
+    default_key_limit: Option<u64>,
     limiter: Limiter,
     max_throttle_ms: u32,
     max_principals: u32,
@@ -83,6 +84,12 @@ impl Config {
     #[must_use]
     pub fn default_quota(&self) -> Option<Quota> {
         self.default_quota
+    }
+
+    /// Returns the limit on active keys of principals that have none of their own.
+    #[must_use]
+    pub fn default_key_limit(&self) -> Option<u64> {
+        self.default_key_limit
     }
 
     /// Returns the kind of limiter that enforces the quotas.
@@ -153,6 +160,7 @@ impl Default for ConfigBuilder {
             layers: 4,
             false_positive_rate: 0.001,
             default_quota: None,
+            default_key_limit: None,
             limiter: Limiter::TokenBucket,
             max_throttle_ms: 30_000,
             max_principals: 10_000,
@@ -192,6 +200,15 @@ impl ConfigBuilder {
     #[must_use]
     pub fn default_quota(mut self, quota: Option<Quota>) -> Self {
         self.config.default_quota = quota;
+        self
+    }
+
+    /// Sets the limit on active keys of principals that have none of their own. Default: no limit.
+    ///
+    /// [`Engine::set_key_limit`](crate::Engine::set_key_limit) explains it.
+    #[must_use]
+    pub fn default_key_limit(mut self, limit: Option<u64>) -> Self {
+        self.config.default_key_limit = limit;
         self
     }
 

@@ -13,7 +13,8 @@ pub enum Decision {
     Known,
     /// The key is new. One token was charged, and the key is remembered from now on.
     Admitted,
-    /// The key is new, and the quota is spent. Nothing was charged or remembered.
+    /// The key is new, and the quota is spent or the key limit reached. Nothing was charged or
+    /// remembered.
     Throttled {
         /// Milliseconds to wait before the next try, at least 1.
         retry_after_ms: u32,

@@ -14,6 +14,7 @@
 //! - *Window* (W): how long a key is remembered.
 //! - *Layer*: a Bloom filter for the keys of one *layer period*, W/L. L is the layer count.
 //! - *Quota*: how many new keys may pass per hour.
+//! - *Key limit*: how many keys may be active at a time.
 //! - *Ghost*: a new key that was forgotten less than a layer period ago.
 //!
 //! # Where things are

@@ -118,6 +118,29 @@ fn re_record_against_rotation() {
     });
 }
 
+/// The last place goes to one of two calls, even if the winner has not set its bits yet.
+#[test]
+fn racers_for_the_last_place_under_a_key_limit() {
+    explore(3, || {
+        let model = model(8, 1..4);
+        model.0.set_default_key_limit(Some(4), 0);
+        let decisions = race(&model, [|model| model.track(7, 0), |model| model.track(8, 0)]);
+        assert_eq!(admitted(&decisions), 1, "{decisions:?}");
+    });
+}
+
+/// An ID that moves to the newest layer must not leave its place free on the way.
+#[test]
+fn a_key_limit_against_an_id_that_moves() {
+    explore(3, || {
+        let model = model(8, 1..4);
+        model.0.set_default_key_limit(Some(3), 0);
+        assert_eq!(model.track(1, PERIOD), Known);
+        let decisions = race(&model, [|model| model.track(3, PERIOD), |model| model.track(7, PERIOD)]);
+        assert!(matches!(decisions, [Known, Decision::Throttled { .. }]), "{decisions:?}");
+    });
+}
+
 enum Idle {
     Called(Decision),
     Touched(Touch),

@@ -75,10 +75,12 @@ impl Engine {
     /// Returns the milliseconds until [`track`](Self::track) would admit a new key.
     ///
     /// 0 means at once, and `None` a stale handle. The result assumes that `ahead` other new keys
-    /// are admitted first, and that no more come. Nothing is charged or counted. Wait-free.
+    /// are admitted first, and that no more come. Under a key limit, it also assumes that the
+    /// live keys do not come again. Nothing is charged or counted. Wait-free.
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
-        self.registry.with(id, |principal| principal.gate.wait_ms(None, ahead, self.time.at(now_ms)))
+        let window = self.window(self.time.at(now_ms));
+        self.registry.with(id, |principal| principal.wait_ms(None, ahead, window))
     }
 
     /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key.
@@ -88,10 +90,7 @@ impl Engine {
     #[must_use]
     pub fn wait_ms_from(&self, id: PrincipalId, source: u64, ahead: u32, now_ms: u64) -> Option<u64> {
         let window = self.window(self.time.at(now_ms));
-        self.registry.with(id, |principal| {
-            let brought = principal.count_of(source, window);
-            principal.gate.wait_ms(Some(brought), ahead, window.now_ms)
-        })
+        self.registry.with(id, |principal| principal.wait_ms(Some(source), ahead, window))
     }
 
     /// Returns the sources that brought most of a principal's new keys, the heaviest first, or

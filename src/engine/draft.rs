@@ -66,8 +66,7 @@ impl<'a> Draft<'a> {
         if source.is_some() && principal.sources.is_none() && !attempt.has_asked_for_source_counts {
             return Err(Lack::SourceCounts);
         }
-        let brought = source.map(|source| principal.count_of(source, window));
-        let charged_gate = match principal.gate.charge(brought, window.now_ms) {
+        let charged_gate = match principal.charged_gate(source, window) {
             Ok(gate) => gate,
             Err(refused) => {
                 self.throttled += 1;

@@ -4,7 +4,8 @@
 //! left. So many principals cannot starve the layers. Nor can large layers keep a new name out:
 //! they are evicted for it. No caller may hold a value here, or its layers could not come free.
 
-use super::{principal::CountedSources, slot::Slot, Engine, Principal, PrincipalId};
+use super::principal::{CountedSources, NO_KEY_LIMIT};
+use super::{slot::Slot, Engine, Principal, PrincipalId};
 use crate::filter::{Layer, Overfill, Window};
 use crate::memory::{NameMemory, Reservation};
 use crate::sync::{pause, Arc, Ordering::Relaxed};
@@ -56,7 +57,8 @@ impl Engine {
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> bool {
         let next_layer = |principal: &Principal| {
             let rate = principal.gate.quota.map(|quota| quota.rate_per_hour());
-            let sizing = if rate.is_some() { &self.sizing.under_quota() } else { &self.sizing };
+            let may_refuse = rate.is_some() || principal.key_limit != NO_KEY_LIMIT;
+            let sizing = if may_refuse { &self.sizing.under_quota() } else { &self.sizing };
             let least = sizing.start_capacity(rate, window.window_ms, self.config.layers());
             principal.keys.next_layer(sizing, least, window)
         };

@@ -4,7 +4,7 @@
 //! replaces it as a whole. What changes with nearly every call stands beside it, in [`Shared`].
 
 use crate::filter::{Keys, SmallSet, Window};
-use crate::quota::gate::Gate;
+use crate::quota::gate::{Gate, Refused};
 use crate::quota::{sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
 use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
@@ -41,6 +41,9 @@ impl PrincipalId {
         Self(raw)
     }
 }
+
+/// No count gets so far.
+pub(crate) const NO_KEY_LIMIT: u64 = u64::MAX;
 
 /// What all values of a principal share.
 pub(crate) struct Shared {
@@ -79,6 +82,8 @@ pub(crate) struct Principal {
     pub(crate) is_new: bool,
     pub(crate) keys: Keys,
     pub(crate) gate: Gate,
+    /// A new key is refused while so many are live. [`NO_KEY_LIMIT`] if there is no limit.
+    pub(crate) key_limit: u64,
     /// Made for the first new key whose call names a source.
     pub(crate) sources: Option<Arc<CountedSources>>,
     pub(crate) admitted: u64,
@@ -111,6 +116,7 @@ impl Principal {
             is_new: true,
             keys: Keys::new(),
             gate: Gate::default(),
+            key_limit: NO_KEY_LIMIT,
             sources: None,
             admitted: 0,
             ghost_hits: 0,
@@ -126,6 +132,7 @@ impl Principal {
             is_new: self.is_new,
             keys: self.keys.successor(),
             gate: self.gate.clone(),
+            key_limit: self.key_limit,
             sources: self.sources.clone(),
             admitted: self.admitted,
             ghost_hits: self.ghost_hits,
@@ -134,9 +141,43 @@ impl Principal {
     }
 
     /// What a source brought recently. Without memory for the counts, each has brought nothing.
-    pub(crate) fn count_of(&self, source: u64, window: Window) -> f64 {
+    fn count_of(&self, source: u64, window: Window) -> f64 {
         let Some(sources) = &self.sources else { return 0.0 };
         sources.counts.count(source, self.gate.period_ms(window.window_ms), window.now_ms)
+    }
+
+    /// The gate after it has paid for a new key, if both the quota and the key limit let one pass.
+    #[inline]
+    pub(crate) fn charged_gate(&self, source: Option<u64>, window: Window) -> Result<Gate, Refused> {
+        /// Room comes for many keys at once, so those who wait for it may come back close together.
+        const SPREAD_MS: u64 = 1000;
+        let brought = source.map(|source| self.count_of(source, window));
+        let charged = self.gate.charge(brought, window.now_ms);
+        let wait_ms = self.wait_for_room_ms(0, window);
+        match charged {
+            Ok(gate) if wait_ms == 0 => Ok(gate),
+            Err(refused) if refused.wait_ms >= wait_ms => Err(refused),
+            _ => Err(Refused { wait_ms, interval_ms: SPREAD_MS }),
+        }
+    }
+
+    /// Milliseconds until a new key would pass, after `ahead` others. 0 means at once.
+    pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32, window: Window) -> u64 {
+        let brought = source.map(|source| self.count_of(source, window));
+        let for_token_ms = self.gate.wait_ms(brought, ahead, window.now_ms);
+        for_token_ms.max(self.wait_for_room_ms(ahead, window))
+    }
+
+    #[inline]
+    fn wait_for_room_ms(&self, ahead: u32, window: Window) -> u64 {
+        if self.key_limit == NO_KEY_LIMIT {
+            return 0;
+        }
+        match self.key_limit.checked_sub(u64::from(ahead) + 1) {
+            Some(most_live) => self.keys.wait_for_at_most(most_live, window),
+            // The others fill the limit by themselves, or it is 0.
+            None => window.window_ms,
+        }
     }
 
     /// Counts one more key of a source, if the principal has memory for the counts.

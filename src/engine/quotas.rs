@@ -1,27 +1,35 @@
-//! Keeps the default quota and the quotas of names, and applies them to principals.
+//! Keeps quotas and key limits, as defaults and for names, and applies them to principals.
 //!
 //! One thread stores a quota and then looks for its principals. Another one stores a principal and
 //! then looks for its quota. Each has a sequentially consistent fence in between, so at least one
-//! of them finds what the other has stored, and applies the quota.
+//! of them finds what the other has stored, and applies the quota. Key limits go the same way.
 
 use super::names::Names;
+use super::principal::NO_KEY_LIMIT;
 use super::{Engine, Principal, PrincipalId};
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::sync::{fence, Arc, Ordering::SeqCst, Swap};
 use crate::{config::Config, error::ConfigError, quota::Quota};
 
-/// The bytes of a name with its own quota: key, value, and their place in the map.
+/// The bytes of a name with limits of its own: key, value, and their place in the map.
 const BYTES_PER_OWN_QUOTA: u64 = 256;
 
-/// What was set for one name.
+/// What was set for one name. `None` means that the default holds.
+#[derive(Clone, Copy, Default, PartialEq)]
+struct OwnLimits {
+    /// `Some(None)` exempts the name from the default.
+    quota: Option<Option<Quota>>,
+    key_limit: Option<u64>,
+}
+
 #[derive(Clone)]
-struct OwnQuota {
-    quota: Option<Quota>,
-    /// All later quotas of the name share it.
+struct NameEntry {
+    limits: OwnLimits,
+    /// All later entries of the name share it.
     place: Arc<Place>,
 }
 
-/// What a name with its own quota takes.
+/// What a name with limits of its own takes.
 struct Place {
     _one_of_the_names: Reservation,
     _memory: NameMemory,
@@ -29,8 +37,9 @@ struct Place {
 
 pub(super) struct Quotas {
     default: Swap<Quota>,
+    default_key_limit: Swap<u64>,
     /// Their principals may come and go.
-    own: Names<OwnQuota>,
+    own: Names<NameEntry>,
     /// Its limit is a number of names, not of bytes.
     places: Budget,
 }
@@ -39,6 +48,7 @@ impl Quotas {
     pub(super) fn new(config: &Config) -> Self {
         Self {
             default: Swap::new(config.default_quota()),
+            default_key_limit: Swap::new(config.default_key_limit()),
             own: Names::new(config.max_principals(), config.seed()),
             places: Budget::new(config.max_principals().into()),
         }
@@ -52,29 +62,16 @@ impl Engine {
     /// if the name had no limit in between.
     ///
     /// # Errors
-    /// Returns an error if `max_principals` names have a quota already, or if there is no memory
-    /// for one more.
+    /// Returns an error if `max_principals` names have a quota or a key limit already, or if there
+    /// is no memory for one more.
     pub fn set_quota(&self, name: &str, quota: Option<Quota>, now_ms: u64) -> Result<(), ConfigError> {
-        self.time.advance(now_ms);
-        let stored = self.quotas.own.update(&name.into(), |before| {
-            let place = match before {
-                Some(before) => Arc::clone(&before.place),
-                None => Arc::new(self.reserve_place(name)?),
-            };
-            Some(OwnQuota { quota, place })
-        });
-        if stored.is_none() {
-            return Err(self.too_many_names());
-        }
-        self.apply_quota_of(name);
-        Ok(())
+        self.change_own_limits(name, now_ms, |own| OwnLimits { quota: Some(quota), ..own })
     }
 
     /// Removes the quota of a name, which puts it back under the default quota.
     pub fn clear_quota(&self, name: &str, now_ms: u64) {
-        self.time.advance(now_ms);
-        self.quotas.own.update(&name.into(), |_| None);
-        self.apply_quota_of(name);
+        let cleared = self.change_own_limits(name, now_ms, |own| OwnLimits { quota: None, ..own });
+        debug_assert!(cleared.is_ok(), "less needs no place");
     }
 
     /// Sets the quota of the overflow gate, and of all names that have none of their own. `None`
@@ -84,6 +81,92 @@ impl Engine {
     pub fn set_default_quota(&self, quota: Option<Quota>, now_ms: u64) {
         self.time.advance(now_ms);
         self.quotas.default.store(quota);
+        self.apply_defaults();
+    }
+
+    /// Limits how many keys of a name may be active at a time. `None` means no limit.
+    ///
+    /// A key is active while the engine remembers it: for a window after it last came, or up to a
+    /// layer period less. Known keys always pass. A new key is throttled while `limit` keys are
+    /// active, and a lower limit drops none of them. If the name also has a quota, a new key must
+    /// pass both.
+    ///
+    /// [`Stats::live_pids`](crate::Stats::live_pids) is the count. It is exact up to 64 keys, and
+    /// beyond that it misses only false positives.
+    ///
+    /// # Errors
+    /// Returns an error if there is no room for the name, like [`set_quota`](Self::set_quota).
+    ///
+    /// # Examples
+    /// ```
+    /// use tollgate::{Config, Decision, Engine};
+    ///
+    /// let engine = Engine::new(Config::builder().seed(0x5eed).window_ms(60_000).build()?);
+    /// engine.set_key_limit("alice", Some(1), 0)?;
+    /// let alice = engine.intern("alice", 0);
+    /// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
+    /// assert!(matches!(engine.track(alice, 8, 0), Decision::Throttled { .. }));
+    /// assert_eq!(engine.wait_ms(alice, 0, 0), Some(60_000));
+    /// assert_eq!(engine.track(alice, 8, 60_000), Decision::Admitted);
+    /// # Ok::<(), tollgate::ConfigError>(())
+    /// ```
+    pub fn set_key_limit(&self, name: &str, limit: Option<u64>, now_ms: u64) -> Result<(), ConfigError> {
+        let key_limit = Some(limit.unwrap_or(NO_KEY_LIMIT));
+        self.change_own_limits(name, now_ms, |own| OwnLimits { key_limit, ..own })
+    }
+
+    /// Removes the key limit of a name, which puts it back under the default one.
+    pub fn clear_key_limit(&self, name: &str, now_ms: u64) {
+        let cleared = self.change_own_limits(name, now_ms, |own| OwnLimits { key_limit: None, ..own });
+        debug_assert!(cleared.is_ok(), "less needs no place");
+    }
+
+    /// Sets the key limit of the overflow gate, and of all names that have none of their own.
+    /// `None` means no limit.
+    ///
+    /// This visits every principal. When it returns, the limit holds for all of them.
+    pub fn set_default_key_limit(&self, limit: Option<u64>, now_ms: u64) {
+        self.time.advance(now_ms);
+        self.quotas.default_key_limit.store(limit);
+        self.apply_defaults();
+    }
+
+    /// Returns the key limit in force. `None` if there is none, or the handle is stale.
+    #[must_use]
+    pub fn key_limit(&self, id: PrincipalId) -> Option<u64> {
+        let limit = self.registry.with(id, |principal| principal.key_limit)?;
+        (limit != NO_KEY_LIMIT).then_some(limit)
+    }
+
+    /// A name has an entry while something is set for it.
+    fn change_own_limits(
+        &self,
+        name: &str,
+        now_ms: u64,
+        change: impl Fn(OwnLimits) -> OwnLimits,
+    ) -> Result<(), ConfigError> {
+        self.time.advance(now_ms);
+        let mut needs_entry = false;
+        let stored = self.quotas.own.update(&name.into(), |before| {
+            let limits = change(before.map(|before| before.limits).unwrap_or_default());
+            needs_entry = limits != OwnLimits::default();
+            if !needs_entry {
+                return None;
+            }
+            let place = match before {
+                Some(before) => Arc::clone(&before.place),
+                None => Arc::new(self.reserve_place(name)?),
+            };
+            Some(NameEntry { limits, place })
+        });
+        if needs_entry && stored.is_none() {
+            return Err(self.too_many_names());
+        }
+        self.apply_quota_of(name);
+        Ok(())
+    }
+
+    fn apply_defaults(&self) {
         fence(SeqCst); // before the slots are read
         for slot in &self.registry.slots {
             slot.change(|old| Some(self.with_quota(old)));
@@ -126,13 +209,16 @@ impl Engine {
     fn with_quota(&self, old: &Principal) -> Principal {
         let own = match old.id {
             PrincipalId::OVERFLOW => None,
-            _ => self.quotas.own.get(&old.shared.name, |own| own.quota),
+            _ => self.quotas.own.get(&old.shared.name, |entry| entry.limits),
         };
-        let quota = own.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());
+        let own = own.unwrap_or_default();
+        let quota = own.quota.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());
+        let key_limit = own.key_limit.or_else(|| self.quotas.default_key_limit.load().as_deref().copied());
         let config = self.config.limiter_config();
         let now_ms = self.time.latest_ms();
         let mut next = old.successor();
-        next.gate = old.gate.changed(quota, own.is_some(), config, now_ms);
+        next.key_limit = key_limit.unwrap_or(NO_KEY_LIMIT);
+        next.gate = old.gate.changed(quota, own.quota.is_some(), config, now_ms);
         if let Some(sources) = &mut next.sources {
             let times = next.gate.period_ms(config.window_ms) / old.gate.period_ms(config.window_ms);
             Arc::make_mut(sources).counts.stretch(times, now_ms);

@@ -14,8 +14,8 @@ impl Engine {
     /// Creates an engine that knows what a snapshot holds, and returns it with what could be kept.
     ///
     /// The engine goes on with the snapshot's seed, not with the config's. `now_ms` is by the clock
-    /// of the engine that made the snapshot. Set the quotas of names again: a snapshot does not
-    /// hold them.
+    /// of the engine that made the snapshot. Set the quotas and key limits of names again: a
+    /// snapshot does not hold them.
     ///
     /// # Errors
     /// Returns an error if the bytes are cut, damaged, or of another version. In that case, create
@@ -95,8 +95,8 @@ impl Engine {
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
     ///
     /// Calls may go on. A key that is admitted meanwhile may or may not be in the snapshot. The
-    /// quotas of names are not in it, because the host keeps them. The seed is in it, so keep the
-    /// bytes secret.
+    /// quotas and key limits of names are not in it, because the host keeps them. The seed is in
+    /// it, so keep the bytes secret.
     #[must_use]
     pub fn snapshot(&self, now_ms: u64) -> Vec<u8> {
         let window = self.window(self.time.at(now_ms));

@@ -13,7 +13,8 @@ use super::shape::Shape;
 use super::vector;
 use crate::memory::Reservation;
 use crate::snapshot::{Reader, Writer};
-use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
+use crate::sync::Ordering::{Acquire, Relaxed, Release};
+use crate::sync::{Arc, AtomicU64};
 use xxhash_rust::xxh3::xxh3_64;
 
 /// The false-positive rate is measured on at most 64 KiB. A model checker would explore each load.
@@ -116,13 +117,16 @@ impl Layer {
         self.published.saturating_add(self.info.inserted.load(Relaxed))
     }
 
+    /// Read it before the counts of newer layers.
     pub(super) fn moved(&self) -> u64 {
-        self.info.moved.load(Relaxed)
+        self.info.moved.load(Acquire)
     }
 
     /// Notes that a key of this layer was inserted into a newer one.
     pub(crate) fn note_moved(&self) {
-        self.info.moved.fetch_add(1, Relaxed);
+        // Whoever sees this layer lose the key must see the newer one gain it. Otherwise a limit on
+        // keys would seem to have room.
+        self.info.moved.fetch_add(1, Release);
     }
 
     /// The share of never-seen keys that this layer calls known, measured on its bits. Keys spread

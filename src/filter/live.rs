@@ -1,12 +1,14 @@
-//! Counts the keys that a principal remembers.
+//! Counts the keys that a principal remembers, and calculates when there will be fewer.
 //!
 //! A key counts once, where it was last recorded: in the exact set, or in a layer. When it is
-//! recorded again, the newer layer gains it and the older one loses it.
+//! recorded again, the newer layer gains it and the older one loses it. The oldest
+//! layer is read first, so a key that moves meanwhile may count twice, but is never missed.
 
 use super::keys::Keys;
 use super::small::SMALL_CAPACITY;
 use super::window::Window;
 use crate::stats::Stats;
+use std::cmp::Ordering;
 
 /// Live keys that expire together, a window after `recorded_ms`.
 #[derive(Clone, Copy)]
@@ -29,6 +31,31 @@ impl Keys {
     /// The sum saturates, because a restored count may be any number.
     fn live_count(&self, window: Window) -> u64 {
         self.cohorts(window).map(|cohort| cohort.count).fold(0, u64::saturating_add)
+    }
+
+    /// Milliseconds until at most `most` keys are live, if none comes again. 0 if that is so now.
+    pub(crate) fn wait_for_at_most(&self, most: u64, window: Window) -> u64 {
+        let mut excess = self.live_count(window).saturating_sub(most);
+        let mut last_expired: Option<u64> = None;
+        while excess > 0 {
+            let Some(oldest) = self.oldest_after(last_expired, window) else { break };
+            excess = excess.saturating_sub(oldest.count);
+            last_expired = Some(oldest.recorded_ms);
+        }
+        match last_expired {
+            Some(recorded_ms) => window.window_ms - window.now_ms.saturating_sub(recorded_ms),
+            None => 0,
+        }
+    }
+
+    /// The live keys that expire next, after those that were recorded at `after_ms`.
+    fn oldest_after(&self, after_ms: Option<u64>, window: Window) -> Option<Cohort> {
+        let later = self.cohorts(window).filter(|cohort| Some(cohort.recorded_ms) > after_ms);
+        later.reduce(|oldest, cohort| match cohort.recorded_ms.cmp(&oldest.recorded_ms) {
+            Ordering::Less => cohort,
+            Ordering::Equal => Cohort { count: oldest.count.saturating_add(cohort.count), ..oldest },
+            Ordering::Greater => oldest,
+        })
     }
 
     /// The part of the statistics that follows from what is remembered.

@@ -2,6 +2,7 @@
 
 mod bounds;
 mod clock;
+mod key_limit;
 mod many;
 mod memory;
 mod quota;

@@ -40,6 +40,7 @@ fn configs() -> Vec<ConfigBuilder> {
         builder(),
         builder().false_positive_rate(0.5).layers(3),
         limited(),
+        builder().default_key_limit(Some(1_500)),
         limited().limiter(Limiter::Windowed),
         builder()
             .window_ms(12 * HOUR)

@@ -112,6 +112,37 @@ fn racing_calls_with_many_keys_admit_each_once_and_no_more_than_the_quota() {
     assert_eq!(engine.stats(alice, 0).unwrap().admitted, TOKENS as u64);
 }
 
+/// Each period, one thread keeps the active keys alive, which moves them to the newest layer. Two
+/// others race for the room that a higher limit has made.
+#[test]
+fn racing_threads_never_admit_more_than_the_key_limit() {
+    const ROUNDS: u64 = 60;
+    const ROOM: u64 = 25;
+    let engine = engine(builder().window_ms(4000).false_positive_rate(1e-6));
+    let alice = engine.intern("alice", 0);
+    let mut active = Vec::new();
+    for round in 0..ROUNDS {
+        let now = round * 1000;
+        engine.set_key_limit("alice", Some((round + 1) * ROOM), now).unwrap();
+        let together = InStep::new(3);
+        let race = |thread: u64| {
+            together.wait(0);
+            let keys = (0..2 * ROOM).map(|n| round << 32 | thread << 16 | n);
+            keys.filter(|&key| engine.track(alice, key, now) == Decision::Admitted).collect::<Vec<_>>()
+        };
+        let admitted = std::thread::scope(|scope| {
+            let racers = [0, 1].map(|thread| scope.spawn(move || race(thread)));
+            together.wait(0);
+            active.iter().for_each(|&key| assert_eq!(engine.track(alice, key, now), Decision::Known));
+            racers.map(|racer| racer.join().unwrap()).concat()
+        });
+        active.extend(admitted);
+        assert!(active.len() as u64 <= (round + 1) * ROOM, "{} in round {round}", active.len());
+        // A key that is on its way between two layers counts twice, so one place may be left.
+        assert!(active.len() as u64 + 1 >= (round + 1) * ROOM, "{} in round {round}", active.len());
+    }
+}
+
 /// Interning races with sweeps while the clock jumps past the window each time. No name may end
 /// with a dead handle.
 #[test]

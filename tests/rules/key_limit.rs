@@ -1,0 +1,153 @@
+//! At most N keys of a principal are active at a time.
+
+use super::random::Random;
+use super::{admitted, builder, engine, quota, HOUR, PERIOD};
+use std::collections::HashMap;
+use tollgate::{Decision, Engine, PrincipalId};
+
+fn live(engine: &Engine, id: PrincipalId, now: u64) -> u64 {
+    engine.stats(id, now).unwrap().live_pids
+}
+
+#[test]
+fn a_new_key_is_refused_at_the_limit_and_known_ones_pass() {
+    for limit in [0, 1, 63, 64, 65, 1_000] {
+        let engine = engine(builder().default_key_limit(Some(limit)));
+        let alice = engine.intern("alice", 0);
+        assert_eq!(admitted(&engine, alice, 0..2_000, 0), limit);
+        // The keys stay in use for a day, and so no room comes.
+        for now in (1..=24 * 6).map(|n| n * HOUR / 6) {
+            assert!((0..limit).all(|key| engine.track(alice, key, now) == Decision::Known));
+            assert_eq!(admitted(&engine, alice, 5_000..5_010, now), 0);
+            assert_eq!(live(&engine, alice, now), limit);
+        }
+        assert_eq!(admitted(&engine, alice, 6_000..8_000, 25 * HOUR), limit);
+    }
+}
+
+#[test]
+fn a_refused_key_is_told_when_room_comes() {
+    for limit in [8, 400] {
+        let engine = engine(builder().default_key_limit(Some(limit)).max_throttle_ms(2 * HOUR as u32));
+        let alice = engine.intern("alice", 0);
+        let quarter = limit / 4;
+        for n in 0..4 {
+            assert_eq!(admitted(&engine, alice, n * quarter..(n + 1) * quarter, n * PERIOD), quarter);
+        }
+        let now = 3 * PERIOD + 5;
+        let waits = [0, quarter - 1, quarter, limit].map(|ahead| engine.wait_ms(alice, ahead as u32, now));
+        assert_eq!(waits, [PERIOD - 5, PERIOD - 5, 2 * PERIOD - 5, HOUR].map(Some));
+        let Decision::Throttled { retry_after_ms } = engine.track(alice, 9_000, now) else {
+            panic!("passed")
+        };
+        assert!((PERIOD - 5..=PERIOD + 1000).contains(&retry_after_ms.into()), "{retry_after_ms}");
+        assert_eq!(admitted(&engine, alice, 9_000..9_999, HOUR - 1), 0);
+        assert_eq!(admitted(&engine, alice, 9_000..9_999, HOUR), quarter);
+    }
+}
+
+#[test]
+fn a_limit_changes_while_the_engine_runs_and_a_lower_one_drops_no_key() {
+    let engine = engine(builder());
+    let [alice, bob] = ["alice", "bob"].map(|name| engine.intern(name, 0));
+    let limits = || [alice, bob].map(|id| engine.key_limit(id));
+    assert_eq!(admitted(&engine, alice, 0..300, 0), 300);
+    engine.set_default_key_limit(Some(100), 0);
+    assert!((0..300).all(|key| engine.track(alice, key, 0) == Decision::Known));
+    assert_eq!(admitted(&engine, alice, 300..600, 0), 0);
+    engine.set_key_limit("alice", Some(350), 0).unwrap();
+    assert_eq!([alice, bob].map(|id| admitted(&engine, id, 300..600, 0)), [50, 100]);
+    engine.set_key_limit("bob", None, 0).unwrap();
+    assert_eq!(limits(), [Some(350), None]);
+    engine.clear_key_limit("bob", 0);
+    engine.clear_key_limit("nobody", 0);
+    assert_eq!(limits(), [Some(350), Some(100)]);
+    engine.set_default_key_limit(None, 0);
+    assert_eq!(limits(), [Some(350), None]);
+}
+
+#[test]
+fn a_new_key_must_pass_the_limit_and_the_quota_and_a_refusal_costs_no_token() {
+    let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+    engine.set_key_limit("alice", Some(30), 0).unwrap();
+    let alice = engine.intern("alice", 0);
+    assert_eq!(admitted(&engine, alice, 0..500, 0), 30);
+    engine.set_key_limit("alice", Some(400), 0).unwrap();
+    assert_eq!(admitted(&engine, alice, 0..500, 0), 70);
+    // Each of the two stays when the other is cleared.
+    engine.set_quota("alice", quota(50.0, 1.0), 0).unwrap();
+    engine.clear_key_limit("alice", 0);
+    assert_eq!(engine.stats(alice, 0).unwrap().quota_per_hour, 50.0);
+    engine.set_key_limit("alice", Some(400), 0).unwrap();
+    engine.clear_quota("alice", 0);
+    assert_eq!(engine.key_limit(alice), Some(400));
+}
+
+#[test]
+fn names_with_a_limit_are_bounded_and_a_cleared_one_makes_room() {
+    let engine = engine(builder().max_principals(1));
+    engine.set_key_limit("alice", Some(1), 0).unwrap();
+    assert!(engine.set_key_limit("bob", Some(1), 0).is_err());
+    engine.clear_key_limit("alice", 0);
+    engine.set_key_limit("bob", Some(1), 0).unwrap();
+}
+
+#[test]
+fn a_restored_engine_counts_the_same_keys() {
+    let config = || builder().default_key_limit(Some(1_000));
+    let before = engine(config());
+    let alice = before.intern("alice", 0);
+    assert_eq!(admitted(&before, alice, 0..600, 0), 600);
+    assert_eq!(admitted(&before, alice, 30..900, PERIOD), 300);
+    let (engine, _) = Engine::restore(config().build().unwrap(), &before.snapshot(PERIOD), PERIOD).unwrap();
+    assert_eq!(admitted(&engine, engine.intern("alice", PERIOD), 0..2_000, PERIOD), 100);
+}
+
+/// When each key last passed. The engine must know a key for three periods, and may for four.
+#[derive(Default)]
+struct ExactModel(HashMap<u64, u64>);
+
+impl ExactModel {
+    fn passed_within(&self, span: u64, now: u64) -> u64 {
+        self.0.values().filter(|&&passed| now - passed < span).count() as u64
+    }
+}
+
+/// Keys come and go for three days. The demand swings between half of the limit and three times
+/// as much. docs/engine.md states the bounds that this checks.
+#[test]
+fn the_count_stays_between_the_keys_of_three_periods_and_those_of_four() {
+    const STEP: u64 = 5 * 60_000;
+    for limit in [40, 1_000, 5_000] {
+        let engine = engine(builder().default_key_limit(Some(limit)));
+        let alice = engine.intern("alice", 0);
+        // P, which is 0.001, and nothing in the exact set.
+        let slack = limit / 1_000;
+        let mut model = ExactModel::default();
+        let mut random = Random::new(limit);
+        let mut steps_with_refusals = 0;
+        for step in 0..3 * 24 * HOUR / STEP {
+            let now = step * STEP;
+            let demand = [limit / 2, limit, 3 * limit, limit / 2][(now / (3 * HOUR) % 4) as usize];
+            let first_key = step * limit / 100;
+            let mut has_refused = false;
+            for _ in 0..demand / 3 {
+                let key = first_key + random.below(demand);
+                match engine.track(alice, key, now) {
+                    Decision::Throttled { .. } => has_refused = true,
+                    _ => _ = model.0.insert(key, now),
+                }
+            }
+            model.0.retain(|_, passed| now - *passed < HOUR);
+            let least = model.passed_within(3 * PERIOD, now);
+            let most = model.passed_within(HOUR, now);
+            let count = live(&engine, alice, now);
+            let what = format!("limit {limit}, step {step}: {count} counted, {least} to {most} active");
+            assert!(least <= count + slack && count <= most + slack, "{what}");
+            assert!(least <= limit + slack, "{what}");
+            assert!(!has_refused || most + slack >= limit, "refused, {what}");
+            steps_with_refusals += u64::from(has_refused);
+        }
+        assert!((200..700).contains(&steps_with_refusals), "{limit}: {steps_with_refusals}");
+    }
+}
