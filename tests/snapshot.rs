@@ -426,3 +426,14 @@ fn a_sweep_between_a_restore_and_the_quota_hands_out_no_token() {
     assert!(matches!(after.track(after.intern("alice", 2 * HOUR), 1, 2 * HOUR), Decision::Throttled { .. }));
     assert_eq!(restore(builder(), &saved, 2 * HOUR).0.sweep(3 * HOUR).principals, 1, "no quota came");
 }
+
+#[test]
+fn bytes_give_the_same_key_after_a_restore_and_another_one_in_another_engine() {
+    let config = |seed| Config::builder().seed(seed).build().unwrap();
+    let before = Engine::new(config(1));
+    assert_eq!(before.track(before.intern("alice", 0), before.key_of(b"phone"), 0), Decision::Admitted);
+    let (engine, _) = Engine::restore(config(2), &before.snapshot(0), 0).unwrap();
+    assert!(engine.contains(engine.intern("alice", 0), engine.key_of(b"phone"), 0));
+    assert_ne!(engine.key_of(b"phone"), engine.key_of(b"phone\0"));
+    assert_ne!(engine.key_of(b"phone"), Engine::new(config(2)).key_of(b"phone"));
+}

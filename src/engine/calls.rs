@@ -2,10 +2,30 @@
 
 use super::{decide::Ask, Engine, Principal, PrincipalId};
 use crate::decision::{Decision, Touch};
-use crate::filter::Found;
+use crate::filter::{key_of, Found};
 use crate::quota::SourceCount;
 
 impl Engine {
+    /// Turns bytes into a key or a source: a session, a series, a device's name or an address.
+    ///
+    /// It uses the engine's secret seed, so strangers can't make two strings collide. A restored
+    /// engine has the same seed, and gives the same keys. Wait-free.
+    ///
+    /// # Examples
+    /// ```
+    /// use tollgate::{Config, Decision, Engine};
+    ///
+    /// let engine = Engine::new(Config::builder().seed(0x5eed).build()?);
+    /// let alice = engine.intern("alice", 0);
+    /// assert_eq!(engine.track(alice, engine.key_of(b"phone"), 0), Decision::Admitted);
+    /// assert_eq!(engine.track(alice, engine.key_of(b"phone"), 0), Decision::Known);
+    /// # Ok::<(), tollgate::ConfigError>(())
+    /// ```
+    #[must_use]
+    pub fn key_of(&self, bytes: &[u8]) -> u64 {
+        key_of(bytes, self.config.seed())
+    }
+
     /// Decides about one key. Remembers an admitted key, and records a known one again when due.
     ///
     /// Wait-free for most known keys, and otherwise lock-free: see [Progress](crate#progress).

@@ -5,7 +5,16 @@
 //! So every key goes through seeded XXH3. Each engine has a secret seed: whoever does not know it
 //! cannot choose keys that collide.
 
+use siphasher::sip::SipHasher13;
 use xxhash_rust::xxh3::xxh3_128_with_seed;
+
+/// Turns bytes into a key. A snapshot holds such keys, so the result must never change.
+///
+/// XXH3 is not made for input that an attacker chooses. SipHash is: without the seed, nobody can
+/// find two strings with the same key.
+pub(crate) fn key_of(bytes: &[u8], seed: u64) -> u64 {
+    SipHasher13::new_with_keys(seed, u64::from_le_bytes(*b"TOLLGATE")).hash(bytes)
+}
 
 /// A key with its hash.
 #[derive(Clone, Copy)]
@@ -63,6 +72,11 @@ mod tests {
         for count in blocks.iter().chain(bits.iter().flatten()) {
             assert!((810..=1190).contains(count), "{count}");
         }
+    }
+
+    #[test]
+    fn bytes_keep_their_key_from_version_to_version() {
+        assert_eq!(key_of(b"up{job=\"kafka\"}", 7), 5_136_995_255_935_787_763);
     }
 
     #[test]

@@ -26,7 +26,7 @@ mod small;
 mod vector;
 mod window;
 
-pub(crate) use hash::HashedKey;
+pub(crate) use hash::{key_of, HashedKey};
 pub(crate) use keys::{Destination, Found, Keys, Overfill};
 pub(crate) use layer::Layer;
 pub(crate) use pending::MOST_PENDING;
