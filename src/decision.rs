@@ -36,15 +36,15 @@ pub enum Touch {
     Stale,
 }
 
-/// Old name of `Decision::Known.pack()`.
+/// Deprecated: use `Decision::Known.pack()`.
 pub const KIND_KNOWN: u64 = 0;
-/// Old name of `Decision::Admitted.pack()`.
+/// Deprecated: use `Decision::Admitted.pack()`.
 pub const KIND_ADMITTED: u64 = 1;
 /// The low byte of a packed [`Decision::Throttled`].
 pub const KIND_THROTTLED: u64 = 2;
-/// Old name of `Decision::Stale.pack()`.
+/// Deprecated: use `Decision::Stale.pack()`.
 pub const KIND_STALE: u64 = 3;
-/// Old name of `Touch::New.pack()`.
+/// Deprecated: use `Touch::New.pack()`.
 pub const KIND_NEW: u64 = 4;
 /// What C and JNI answer if the engine could not be asked, because of a null handle or a panic. The
 /// host lets the call pass.

@@ -18,7 +18,7 @@ mod swap;
 
 pub use batch::{BatchHeader, HEADER_BYTES};
 pub use directory::{File, LogDirectory, PartitionFiles};
-/// The module's older name.
+/// Deprecated: use [`producer_snapshot`].
 pub use producer_snapshot as snapshot;
 pub use segment::{Item, Segment};
 pub use source::Source;

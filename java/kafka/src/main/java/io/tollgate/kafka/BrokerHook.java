@@ -2,7 +2,8 @@ package io.tollgate.kafka;
 
 import io.tollgate.kafka.hooks.BrokerCallbacks;
 
-/** An old name of {@link BrokerCallbacks}. The agent does not use it. */
+/** @deprecated An old name of {@link BrokerCallbacks}. The agent does not use it. */
+@Deprecated
 public final class BrokerHook {
     private BrokerHook() {}
 

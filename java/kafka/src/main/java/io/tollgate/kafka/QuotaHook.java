@@ -2,7 +2,8 @@ package io.tollgate.kafka;
 
 import io.tollgate.kafka.hooks.QuotaCallbacks;
 
-/** An old name of {@link QuotaCallbacks}. The agent does not use it. */
+/** @deprecated An old name of {@link QuotaCallbacks}. The agent does not use it. */
+@Deprecated
 public final class QuotaHook {
     private QuotaHook() {}
 

@@ -195,6 +195,7 @@ class BrokerCallbacksTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation")
     void the_old_names_of_the_callbacks_guard_a_broker() throws Exception {
         Broker broker = broker(1);
         BrokerHook.created(broker.apis, broker.managers);

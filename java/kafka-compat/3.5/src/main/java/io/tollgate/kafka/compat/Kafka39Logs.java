@@ -1,4 +1,5 @@
 package io.tollgate.kafka.compat;
 
-/** An old name of {@link Kafka35Logs}. */
+/** @deprecated An old name of {@link Kafka35Logs}. */
+@Deprecated
 public final class Kafka39Logs extends Kafka35Logs {}

@@ -1,4 +1,5 @@
 package io.tollgate.kafka.compat;
 
-/** An old name of {@link Kafka35Records}. */
+/** @deprecated An old name of {@link Kafka35Records}. */
+@Deprecated
 public final class Kafka39Records extends Kafka35Records {}

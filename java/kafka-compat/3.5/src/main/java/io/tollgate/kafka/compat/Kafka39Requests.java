@@ -1,4 +1,5 @@
 package io.tollgate.kafka.compat;
 
-/** An old name of {@link Kafka35Requests}. */
+/** @deprecated An old name of {@link Kafka35Requests}. */
+@Deprecated
 public final class Kafka39Requests extends Kafka35Requests {}

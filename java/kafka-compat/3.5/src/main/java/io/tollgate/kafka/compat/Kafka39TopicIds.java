@@ -1,4 +1,5 @@
 package io.tollgate.kafka.compat;
 
-/** An old name of {@link Kafka35TopicIds}. */
+/** @deprecated An old name of {@link Kafka35TopicIds}. */
+@Deprecated
 public final class Kafka39TopicIds extends Kafka35TopicIds {}

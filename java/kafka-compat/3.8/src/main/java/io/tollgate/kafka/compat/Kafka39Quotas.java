@@ -1,4 +1,5 @@
 package io.tollgate.kafka.compat;
 
-/** An old name of {@link Kafka38Quotas}. */
+/** @deprecated An old name of {@link Kafka38Quotas}. */
+@Deprecated
 public final class Kafka39Quotas extends Kafka38Quotas {}
