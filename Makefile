@@ -93,7 +93,7 @@ $(CLI): $(shell find src cli/src -type f) Cargo.toml cli/Cargo.toml Cargo.lock s
 	@touch $@
 
 engine-jni:
-	$(CARGO) build --locked --release --features jni --target-dir target/jni
+	$(CARGO) build --locked --release -p tollgate --features jni --target-dir target/jni
 
 # Leaves out the benchmarks, which no other target needs.
 java: engine-jni

@@ -20,7 +20,7 @@ fn build(folder: &str, options: &[&str]) -> PathBuf {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join(folder);
     run(Command::new(env!("CARGO"))
         .current_dir(root())
-        .args(["build", "--quiet", "--locked", "--lib"])
+        .args(["build", "--quiet", "--locked", "-p", "tollgate", "--lib"])
         .args(options)
         .arg("--target-dir")
         .arg(&target));

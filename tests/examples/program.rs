@@ -20,7 +20,7 @@ pub fn program(name: &str) -> PathBuf {
     let target = scratch("c-abi");
     run(Command::new(env!("CARGO"))
         .current_dir(root())
-        .args(["build", "--quiet", "--locked", "--lib", "--target-dir"])
+        .args(["build", "--quiet", "--locked", "-p", "tollgate", "--lib", "--target-dir"])
         .arg(&target));
     let programs = scratch("examples-c");
     let program = programs.join(name);
