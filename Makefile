@@ -130,20 +130,18 @@ lint-clients:
 docs:
 	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --locked --workspace --no-deps --features jni
 
-# These take up to half a minute each, so only CI and `make test-all` run them.
-LONG_RUST := the_bytes_counted_are_those_allocated the_sizing_table_says an_attacker_who_keeps a_trace_longer_than_memory \
-	what_was_written_is_read each_combination_of_settings names_that_come_and_go
 test-rust:
-	$(CARGO) test --locked --workspace --features jni -- $(LONG_RUST:%=--skip %)
+	$(CARGO) test --locked --workspace --features jni
 
+# The tests with #[ignore] whose names begin with long_. The other ignored tests take longer still.
 test-rust-long:
-	$(CARGO) test --locked --workspace --features jni --tests -- $(LONG_RUST)
+	$(CARGO) test --locked --workspace --features jni --tests -- --ignored long_
 
 # All tests but the slowest.
 QUICK_TESTS := $(filter-out allocator c_abi corpus examples false_positives flood, \
 	$(basename $(notdir $(wildcard tests/*.rs cli/tests/*.rs) $(patsubst %/main.rs,%,$(wildcard tests/*/main.rs cli/tests/*/main.rs)))))
 test-quick:
-	$(CARGO) test --locked --workspace --features jni --lib --bins $(addprefix --test ,$(QUICK_TESTS)) -- $(LONG_RUST:%=--skip %)
+	$(CARGO) test --locked --workspace --features jni --lib --bins $(addprefix --test ,$(QUICK_TESTS))
 
 test-loom:
 	scripts/loom 1

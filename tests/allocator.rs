@@ -18,7 +18,8 @@ fn allocated() -> u64 {
 }
 
 #[test]
-fn the_bytes_counted_are_those_allocated() {
+#[ignore = "up to half a minute; make test-rust-long runs it"]
+fn long_the_bytes_counted_are_those_allocated() {
     let _alone = ALONE.lock().unwrap();
     let quota = |per_hour| Some(Quota::per_hour(per_hour, 1.0).unwrap());
     fill("no quota", Limiter::TokenBucket, None);
@@ -72,7 +73,8 @@ fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
 
 /// A million names in all: each round's names are swept away before the next round.
 #[test]
-fn names_that_come_and_go_leave_no_memory_behind() {
+#[ignore = "up to half a minute; make test-rust-long runs it"]
+fn long_names_that_come_and_go_leave_no_memory_behind() {
     const THREADS: u64 = 32;
     const ROUNDS: u64 = 100;
     const NAMES: u64 = 310;

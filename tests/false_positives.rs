@@ -166,7 +166,8 @@ fn false_positives_at_a_hundred_thousand_ids_a_layer() {
 }
 
 #[test]
-fn the_sizing_table_says_what_the_engine_counts() {
+#[ignore = "up to half a minute; make test-rust-long runs it"]
+fn long_the_sizing_table_says_what_the_engine_counts() {
     for rate in RATES {
         for layers in LAYERS {
             let (bytes, measured) = documented(rate, layers);

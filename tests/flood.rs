@@ -100,7 +100,8 @@ fn days_of_flood_stay_within_the_false_positive_rate() {
 
 /// The attacker knows no secret. He tries IDs and keeps using those that passed once.
 #[test]
-fn an_attacker_who_keeps_what_passed_gains_no_more_than_the_rate_allows() {
+#[ignore = "up to half a minute; make test-rust-long runs it"]
+fn long_an_attacker_who_keeps_what_passed_gains_no_more_than_the_rate_allows() {
     let quota = 1000;
     let config = Config::builder().seed(7).default_quota(Quota::per_hour(f64::from(quota), 1.0).ok());
     let engine = Engine::new(config.build().expect("legal settings"));

@@ -281,7 +281,8 @@ proptest! {
 
     /// Undamaged batches of any size are read as they were written, with or without their records.
     #[test]
-    fn what_was_written_is_read(
+    #[ignore = "up to half a minute; make test-rust-long runs it"]
+    fn long_what_was_written_is_read(
         sizes in proptest::collection::vec((0..20_000usize, 1..50i32, 0..3i64), 1..40),
         base in 0..1_000_000i64,
     ) {

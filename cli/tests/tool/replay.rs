@@ -127,7 +127,8 @@ fn each_format_of_the_trace_gives_the_same_result() {
 }
 
 #[test]
-fn each_combination_of_settings_is_tried_in_one_pass() {
+#[ignore = "up to half a minute; make test-rust-long runs it"]
+fn long_each_combination_of_settings_is_tried_in_one_pass() {
     let directory = directory("replay-compare");
     let trace = csv(&directory);
     let several = [

@@ -11,7 +11,8 @@ use crate::common::{directory, tollgate, START};
 /// Memory depends on the number of IDs in a window, not on the length of the trace.
 #[cfg(target_os = "linux")]
 #[test]
-fn a_trace_longer_than_memory_streams() {
+#[ignore = "up to half a minute; make test-rust-long runs it"]
+fn long_a_trace_longer_than_memory_streams() {
     let mut child = tollgate("replay")
         .args(["-", "--window", "1m", "--expiration", "0s", "--rate", "100000"])
         .stdin(Stdio::piped())
