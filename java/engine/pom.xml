@@ -74,7 +74,7 @@
       </resource>
     </resources>
     <plugins>
-      <!-- Adds the library that cargo built, under the path where the loader looks for it. This
+      <!-- Lets cargo build the library, and adds it where the loader looks for it. This
            runs after `compile`, so that code can be compiled without the library. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -88,12 +88,14 @@
             </goals>
             <configuration>
               <target>
+                <property environment="env" />
+                <property name="env.CARGO" value="cargo" />
+                <exec executable="${env.CARGO}" dir="${tollgate.root}" failonerror="true">
+                  <arg line="build --quiet --locked --release -p tollgate --features jni --target-dir target/jni" />
+                </exec>
                 <java classname="io.tollgate.NativePlatform" classpath="${project.build.outputDirectory}" fork="true"
                       failonerror="true" outputproperty="native.resource" />
                 <basename property="native.file" file="${native.resource}" />
-                <available property="native.built" file="${tollgate.cargo.dir}/${native.file}" />
-                <fail unless="native.built"
-                      message="${tollgate.cargo.dir}/${native.file} is not there: run `cargo build --release --features jni --target-dir target/jni` in the repository's root first" />
                 <delete dir="${project.build.outputDirectory}/io/tollgate/native" />
                 <copy file="${tollgate.cargo.dir}/${native.file}"
                       tofile="${project.build.outputDirectory}/${native.resource}" preservelastmodified="true" />

@@ -107,6 +107,26 @@
           </execution>
         </executions>
       </plugin>
+      <!-- The oldest Kafka has other dependencies, so it needs a run of Maven of its own. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>oldest-broker-jars</id>
+            <phase>pre-integration-test</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <skip>${skipTests}</skip>
+              <target>
+                <exec executable="${tollgate.root}/scripts/broker-jars" failonerror="true" />
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- *IT run brokers with the agent's jar, which `mvn verify` has and `mvn test` has not. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
