@@ -219,7 +219,7 @@ CLUSTER_TESTS := ThreeBrokers ExactlyOnce SmallFollowers
 test-cluster: engine-jni
 	scripts/broker-jars $(KAFKA)
 	$(IT) '-Dit.test=$(or $(TEST),$(CLUSTER_TESTS:%=%$(comma)))' -Djunit.jupiter.execution.parallel.enabled=false \
-		$(if $(QUICK),,-Dit.long=true) $(if $(KAFKA),-Dtollgate.cluster.version=$(KAFKA))
+		$(if $(QUICK),,-Dit.long=true -Dit.test.timeout.s=3000) $(if $(KAFKA),-Dtollgate.cluster.version=$(KAFKA))
 	@grep -h '^ *[0-9]* s: ' $(patsubst %,java/it/target/failsafe-reports/*.%-output.txt,$(or $(TEST),$(CLUSTER_TESTS)))
 
 # Flink and Kafka Streams with exactly-once delivery, over the quota. Takes seven minutes.
@@ -230,7 +230,7 @@ test-frameworks: engine-jni broker-jars
 # Sends 10 million producer IDs, or COUNT, to a broker with the agent and 256 MB of heap. Takes a
 # quarter of an hour. `make test` sends 60,000.
 test-flood: engine-jni
-	$(IT) -Dit.test=FloodIT -Dit.timeout.s=7200 -Dtollgate.flood=$(or $(COUNT),10000000)
+	$(IT) -Dit.test=FloodIT -Dit.timeout.s=7200 -Dit.test.timeout.s=7200 -Dtollgate.flood=$(or $(COUNT),10000000)
 	@cat java/it/target/flood.txt
 
 # The slowest tests, such as floods of up to three simulated days and a million principals. Takes

@@ -211,6 +211,11 @@
           <configuration>
             <!-- The tests end before the second compiler pays. So does Maven: see .mvn/jvm.config. -->
             <argLine>-XX:TieredStopAtLevel=1</argLine>
+            <systemPropertyVariables>
+              <junit.jupiter.execution.timeout.default>10 m</junit.jupiter.execution.timeout.default>
+            </systemPropertyVariables>
+            <!-- For a test that ignores JUnit's interrupt. -->
+            <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
           </configuration>

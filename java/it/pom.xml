@@ -20,6 +20,8 @@
     <jmx-exporter.version>1.0.1</jmx-exporter.version>
     <!-- Limit for all tests of one run. -->
     <it.timeout.s>3600</it.timeout.s>
+    <!-- Limit for each test. -->
+    <it.test.timeout.s>900</it.test.timeout.s>
   </properties>
 
   <!--
@@ -135,6 +137,9 @@
           <forkedProcessTimeoutInSeconds>${it.timeout.s}</forkedProcessTimeoutInSeconds>
           <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
           <argLine>-Xmx1g -XX:TieredStopAtLevel=1</argLine>
+          <systemPropertyVariables>
+            <junit.jupiter.execution.timeout.default>${it.test.timeout.s}</junit.jupiter.execution.timeout.default>
+          </systemPropertyVariables>
         </configuration>
         <executions>
           <execution>

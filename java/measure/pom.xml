@@ -35,6 +35,9 @@
         <configuration>
           <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
           <argLine>-Xmx512m</argLine>
+          <systemPropertyVariables>
+            <junit.jupiter.execution.timeout.default>50 m</junit.jupiter.execution.timeout.default>
+          </systemPropertyVariables>
           <!-- They print their progress. -->
           <redirectTestOutputToFile>false</redirectTestOutputToFile>
         </configuration>
