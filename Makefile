@@ -173,29 +173,30 @@ test-deploy: engine-jni broker-jars
 	scripts/maven -f ../packaging/deploy-tests dependency:copy-dependencies
 	$$(scripts/venv deploy packaging/deploy-tests/requirements.txt) packaging/deploy-tests/test_deploy.py
 
-# The main tests with real brokers. CI and `make test-all` also run the others.
-CORE_IT := CrashIT DelayIT EachVersionIT FloodIT HostileClientIT LiveQuotasIT TransactionalIdsIT UnguardedIT ZooKeeperIT
-
-# TEST=NAME runs a single class. Those with real brokers end in IT, and some need the tools of CI.
+# The unit tests, and those with real brokers that are not @Slow. TEST=NAME runs a single class.
+# Those with real brokers end in IT, and some need the tools of CI.
 test-java: engine-jni broker-jars $(if $(filter %IT,$(TEST)),cli) $(if $(filter %ExampleIT,$(TEST)),examples)
 ifdef TEST
 	@scripts/sources '$(TEST).java' | grep -q . || { echo 'There is no class $(TEST).' >&2; exit 1; }
 	scripts/maven verify $(ANY_TESTS) $(if $(filter %IT,$(TEST)),-Dtest=none -Dit.long=true -Dit.tools=true -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none)
 else
-	scripts/maven verify $(ANY_TESTS) '-Dit.test=$(CORE_IT:%=%$(comma))'
+	scripts/maven verify
 endif
 
-# The other tests with real brokers, on the oldest and the newest Kafka, except those with
-# @TakesLong or @NeedsTools. WITHOUT leaves out more.
+# For the next two targets, TAGS is an expression of JUnit tags that selects the tests.
+# WITHOUT="DelayIT CrashIT" leaves out these classes.
+LEAVE_OUT := $(if $(WITHOUT),-Dfailsafe.failIfNoSpecifiedTests=false '-Dit.test=$(WITHOUT:%=!%$(comma)) *IT')
+
+# The classes with @Slow, on the oldest and the newest Kafka, without @TakesLong and @NeedsTools.
 test-java-rest: engine-jni cli broker-jars
-	$(IT) '-Dit.test=$(patsubst %,!%$(comma),$(CORE_IT) $(WITHOUT)) *IT'
+	$(IT) '-Dit.tags=$(or $(TAGS),slow)' $(LEAVE_OUT)
 
 # Puts the table of tested Kafka versions into docs/tests.md. KAFKA=generations leaves out some of
-# them, as in CI, and KAFKA=3.9.1 all others. WITHOUT="DelayIT CrashIT" leaves out these classes.
+# them, as in CI, and KAFKA=3.9.1 all others.
 test-java-all: engine-jni cli examples reports broker-jars
 	scripts/broker-jars $(or $(KAFKA),all)
 	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true \
-		$(if $(WITHOUT),-Dfailsafe.failIfNoSpecifiedTests=false '-Dit.test=$(WITHOUT:%=!%$(comma)) *IT')
+		'-Dit.tags=$(or $(TAGS),any() | none())' $(LEAVE_OUT)
 	$(if $(KAFKA),,target/release/tollgate-reports part docs/tests.md 'make test-java-all' < java/it/target/versions.md)
 
 # A clone in another folder must give the same bytes. It gets uncommitted changes, too.
@@ -215,12 +216,11 @@ test-demo: build reports
 
 # Three brokers under floods, restarts and leader moves, one class at a time. QUICK=1 is the size of
 # CI, KAFKA=3.9.1 tests another version, and TEST=NAME runs a single class.
-CLUSTER_TESTS := ThreeBrokers ExactlyOnce SmallFollowers
 test-cluster: engine-jni
 	scripts/broker-jars $(KAFKA)
-	$(IT) '-Dit.test=$(or $(TEST),$(CLUSTER_TESTS:%=%$(comma)))' -Djunit.jupiter.execution.parallel.enabled=false \
+	$(IT) '-Dit.test=$(or $(TEST),**/cluster/*)' -Djunit.jupiter.execution.parallel.enabled=false \
 		$(if $(QUICK),,-Dit.long=true -Dit.test.timeout.s=3000) $(if $(KAFKA),-Dtollgate.cluster.version=$(KAFKA))
-	@grep -h '^ *[0-9]* s: ' $(patsubst %,java/it/target/failsafe-reports/*.%-output.txt,$(or $(TEST),$(CLUSTER_TESTS)))
+	@grep -h '^ *[0-9]* s: ' java/it/target/failsafe-reports/*.cluster.$(or $(TEST),*)-output.txt
 
 # Flink and Kafka Streams with exactly-once delivery, over the quota. Takes seven minutes.
 test-frameworks: engine-jni broker-jars

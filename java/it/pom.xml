@@ -22,6 +22,8 @@
     <it.timeout.s>3600</it.timeout.s>
     <!-- Limit for each test. -->
     <it.test.timeout.s>900</it.test.timeout.s>
+    <!-- An expression of JUnit tags. The profile below narrows it. -->
+    <it.tags>any() | none()</it.tags>
   </properties>
 
   <!--
@@ -136,6 +138,7 @@
         <configuration>
           <forkedProcessTimeoutInSeconds>${it.timeout.s}</forkedProcessTimeoutInSeconds>
           <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
+          <groups>${it.tags}</groups>
           <argLine>-Xmx1g -XX:TieredStopAtLevel=1</argLine>
           <systemPropertyVariables>
             <junit.jupiter.execution.timeout.default>${it.test.timeout.s}</junit.jupiter.execution.timeout.default>
@@ -152,4 +155,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Slow classes run only if -Dit.test names them, or with -Dit.tags=slow. -->
+    <profile>
+      <id>main-tests</id>
+      <activation>
+        <property>
+          <name>!it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <it.tags>!slow</it.tags>
+      </properties>
+    </profile>
+  </profiles>
 </project>

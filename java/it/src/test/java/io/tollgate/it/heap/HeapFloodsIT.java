@@ -5,6 +5,7 @@ import static io.tollgate.it.heap.Heap.PARTITIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.Slow;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Floods that would fill a heap of 128 MB. The budget has its default settings. */
+@Slow
 class HeapFloodsIT {
     private static final int HEAP_MB = 128;
     private static final int USERS = 150;

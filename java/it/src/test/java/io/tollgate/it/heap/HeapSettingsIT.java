@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.Slow;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
 /**
  * The heap's budget beside the mode and a quota, and its settings changed while the broker runs.
  */
+@Slow
 class HeapSettingsIT {
     private static final long HEAP_BYTES = 128 << 20;
     private static final double SHARE = 0.01;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.Slow;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Topics;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Starts with one partition whose state would fill a heap of 128 MB. There is no setting. */
+@Slow
 class HeapStartIT {
     private static final int HEAP_MB = 128;
 

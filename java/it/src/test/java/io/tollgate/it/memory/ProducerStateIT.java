@@ -3,6 +3,8 @@ package io.tollgate.it.memory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.FullSizeInCi;
+import io.tollgate.it.Slow;
 import io.tollgate.it.TakesLong;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.Quota;
@@ -17,6 +19,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** Tests both factors of the memory bound in docs/charging.md: size and number of entries. */
+@Slow
+@FullSizeInCi
 class ProducerStateIT {
     private static final int PARTITIONS = 20;
 

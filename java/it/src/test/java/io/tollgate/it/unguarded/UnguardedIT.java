@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tollgate.it.EachGeneration;
 import io.tollgate.it.TakesLong;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * says why. The tests of the native library share one broker. It restarts for each, because a
  * broker loads the library only once.
  */
+@EachGeneration
 class UnguardedIT {
     private static final String UNGUARDED =
             "Tollgate is disabled, so producer ID quotas are not enforced on this broker: ";

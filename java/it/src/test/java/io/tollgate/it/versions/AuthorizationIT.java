@@ -8,6 +8,8 @@ import static org.apache.kafka.common.protocol.Errors.TRANSACTIONAL_ID_AUTHORIZA
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tollgate.it.FullSizeInCi;
+import io.tollgate.it.Slow;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -55,6 +57,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ParameterizedClass(name = "{0}")
 @MethodSource("io.tollgate.it.agent.KafkaVersion#supported")
+@Slow
+@FullSizeInCi
 class AuthorizationIT {
     private static final int QUOTA = 3;
     private static final short BY_NAME = 9;

@@ -3,6 +3,7 @@ package io.tollgate.it.versions;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.EachGeneration;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BrokerProcess;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** New transactional IDs on each Kafka version. Each test has a user, whose next token comes after 12 minutes. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("io.tollgate.it.agent.KafkaVersion#supported")
+@EachGeneration
 class TransactionalIdsIT {
     private static final int QUOTA = 5;
     private static final int THREADS = 32;
