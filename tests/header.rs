@@ -5,11 +5,12 @@ use std::fs;
 use std::path::PathBuf;
 
 /// In the order of the header: what a reader needs first comes first.
-const SOURCES: [&str; 12] = [
+const SOURCES: [&str; 13] = [
     "status.rs",
     "config.rs",
     "size.rs",
     "engine.rs",
+    "many.rs",
     "quota.rs",
     "stats.rs",
     "principals.rs",

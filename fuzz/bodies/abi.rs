@@ -118,6 +118,7 @@ impl Caller {
                 // Valid limits are kept small, or the engine could really allocate that much.
                 5 if value <= 1 << 40 => tollgate_config_set_max_memory_bytes(config, value % (4 << 20)),
                 5 => tollgate_config_set_max_memory_bytes(config, value),
+                6 if value % 8 == 7 => tollgate_config_set_monotonic_clock(config, value % 16 == 7),
                 6 => tollgate_config_set_seed(config, value),
                 _ => {
                     let (error, capacity) = self.error(input);
@@ -308,6 +309,7 @@ impl Caller {
                     let known = tollgate_remember(engine, id, pid, now) & 0xff;
                     assert!([0, 3, 255].contains(&known), "{known}");
                 }
+                3 if byte >= 128 => self.decides_many(input, id, pid, now),
                 3 => {
                     tollgate_contains(engine, id, pid, now);
                 }
@@ -324,6 +326,32 @@ impl Caller {
                     assert!(kind <= 3 || kind == 255, "{decision:#x}");
                 }
             }
+        }
+    }
+
+    /// Keys and decisions lie anywhere in one array, so they may be apart, the same, or overlap.
+    unsafe fn decides_many(&mut self, input: &mut Input<'_>, id: u32, first_key: u64, now: u64) {
+        let mut words: Vec<u64> = (0..512).map(|n| first_key.wrapping_add(n)).collect();
+        let count = usize::from(input.byte());
+        let keys_at = usize::from(input.byte());
+        let decisions_at = if input.byte() < 128 { keys_at } else { usize::from(input.byte()) };
+        let start = words.as_mut_ptr();
+        let keys = start.wrapping_add(keys_at);
+        let decisions = start.wrapping_add(decisions_at);
+        // SAFETY: as in call; both arrays end within `words`.
+        let status = unsafe {
+            match input.byte() {
+                0..128 => tollgate_track_many(self.engine, id, keys, count, now, decisions),
+                source => {
+                    tollgate_track_many_from(self.engine, id, source.into(), keys, count, now, decisions)
+                }
+            }
+        };
+        let overlap = (1..count).contains(&keys_at.abs_diff(decisions_at));
+        assert_eq!(status == OK, !self.engine.is_null() && !overlap);
+        for decision in &words[decisions_at..][..count] {
+            let kind = decision & 0xff;
+            assert!(if status == OK { kind <= 3 } else { kind == 255 }, "{decision:#x}");
         }
     }
 

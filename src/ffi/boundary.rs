@@ -88,7 +88,7 @@ pub(crate) unsafe fn put<T>(output: *mut T, value: T) -> bool {
     true
 }
 
-/// What is wrong with a caller's string.
+/// What is wrong with a caller's string or array.
 pub(crate) enum Unreadable {
     /// NULL with a length above 0.
     Null,
@@ -104,27 +104,33 @@ pub(crate) enum Unreadable {
 /// `text` is NULL, or valid for reading `length` bytes that nobody writes during `'a`.
 pub(crate) unsafe fn text<'a>(text: *const c_char, length: usize) -> Result<&'a str, Unreadable> {
     // SAFETY: this function's own contract.
-    let bytes = unsafe { bytes(text.cast(), length) }?;
+    let bytes = unsafe { readable(text.cast(), length) }?;
     str::from_utf8(bytes).map_err(|_| Unreadable::NotUtf8)
 }
 
-/// A caller's bytes. NULL with length 0 is none.
+/// A caller's array of `length` values. NULL with length 0 is empty.
 ///
 /// # Safety
-/// `bytes` is NULL, or valid for reading `length` bytes that nobody writes during `'a`.
-pub(crate) unsafe fn bytes<'a>(bytes: *const u8, length: usize) -> Result<&'a [u8], Unreadable> {
+/// `values` is NULL, or aligned and valid for reading `length` values that nobody writes during
+/// `'a`.
+pub(crate) unsafe fn readable<'a, T>(values: *const T, length: usize) -> Result<&'a [T], Unreadable> {
     if length == 0 {
         return Ok(&[]);
     }
-    if bytes.is_null() {
+    if values.is_null() {
         return Err(Unreadable::Null);
     }
-    if length > isize::MAX as usize {
+    if !fits_an_object::<T>(length) {
         return Err(Unreadable::TooLong);
     }
-    // SAFETY: not NULL and not longer than isize::MAX, so by this function's contract valid for
-    // `length` bytes.
-    Ok(unsafe { slice::from_raw_parts(bytes, length) })
+    // SAFETY: not NULL and not larger than any object, so by this function's contract valid for
+    // `length` values.
+    Ok(unsafe { slice::from_raw_parts(values, length) })
+}
+
+/// Returns `false` for a length that no array can have, such as a negative number cast to `size_t`.
+pub(crate) fn fits_an_object<T>(length: usize) -> bool {
+    length <= isize::MAX as usize / size_of::<T>().max(1)
 }
 
 /// A caller's array of `capacity` values to be written. `None` for NULL with a capacity above 0,
@@ -137,7 +143,7 @@ pub(crate) unsafe fn writable<'a, T>(places: *mut T, capacity: usize) -> Option<
     if capacity == 0 {
         return Some(&mut []);
     }
-    if places.is_null() || capacity > isize::MAX as usize / size_of::<T>().max(1) {
+    if places.is_null() || !fits_an_object::<T>(capacity) {
         return None;
     }
     // SAFETY: not NULL and not larger than any object, so by this function's contract `capacity`

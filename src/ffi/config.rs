@@ -177,6 +177,17 @@ pub unsafe extern "C" fn tollgate_config_set_max_memory_bytes(
     unsafe { set(config, |builder| builder.max_memory_bytes(max_memory_bytes)) }
 }
 
+/// Promises that the caller's clock never goes back or jumps, like CLOCK_MONOTONIC. The engine then
+/// takes no time for a correction of the clock. Default: false.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_config_set_monotonic_clock(
+    config: *mut tollgate_config,
+    is_monotonic: bool,
+) -> tollgate_status {
+    // SAFETY: passed on from the caller.
+    unsafe { set(config, |builder| builder.monotonic_clock(is_monotonic)) }
+}
+
 /// Sets the seed of the hash. Default: random. Set it only if a run must be repeatable: whoever
 /// knows the seed can choose IDs that collide.
 #[unsafe(no_mangle)]

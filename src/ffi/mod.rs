@@ -22,6 +22,7 @@ mod engine;
 mod gcra;
 #[cfg(feature = "inject-panics")]
 mod inject;
+mod many;
 mod principals;
 mod quota;
 mod size;
@@ -35,7 +36,7 @@ mod windowed;
 #[doc(hidden)]
 pub mod exported {
     pub use super::{
-        config::*, dispatch::*, engine::*, gcra::*, principals::*, quota::*, size::*, snapshot::*, stats::*,
-        status::*, token_bucket::*, windowed::*,
+        config::*, dispatch::*, engine::*, gcra::*, many::*, principals::*, quota::*, size::*, snapshot::*,
+        stats::*, status::*, token_bucket::*, windowed::*,
     };
 }

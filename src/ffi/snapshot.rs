@@ -1,6 +1,6 @@
 //! Saves what an engine remembers to memory or a file, and restores it.
 
-use super::boundary::{bytes, give, guard, put, shared, take, text};
+use super::boundary::{give, guard, put, readable, shared, take, text};
 use super::config::tollgate_config;
 use super::engine::tollgate_engine;
 use super::status::{attempt, tollgate_status};
@@ -186,7 +186,7 @@ pub unsafe extern "C" fn tollgate_engine_restore(
     guard(tollgate_status::Fault, || {
         let outputs = Outputs { engine, restored, error, error_capacity };
         // SAFETY: NULL or readable, by the caller's promise.
-        match unsafe { bytes(snapshot, length) } {
+        match unsafe { readable(snapshot, length) } {
             // SAFETY: NULL, live or writable, by the caller's promise.
             Ok(snapshot) => unsafe { outputs.restore(config, snapshot, now_ms) },
             Err(problem) => problem.into(),

@@ -111,6 +111,14 @@ void decide(const Engine& engine, Principal principal, std::uint64_t pids) {
             counted += engine.touch(principal, i, 7ms).known() && engine.contains(principal, i % pids, 7ms);
         }
     }));
+    // Known keys, and new ones that are throttled.
+    std::vector<std::uint64_t> keys;
+    for (std::uint64_t i = 0; i < 300; i++) {
+        keys.push_back(i % 2 == 0 ? i % pids : (1U << 30) + i);
+    }
+    std::vector<tollgate::Decision> decisions(keys.size());
+    CHECK(allocates_nothing([&] { engine.track_many(principal, keys.data(), keys.size(), 7ms, decisions.data()); }));
+    CHECK(decisions[0].known());
     CHECK(allocates_nothing([&] { counted += engine.remember(principal, pids - 1, 7ms).known(); }));
     CHECK(allocates_nothing([&] { counted += engine.is_live(principal); }));
     CHECK(allocates_nothing([&] { counted += engine.try_intern("alice", 7ms).ok(); }));

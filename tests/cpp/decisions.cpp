@@ -58,6 +58,47 @@ void pids_are_decided() {
     CHECK(again != bob && engine.track(again, 7, 1s).admitted());
 }
 
+void many_keys_are_answered_like_single_ones(bool has_source) {
+    const Config config = Config().default_quota({300.0, 1.0}).seed(42);
+    const Engine single = must(Engine::try_make(config));
+    const Engine many = must(Engine::try_make(config));
+    const Principal of_single = must(single.try_intern("alice", 0ms));
+    const Principal of_many = must(many.try_intern("alice", 0ms));
+    std::vector<std::uint64_t> keys;
+    std::vector<Decision> expected;
+    for (std::uint64_t i = 0; i < 1000; i++) {
+        const std::uint64_t key = i * i % 1499;
+        keys.push_back(key);
+        expected.push_back(has_source ? single.track_from(of_single, 7, key, 1s) : single.track(of_single, key, 1s));
+    }
+    std::vector<Decision> decisions(keys.size());
+    if (has_source) {
+        many.track_many_from(of_many, 7, keys.data(), keys.size(), 1s, decisions.data());
+    } else {
+        many.track_many(of_many, keys.data(), keys.size(), 1s, decisions.data());
+    }
+    CHECK(decisions == expected && decisions.front().admitted() && decisions.back().throttled());
+    CHECK(must(many.try_sources(of_many, 1s)).empty() != has_source);
+
+    many.track_many(of_many, nullptr, 0, 1s, nullptr);
+    many.track_many(Principal(), keys.data(), 1, 1s, decisions.data());
+    CHECK(decisions[0].stale() && decisions[1] == expected[1]);
+    Engine::adopt(nullptr).track_many(of_many, keys.data(), 1, 1s, decisions.data());
+    CHECK(decisions[0].kind() == Kind::Fault && Decision().kind() == Kind::Fault);
+}
+
+// Calls come with rising times, but a day late. Only an engine without the promise follows them.
+void a_monotonic_clock_is_never_corrected(bool is_monotonic) {
+    const Engine engine = must(Engine::try_make(Config().default_quota({1.0, 0.0}).monotonic_clock(is_monotonic)));
+    const Principal alice = must(engine.try_intern("alice", 48h));
+    CHECK(engine.track(alice, 0, 48h).admitted());
+    int admitted = 0;
+    for (std::uint32_t minute = 1; minute <= 180; minute++) {
+        admitted += engine.track(alice, minute, 24h + std::chrono::minutes(minute)).admitted();
+    }
+    CHECK((admitted == 0) == is_monotonic);
+}
+
 void quotas_hold_from_the_next_call() {
     const Engine engine = must(Engine::try_make({}));
     const Principal bob = must(engine.try_intern("bob", 0ms));
@@ -160,6 +201,10 @@ void filters_are_sized() {
 void decisions() {
     settings_arrive();
     pids_are_decided();
+    for (const bool choice : {false, true}) {
+        many_keys_are_answered_like_single_ones(choice);
+        a_monotonic_clock_is_never_corrected(choice);
+    }
     quotas_hold_from_the_next_call();
     sources_without_memory_are_ignored();
     sources_share_a_quota();
