@@ -9,7 +9,7 @@ use jni::EnvUnowned;
 
 /// `NativeEngine.ABI_VERSION`. Raise both whenever a signature or a packed value of src/jni
 /// changes.
-const ABI_VERSION: jint = 5;
+const ABI_VERSION: jint = 6;
 
 // `Tollgate.OVERFLOW`.
 const _: () = assert!(PrincipalId::OVERFLOW.raw() as jint == -1);
@@ -24,6 +24,7 @@ mod given {
     pub const MAX_PRINCIPALS: i32 = 1 << 5;
     pub const MAX_MEMORY_BYTES: i32 = 1 << 6;
     pub const LIMITER: i32 = 1 << 7;
+    pub const MONOTONIC_CLOCK: i32 = 1 << 8;
 }
 
 /// Makes a hot call that answers with a packed word.
@@ -73,7 +74,8 @@ extern "system" fn Java_io_tollgate_NativeEngine_create<'frame>(
 ) -> jlong {
     cold(&mut env, |_| {
         let is_given = |bit| given & bit != 0;
-        let mut builder = Config::builder().seed(seed as u64);
+        let mut builder =
+            Config::builder().seed(seed as u64).monotonic_clock(is_given(given::MONOTONIC_CLOCK));
         // A negative number becomes 0, which is out of range for each of these. So it is refused,
         // under its own name.
         if is_given(given::WINDOW_MS) {

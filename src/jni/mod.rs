@@ -1,9 +1,10 @@
 //! The JNI interface: one thin function for each native method of `io.tollgate`.
 //!
-//! No panic reaches the JVM. Calls that decide take and return primitives and never touch the JNI
-//! environment. After an internal error, or with a null handle, each returns a fixed value: a
-//! packed Fault, false, NaN or 0. The other calls throw: an IllegalArgumentException with the
-//! engine's own words for a refused setting, a TollgateNativeException for an internal error.
+//! No panic reaches the JVM. Calls that decide about one key take and return primitives and never
+//! touch the JNI environment. After an internal error, or with a null handle, each returns a fixed
+//! value: a packed Fault, false, NaN or 0. Calls with many keys write a packed Fault for each. The
+//! other calls throw: an IllegalArgumentException with the engine's own words for a refused
+//! setting, a TollgateNativeException for an internal error.
 
 #![allow(unsafe_code, reason = "one of the two modules that may, with those below it")]
 #![allow(non_snake_case, reason = "the JVM finds native methods by these names")]
@@ -12,6 +13,7 @@ mod boundary;
 mod dispatch;
 mod engine;
 mod gcra;
+mod many;
 mod quota;
 mod stats;
 mod token_bucket;

@@ -1,8 +1,7 @@
 package io.tollgate;
 
 /**
- * The engine's native methods. They are implemented in src/jni: engine.rs, quota.rs and stats.rs.
- * Not API.
+ * The engine's native methods. They are implemented in src/jni. Not API.
  *
  * <p>{@code handle} is the result of {@link #create}, and must not be used after {@link #free}.
  * {@link Tollgate} takes care of that. A handle of 0 gives a fault. Times below 0 count as 0.
@@ -12,7 +11,7 @@ final class NativeEngine {
      * Raise it whenever a native signature or a packed format changes. It is compared with the
      * library's own version on loading.
      */
-    static final int ABI_VERSION = 5;
+    static final int ABI_VERSION = 6;
 
     /** Lengths of the arrays that {@link #stats} and {@link #totals} fill. */
     static final int STATS_COUNTS = 8;
@@ -60,6 +59,14 @@ final class NativeEngine {
     static native boolean contains(long handle, int principal, long pid, long nowMs);
 
     static native boolean isLive(long handle, int principal);
+
+    // These copy the part of the arrays from `start` up to `end`, and allocate nothing.
+
+    static native void trackMany(
+            long handle, int principal, long[] keys, int start, int end, long nowMs, long[] decisions);
+
+    static native void trackManyFrom(
+            long handle, int principal, long source, long[] keys, int start, int end, long nowMs, long[] decisions);
 
     // The other calls may allocate, and throw TollgateNativeException on an internal error.
 

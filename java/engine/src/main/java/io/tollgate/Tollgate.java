@@ -119,6 +119,58 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
+     * Decides on many keys, and writes a packed {@link Decision} for each. The answers are those of
+     * one {@link #track} for each key, in order, but they come faster. Allocates nothing.
+     *
+     * @param decisions may be the same array as {@code keys}
+     * @throws IllegalArgumentException if the arrays differ in length
+     */
+    public void trackMany(int principal, long[] keys, long nowMs, long[] decisions) {
+        ensureSameLength(keys, decisions);
+        trackMany(principal, keys, 0, keys.length, nowMs, decisions);
+    }
+
+    /**
+     * Does the same as {@link #trackMany(int, long[], long, long[])} for {@code count} keys from
+     * {@code offset} on. The decision for {@code keys[i]} goes to {@code decisions[i]}.
+     *
+     * @throws IndexOutOfBoundsException if an array is too short. Nothing is decided then
+     */
+    public void trackMany(int principal, long[] keys, int offset, int count, long nowMs, long[] decisions) {
+        ensureWithin(keys, decisions, offset, count);
+        ensureOpen();
+        try {
+            NativeEngine.trackMany(handle, principal, keys, offset, offset + count, nowMs, decisions);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Does the same as {@link #trackMany(int, long[], long, long[])} for keys that all come from one
+     * source. The answers are those of {@link #trackFrom}.
+     */
+    public void trackManyFrom(int principal, long source, long[] keys, long nowMs, long[] decisions) {
+        ensureSameLength(keys, decisions);
+        trackManyFrom(principal, source, keys, 0, keys.length, nowMs, decisions);
+    }
+
+    /**
+     * Does the same as {@link #trackMany(int, long[], int, int, long, long[])} for keys that all come
+     * from one source.
+     */
+    public void trackManyFrom(
+            int principal, long source, long[] keys, int offset, int count, long nowMs, long[] decisions) {
+        ensureWithin(keys, decisions, offset, count);
+        ensureOpen();
+        try {
+            NativeEngine.trackManyFrom(handle, principal, source, keys, offset, offset + count, nowMs, decisions);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
      * Looks an ID up without charging for it: Known, New, Stale, or Fault. For a Known ID this
      * counts as a use. A New one is not recorded. For callers that have another way to tell whether
      * a New ID should be charged.
@@ -345,6 +397,18 @@ public final class Tollgate extends NativeObject {
         } finally {
             Reference.reachabilityFence(this);
         }
+    }
+
+    private static void ensureSameLength(long[] keys, long[] decisions) {
+        if (keys.length != decisions.length) {
+            throw new IllegalArgumentException(
+                    "decisions.length = " + decisions.length + ": must be keys.length, " + keys.length);
+        }
+    }
+
+    private static void ensureWithin(long[] keys, long[] decisions, int offset, int count) {
+        Objects.checkFromIndexSize(offset, count, keys.length);
+        Objects.checkFromIndexSize(offset, count, decisions.length);
     }
 
     private static TollgateStats stats(long[] counts, double[] gauges) {

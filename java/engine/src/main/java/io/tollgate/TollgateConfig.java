@@ -20,6 +20,7 @@ public final class TollgateConfig {
     static final int MAX_PRINCIPALS = 1 << 5;
     static final int MAX_MEMORY_BYTES = 1 << 6;
     static final int LIMITER = 1 << 7;
+    static final int MONOTONIC_CLOCK = 1 << 8;
 
     final int given;
     final long windowMs;
@@ -69,8 +70,7 @@ public final class TollgateConfig {
         private Long seed;
         private Path nativeLibrary;
 
-        private Builder() {
-        }
+        private Builder() {}
 
         /**
          * Sets how long an ID stays known after its last use, in milliseconds. Default: one hour.
@@ -148,6 +148,15 @@ public final class TollgateConfig {
         public Builder maxMemoryBytes(long bytes) {
             maxMemoryBytes = bytes;
             given |= MAX_MEMORY_BYTES;
+            return this;
+        }
+
+        /**
+         * Promises that the caller's clock never goes back or jumps, like {@link System#nanoTime}.
+         * The engine then takes no time for a correction of the clock. Default: false.
+         */
+        public Builder monotonicClock(boolean isMonotonic) {
+            given = isMonotonic ? given | MONOTONIC_CLOCK : given & ~MONOTONIC_CLOCK;
             return this;
         }
 
