@@ -3,12 +3,10 @@ package io.tollgate.kip936;
 import io.tollgate.Decision;
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
-
-import org.apache.kafka.common.security.auth.KafkaPrincipal;
-
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import org.apache.kafka.common.security.auth.KafkaPrincipal;
 
 /**
  * KIP-936's cache of the producer IDs that each principal has used within the window.
@@ -49,6 +47,7 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
 
     ProducerIdQuotaManagerCache(Double falsePositiveRate, long ttl, int layerCount, LongSupplier clock) {
         this.engine = Tollgate.create(TollgateConfig.builder()
+                .monotonicClock(true)
                 .falsePositiveRate(falsePositiveRate)
                 .windowMs(ttl)
                 .layers(layerCount)

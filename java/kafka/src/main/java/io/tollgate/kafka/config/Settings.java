@@ -135,13 +135,14 @@ public final class Settings {
     }
 
     /**
-     * Creates an engine with these settings.
+     * Creates an engine with these settings. Its times must come from {@link Clock}.
      *
      * @throws Refused if the memory is too small for the number of users
      * @throws io.tollgate.TollgateNativeException if the native library cannot be used
      */
     public Tollgate engine() throws Refused {
         TollgateConfig.Builder builder = TollgateConfig.builder()
+                .monotonicClock(true)
                 .windowMs(windowMs())
                 .layers((int) whole(Setting.LAYERS))
                 .falsePositiveRate(decimal(Setting.FALSE_POSITIVE_RATE))

@@ -34,6 +34,7 @@ public final class UserRoom {
     /** Measured in an engine of its own, so that the broker's counts stay at 0. */
     static long bytesOfUser(Settings settings) {
         TollgateConfig config = TollgateConfig.builder()
+                .monotonicClock(true)
                 .maxPrincipals(1)
                 .limiter(settings.limiter())
                 .build();

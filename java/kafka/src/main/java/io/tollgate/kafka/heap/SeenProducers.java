@@ -33,6 +33,7 @@ final class SeenProducers {
 
     SeenProducers(long heapBytes, long nowMs) {
         engine = Tollgate.create(TollgateConfig.builder()
+                .monotonicClock(true)
                 .windowMs(WINDOW_MS)
                 .falsePositiveRate(FALSE_POSITIVE_RATE)
                 .maxPrincipals(GROUPS + 1)

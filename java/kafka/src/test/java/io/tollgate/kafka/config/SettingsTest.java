@@ -150,6 +150,21 @@ class SettingsTest {
         assertEquals(0, admittedAgain(Settings.read(properties)));
     }
 
+    /** The broker's clock is monotonic, so late times are no correction, however long they go on. */
+    @Test
+    void late_times_do_not_refill_the_quota() throws Exception {
+        long day = 86_400_000;
+        try (Tollgate engine = Settings.read(Map.of()).engine()) {
+            engine.setDefaultQuota(1, 0.0, 2 * day);
+            int alice = engine.intern("alice", 2 * day);
+            engine.track(alice, 0, 2 * day);
+            for (long minute = 1; minute <= 180; minute++) {
+                engine.track(alice, minute, day + minute * 60_000);
+            }
+            assertEquals(1, engine.totals(2 * day).stats().admitted());
+        }
+    }
+
     private static long admittedAgain(Settings settings) throws Settings.Refused {
         try (Tollgate engine = settings.engine()) {
             int alice = engine.intern("alice", 0);
