@@ -1,0 +1,226 @@
+/* Calls every exported function on a thread with the smallest stack: 16 kB, or PTHREAD_STACK_MIN
+ * if that is more. An overflow ends the program with SIGSEGV. scripts/test-c checks that no function
+ * is missing here. Large values are static, so that this file leaves the stack to the library. */
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <tollgate.h>
+
+#define MINUTE 60000u
+#define KEYS 3000u
+#define NAME(text) (text), sizeof(text) - 1
+
+static int checks;
+
+#define CHECK(condition) check(condition, __LINE__, #condition)
+#define SUCCEEDS(call) CHECK((call) == TOLLGATE_STATUS_OK)
+
+static void check(bool holds, int line, const char *what) {
+    checks++;
+    if (!holds) {
+        printf("stack: %s:%d: %s\n", __FILE__, line, what);
+        exit(1);
+    }
+}
+
+/* The header has these two inline, which would hide the library's. */
+uint8_t exported_kind(uint64_t decision) __asm__("tollgate_decision_kind");
+uint32_t exported_retry_after_ms(uint64_t decision) __asm__("tollgate_decision_retry_after_ms");
+
+static char text[512];
+static uint64_t keys[KEYS], decisions[KEYS];
+static tollgate_source sources[64];
+static tollgate_stats stats;
+static tollgate_totals totals;
+
+static tollgate_config *settings(tollgate_limiter limiter) {
+    tollgate_filter_size size;
+    tollgate_config *config = tollgate_config_new();
+    SUCCEEDS(tollgate_config_set_window_ms(config, 60 * MINUTE));
+    SUCCEEDS(tollgate_config_set_layers(config, 4));
+    SUCCEEDS(tollgate_config_set_false_positive_rate(config, 0.001));
+    SUCCEEDS(tollgate_config_set_limiter(config, limiter, text, sizeof text));
+    SUCCEEDS(tollgate_config_set_max_throttle_ms(config, 1000));
+    SUCCEEDS(tollgate_config_set_max_principals(config, 100));
+    SUCCEEDS(tollgate_config_set_max_memory_bytes(config, 1 << 20));
+    SUCCEEDS(tollgate_config_set_monotonic_clock(config, false));
+    SUCCEEDS(tollgate_config_set_seed(config, 42));
+    SUCCEEDS(tollgate_config_set_default_quota(config, 8000.0, 1.0, text, sizeof text));
+    CHECK(tollgate_config_set_default_quota(config, -1e-300, 1.0, text, sizeof text) == TOLLGATE_STATUS_OUT_OF_RANGE);
+    SUCCEEDS(tollgate_config_size(config, KEYS, &size, text, sizeof text));
+    return config;
+}
+
+/* Takes a principal through the exact set, several layers and refusals, with more sources than the
+ * engine counts. Half of each period's keys are those of the period before. Returns the last time. */
+static uint64_t grow(const tollgate_engine *engine, uint32_t alice) {
+    uint64_t now = 0;
+    for (uint64_t period = 0; period < 6; period++) {
+        now = period * 15 * MINUTE;
+        for (uint64_t i = 0; i < KEYS; i++) {
+            keys[i] = period * KEYS / 2 + i;
+        }
+        SUCCEEDS(tollgate_track_many_from(engine, alice, 1, keys, 30, now, decisions));
+        for (uint64_t i = 0; i < 100; i++) {
+            tollgate_track_from(engine, alice, i, keys[i], now);
+            tollgate_track(engine, alice, keys[100 + i], now);
+            tollgate_touch(engine, alice, keys[200 + i], now);
+            tollgate_remember(engine, alice, keys[300 + i], now);
+        }
+        SUCCEEDS(tollgate_track_many_from(engine, alice, 2, keys, KEYS / 2, now, decisions));
+        SUCCEEDS(tollgate_track_many(engine, alice, keys, KEYS, now, decisions));
+        tollgate_sweep(engine, now);
+    }
+    CHECK(tollgate_contains(engine, alice, keys[300], now));
+    return now;
+}
+
+static void quotas(const tollgate_engine *engine, uint32_t alice, uint64_t now) {
+    SUCCEEDS(tollgate_set_quota(engine, NAME("alice"), 1.0, 0.0, now, text, sizeof text));
+    SUCCEEDS(tollgate_track_many(engine, alice, keys, KEYS, now, decisions));
+    tollgate_track(engine, alice, UINT64_MAX, now);
+    const uint64_t refused = tollgate_track_from(engine, alice, 2, UINT64_MAX - 1, now);
+    CHECK(exported_kind(refused) == TOLLGATE_KIND_THROTTLED && exported_retry_after_ms(refused) > 0);
+    SUCCEEDS(tollgate_set_unlimited(engine, NAME("alice"), now));
+    SUCCEEDS(tollgate_clear_quota(engine, NAME("alice"), now));
+    SUCCEEDS(tollgate_clear_default_quota(engine, now));
+    SUCCEEDS(tollgate_set_default_quota(engine, 8000.0, 1.0, now, text, sizeof text));
+}
+
+static void reads(const tollgate_engine *engine, uint32_t alice, uint64_t now) {
+    uint32_t handles[2];
+    uint64_t number;
+    size_t count;
+    CHECK(tollgate_is_live(engine, alice));
+    SUCCEEDS(tollgate_read_stats(engine, alice, now, &stats));
+    CHECK(stats.layers >= 3);
+    SUCCEEDS(tollgate_read_totals(engine, now, &totals));
+    SUCCEEDS(tollgate_read_ignored_sources(engine, &number));
+    SUCCEEDS(tollgate_list_sources(engine, alice, now, sources, 64, &count));
+    CHECK(count > 1);
+    SUCCEEDS(tollgate_list_principals(engine, handles, 2, &count));
+    SUCCEEDS(tollgate_principal_name(engine, alice, text, sizeof text, &count));
+}
+
+static void restarts(const tollgate_config *config, const tollgate_engine *engine, uint64_t now) {
+    const char *path = getenv("TOLLGATE_SMOKE_FILE");
+    tollgate_engine *again = NULL;
+    tollgate_restored restored;
+    size_t length;
+    CHECK(path != NULL);
+    tollgate_snapshot *snapshot = tollgate_snapshot_new(engine, now);
+    const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
+    SUCCEEDS(tollgate_engine_restore(config, bytes, length, now, &again, &restored, text, sizeof text));
+    CHECK(restored.principals == 2 && restored.layers >= 3);
+    tollgate_engine_free(again);
+    CHECK(tollgate_engine_restore(config, bytes, length - 1, now, &again, NULL, text, sizeof text) ==
+          TOLLGATE_STATUS_DAMAGED);
+
+    SUCCEEDS(tollgate_snapshot_write(snapshot, path, strlen(path), text, sizeof text));
+    SUCCEEDS(tollgate_engine_restore_file(config, path, strlen(path), now, &again, NULL, text, sizeof text));
+    tollgate_engine_free(again);
+    CHECK(remove(path) == 0);
+    CHECK(tollgate_engine_restore_file(config, path, strlen(path), now, &again, NULL, text, sizeof text) ==
+          TOLLGATE_STATUS_IO);
+    tollgate_snapshot_free(snapshot);
+}
+
+/* Making room for a layer is the deepest path of a decision. */
+static void fill_the_memory(const tollgate_engine *engine, uint32_t bob, uint64_t now) {
+    SUCCEEDS(tollgate_set_unlimited(engine, NAME("bob"), now));
+    for (uint64_t call = 0; call < 300; call++) {
+        for (uint64_t i = 0; i < KEYS; i++) {
+            keys[i] = call * KEYS + i;
+        }
+        SUCCEEDS(tollgate_track_many_from(engine, bob, call, keys, KEYS, now, decisions));
+    }
+    SUCCEEDS(tollgate_read_totals(engine, now, &totals));
+    CHECK(totals.evicted_layers > 0);
+}
+
+static void an_engine(tollgate_limiter limiter) {
+    tollgate_config *config = settings(limiter);
+    tollgate_engine *engine = NULL;
+    uint32_t alice, bob;
+    SUCCEEDS(tollgate_engine_new(config, &engine, text, sizeof text));
+    SUCCEEDS(tollgate_intern(engine, NAME("alice"), 0, &alice));
+    const uint64_t now = grow(engine, alice);
+    /* Bob stays within the exact set until after the restarts. */
+    SUCCEEDS(tollgate_intern(engine, NAME("bob"), now, &bob));
+    SUCCEEDS(tollgate_track_many(engine, bob, keys, 60, now, decisions));
+    reads(engine, alice, now);
+    quotas(engine, alice, now);
+    restarts(config, engine, now);
+    fill_the_memory(engine, bob, now);
+    CHECK(tollgate_sweep(engine, now + 180 * MINUTE) == 2);
+    tollgate_engine_free(engine);
+    tollgate_config_free(config);
+}
+
+static void a_rate(tollgate_policy policy) {
+    tollgate_windowed_rate *rate = NULL;
+    SUCCEEDS(tollgate_windowed_rate_new(policy, 1000, 1000, &rate, text, sizeof text));
+    for (uint64_t second = 0; second < 1100; second++) {
+        tollgate_windowed_rate_record(rate, 10, second * 1000);
+    }
+    CHECK(tollgate_windowed_rate_per_second(rate, 1100000) > 1);
+    CHECK(tollgate_windowed_rate_window_ms(rate, 1100000) > 0);
+    CHECK(tollgate_windowed_rate_throttle_ms(rate, 1.0, 1100000) > 0);
+    tollgate_windowed_rate_free(rate);
+}
+
+static void buckets(void) {
+    tollgate_token_bucket *bucket = NULL;
+    SUCCEEDS(tollgate_token_bucket_new(1.0, 1.0, 0, &bucket, text, sizeof text));
+    CHECK(tollgate_token_bucket_charge(bucket, 2.0, 0) > 0);
+    CHECK(tollgate_token_bucket_charge_strict(bucket, 1.0, 0) > 0);
+    CHECK(tollgate_token_bucket_tokens(bucket, 0) < 0);
+    tollgate_token_bucket_free(bucket);
+
+    tollgate_gcra *gcra = NULL;
+    SUCCEEDS(tollgate_gcra_new(1.0, 1.0, 0, &gcra, text, sizeof text));
+    CHECK(tollgate_gcra_charge(gcra, 0) == 0);
+    CHECK(tollgate_gcra_tokens(gcra, 0) < 1);
+    tollgate_gcra_free(gcra);
+}
+
+static void estimators(void) {
+    tollgate_dispatch_estimator *estimator = NULL;
+    SUCCEEDS(tollgate_dispatch_estimator_new(true, &estimator));
+    tollgate_dispatch_estimator_free(estimator);
+    SUCCEEDS(tollgate_dispatch_estimator_starting_at(true, 2.5, &estimator, text, sizeof text));
+    tollgate_dispatch_estimator_record_push(estimator, 10, 3);
+    CHECK(tollgate_dispatch_estimator_average(estimator) > 2.5);
+    CHECK(tollgate_dispatch_estimator_is_precise(estimator));
+    CHECK(tollgate_dispatch_estimator_entries_to_read(estimator, 100, 100) > 0);
+    SUCCEEDS(tollgate_dispatch_estimator_to_json(estimator, text, sizeof text, NULL));
+    tollgate_dispatch_estimator_free(estimator);
+}
+
+static void *call_everything(void *unused) {
+    CHECK(tollgate_abi_version() == TOLLGATE_ABI_VERSION);
+    CHECK(strcmp(tollgate_version(), TOLLGATE_VERSION) == 0);
+    CHECK(strcmp(tollgate_status_text(TOLLGATE_STATUS_OK), "ok") == 0);
+    an_engine(TOLLGATE_LIMITER_TOKEN_BUCKET);
+    an_engine(TOLLGATE_LIMITER_WINDOWED);
+    a_rate(TOLLGATE_POLICY_GRID);
+    a_rate(TOLLGATE_POLICY_OVERLAP);
+    a_rate(TOLLGATE_POLICY_SLIDING);
+    buckets();
+    estimators();
+    return unused;
+}
+
+int main(void) {
+    const size_t least = (size_t)PTHREAD_STACK_MIN;
+    pthread_attr_t attributes;
+    pthread_t thread;
+    CHECK(pthread_attr_init(&attributes) == 0);
+    CHECK(pthread_attr_setstacksize(&attributes, least > 16384 ? least : 16384) == 0);
+    CHECK(pthread_create(&thread, &attributes, call_everything, NULL) == 0);
+    CHECK(pthread_join(thread, NULL) == 0);
+    printf("stack: %d checks\n", checks);
+    return 0;
+}
