@@ -39,6 +39,18 @@
       <artifactId>caffeine</artifactId>
       <version>3.3.1</version>
     </dependency>
+    <!-- LayeredBloomFilter, which KIP-936 names. -->
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-collections4</artifactId>
+      <version>4.6.0</version>
+    </dependency>
+    <!-- A hash function, because commons-collections has none. -->
+    <dependency>
+      <groupId>commons-codec</groupId>
+      <artifactId>commons-codec</artifactId>
+      <version>1.23.0</version>
+    </dependency>
     <!-- Sensor and Rate, which Kafka's own quotas use. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>

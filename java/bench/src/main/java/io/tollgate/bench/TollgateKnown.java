@@ -50,7 +50,8 @@ public class TollgateKnown {
     @TearDown
     public void check() {
         TollgateStats after = gate.stats(alice, now);
-        if (after.admitted() != 0 || after.throttled() != 0 || after.reRecorded() != before.reRecorded()) {
+        boolean changed = after.admitted() != 0 || after.throttled() != 0 || after.reRecorded() != before.reRecorded();
+        if (changed || after.known() == before.known()) {
             throw new IllegalStateException("not all were Known in the newest layer: " + before + ", then " + after);
         }
         gate.close();
