@@ -119,6 +119,7 @@ impl Caller {
                 5 if value <= 1 << 40 => tollgate_config_set_max_memory_bytes(config, value % (4 << 20)),
                 5 => tollgate_config_set_max_memory_bytes(config, value),
                 6 if value % 8 == 7 => tollgate_config_set_monotonic_clock(config, value % 16 == 7),
+                6 if value % 8 == 6 => tollgate_config_set_default_key_limit(config, value / 8),
                 6 => tollgate_config_set_seed(config, value),
                 _ => {
                     let (error, capacity) = self.error(input);
@@ -224,7 +225,11 @@ impl Caller {
         let (name, length) = Self::name(input);
         // SAFETY: as in call.
         unsafe {
-            match input.byte() % 5 {
+            let byte = input.byte();
+            match byte % 5 {
+                0 if byte >= 128 => tollgate_set_key_limit(engine, name, length, input.some_number(), now),
+                2 if byte >= 128 => tollgate_clear_key_limit(engine, name, length, now),
+                3 if byte >= 128 => tollgate_set_default_key_limit(engine, input.some_number(), now),
                 0 => {
                     let (rate, burst) = (input.double(), input.double());
                     tollgate_set_quota(engine, name, length, rate, burst, now, error, capacity)
@@ -251,6 +256,11 @@ impl Caller {
                     let listed =
                         tollgate_list_sources(engine, id, now, sources.as_mut_ptr(), 8, &raw mut count);
                     assert_eq!(listed, status);
+                    let mut number = 0;
+                    let ahead = now as u32;
+                    assert_eq!(tollgate_read_key_limit(engine, id, &raw mut number), status);
+                    assert_eq!(tollgate_wait_ms(engine, id, ahead, now, &raw mut number), status);
+                    assert_eq!(tollgate_wait_ms_from(engine, id, 224, ahead, now, &raw mut number), status);
                     assert!(count <= 64 && sources.is_sorted_by(|a, b| a.new_pids >= b.new_pids));
                 }
                 1 => {
@@ -297,6 +307,7 @@ impl Caller {
             match byte % 8 {
                 0 => {
                     let (name, length) = Self::name(input);
+                    tollgate_key_of(engine, name.cast(), length);
                     let before = self.principal;
                     let status = tollgate_intern(engine, name, length, now, &raw mut self.principal);
                     assert!(status == OK || self.principal == before, "written though it failed");

@@ -106,6 +106,17 @@ pub unsafe extern "C" fn tollgate_config_set_default_quota(
     })
 }
 
+/// Sets how many keys a principal may have at a time, unless it has a limit of its own: see
+/// tollgate_set_key_limit. Default: TOLLGATE_NO_KEY_LIMIT.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_config_set_default_key_limit(
+    config: *mut tollgate_config,
+    keys: u64,
+) -> tollgate_status {
+    // SAFETY: passed on from the caller.
+    unsafe { set(config, |builder| builder.default_key_limit(Some(keys))) }
+}
+
 /// The kind of limiter that enforces the quotas of an engine. It decides what a burst means.
 /// Numbers are never reused.
 #[repr(u32)]

@@ -1,11 +1,11 @@
 //! The engine, and the calls that decide.
 
-use super::boundary::{ask, guard, put, take, text};
+use super::boundary::{ask, guard, put, readable, take, text};
 use super::config::tollgate_config;
 use super::status::{attempt, tollgate_status};
 use crate::decision::{KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STALE, KIND_THROTTLED};
 use crate::{Engine, PrincipalId};
-use std::os::raw::c_char;
+use std::os::raw::{c_char, c_void};
 
 /// The handle of the gate that all principals beyond max_principals share. It is never stale. Do
 /// not keep it: there may be room when the name is interned again.
@@ -23,7 +23,8 @@ pub enum tollgate_kind {
     Known = 0,
     /// The ID is new. The quota was charged, and the ID is remembered from now on. Let it pass.
     Admitted = 1,
-    /// The ID is new, and the quota is spent. Nothing was charged or remembered. Refuse it.
+    /// The ID is new, and the quota is spent or the key limit is reached. Nothing was charged or
+    /// remembered. Refuse it.
     Throttled = 2,
     /// The handle is stale, because its principal was idle for a window and was dropped. Intern the
     /// name again and repeat the call.
@@ -118,6 +119,26 @@ pub unsafe extern "C" fn tollgate_intern(
 pub unsafe extern "C" fn tollgate_is_live(engine: *const tollgate_engine, principal: u32) -> bool {
     // SAFETY: NULL or live, by the caller's promise.
     unsafe { ask(engine, false, |engine| engine.0.is_live(PrincipalId::from_raw(principal))) }
+}
+
+/// Turns any bytes, such as a string, into a key or a source. Returns 0 for NULL, except that
+/// `bytes` may be NULL if `length` is 0.
+///
+/// The hash uses the engine's secret seed, so strangers cannot make two keys collide. The same
+/// bytes give the same key after a restore, but another key in an engine with another seed.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_key_of(
+    engine: *const tollgate_engine,
+    bytes: *const c_void,
+    length: usize,
+) -> u64 {
+    let hash = |engine: &tollgate_engine| {
+        // SAFETY: NULL or readable, by the caller's promise.
+        let bytes = unsafe { readable(bytes.cast(), length) };
+        bytes.map_or(0, |bytes| engine.0.key_of(bytes))
+    };
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { ask(engine, 0, hash) }
 }
 
 /// Makes a call that answers with a packed word.

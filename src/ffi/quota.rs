@@ -1,4 +1,4 @@
-//! Changes quotas while the engine runs. They hold from the next call on.
+//! Changes quotas and key limits while the engine runs. They hold from the next call on.
 
 use super::boundary::text;
 use super::engine::tollgate_engine;
@@ -6,7 +6,10 @@ use super::status::{attempt, tollgate_status};
 use crate::{Engine, Quota};
 use std::os::raw::c_char;
 
-/// One change of a named principal's quota.
+/// The key limit that stands for no limit.
+pub const TOLLGATE_NO_KEY_LIMIT: u64 = 0xffff_ffff_ffff_ffff;
+
+/// One change of a named principal's quota or key limit.
 ///
 /// # Safety
 /// `engine` is NULL or live; `name` is NULL or `name_length` readable bytes.
@@ -57,8 +60,8 @@ pub unsafe extern "C" fn tollgate_set_quota(
     unsafe { change(engine, name, name_length, set) }
 }
 
-/// Exempts a principal from every quota, including the default one. It is still counted. Its next
-/// quota starts with the tokens that the last one left.
+/// Exempts a principal from every quota, including the default one. It is still counted, and its
+/// key limit still holds. Its next quota starts with the tokens that the last one left.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_set_unlimited(
     engine: *const tollgate_engine,
@@ -125,4 +128,57 @@ pub unsafe extern "C" fn tollgate_clear_default_quota(
     };
     // SAFETY: NULL or live, by the caller's promise.
     unsafe { attempt(engine, clear) }
+}
+
+/// Sets how many keys one principal may have at a time. A key counts until it is forgotten.
+///
+/// At the limit, known keys pass and new ones are throttled. A lower limit drops no key. 0 refuses
+/// every new key, and TOLLGATE_NO_KEY_LIMIT exempts the principal from the default limit. A quota
+/// holds as well. If there is no room for another setting, returns TOLLGATE_STATUS_FULL.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_set_key_limit(
+    engine: *const tollgate_engine,
+    name: *const c_char,
+    name_length: usize,
+    keys: u64,
+    now_ms: u64,
+) -> tollgate_status {
+    let set = |engine: &Engine, name: &str| match engine.set_key_limit(name, Some(keys), now_ms) {
+        Ok(()) => tollgate_status::Ok,
+        Err(_) => tollgate_status::Full,
+    };
+    // SAFETY: passed on from the caller.
+    unsafe { change(engine, name, name_length, set) }
+}
+
+/// Removes the key limit of one principal, which puts it back under the default limit.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_clear_key_limit(
+    engine: *const tollgate_engine,
+    name: *const c_char,
+    name_length: usize,
+    now_ms: u64,
+) -> tollgate_status {
+    let clear = |engine: &Engine, name: &str| {
+        engine.clear_key_limit(name, now_ms);
+        tollgate_status::Ok
+    };
+    // SAFETY: passed on from the caller.
+    unsafe { change(engine, name, name_length, clear) }
+}
+
+/// Sets the key limit of all principals that have none of their own. TOLLGATE_NO_KEY_LIMIT removes
+/// it.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_set_default_key_limit(
+    engine: *const tollgate_engine,
+    keys: u64,
+    now_ms: u64,
+) -> tollgate_status {
+    let set = |engine: &tollgate_engine| {
+        engine.0.set_default_key_limit(Some(keys), now_ms);
+        tollgate_status::Ok
+    };
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { attempt(engine, set) }
 }

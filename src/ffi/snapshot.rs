@@ -166,7 +166,7 @@ impl Outputs {
 ///
 /// `now_ms` is by the clock of the engine that made the snapshot. The settings may differ from that
 /// engine's. What no longer fits is left out and counted in `restored`, which may be NULL. Set the
-/// quotas of principals again: a snapshot does not hold them.
+/// quotas and key limits of principals again: a snapshot does not hold them.
 ///
 /// If the bytes are damaged, returns TOLLGATE_STATUS_DAMAGED, and the error text says why. In that
 /// case, create an empty engine with tollgate_engine_new. Free the engine with

@@ -7,6 +7,7 @@
 
 use super::boundary::put;
 use super::engine::tollgate_engine;
+use super::quota::TOLLGATE_NO_KEY_LIMIT;
 use super::status::{attempt, tollgate_status};
 use crate::{Engine, PrincipalId, Stats, Totals};
 
@@ -153,4 +154,55 @@ pub unsafe extern "C" fn tollgate_read_ignored_sources(
 ) -> tollgate_status {
     // SAFETY: NULL, live or writable, by the caller's promise.
     unsafe { read(engine, calls, |engine| Some(engine.ignored_sources())) }
+}
+
+/// Reads into `keys` the key limit in force for one principal, or TOLLGATE_NO_KEY_LIMIT.
+/// tollgate_stats.live_pids says how many keys it has.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_read_key_limit(
+    engine: *const tollgate_engine,
+    principal: u32,
+    keys: *mut u64,
+) -> tollgate_status {
+    let id = PrincipalId::from_raw(principal);
+    let limit = |engine: &Engine| match engine.key_limit(id) {
+        None if engine.is_live(id) => Some(TOLLGATE_NO_KEY_LIMIT),
+        limit => limit,
+    };
+    // SAFETY: NULL, live or writable, by the caller's promise.
+    unsafe { read(engine, keys, limit) }
+}
+
+/// Reads into `wait_ms` the milliseconds until tollgate_track would admit a new key. 0 means at
+/// once.
+///
+/// The result assumes that `ahead` other new keys are admitted first, and that no more come.
+/// Nothing is charged or counted, and the call does not wait.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_wait_ms(
+    engine: *const tollgate_engine,
+    principal: u32,
+    ahead: u32,
+    now_ms: u64,
+    wait_ms: *mut u64,
+) -> tollgate_status {
+    let id = PrincipalId::from_raw(principal);
+    // SAFETY: NULL, live or writable, by the caller's promise.
+    unsafe { read(engine, wait_ms, |engine| engine.wait_ms(id, ahead, now_ms)) }
+}
+
+/// Does the same as tollgate_wait_ms for tollgate_track_from, where the `ahead` others come from
+/// the same source. If there are any, the result is an estimate.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_wait_ms_from(
+    engine: *const tollgate_engine,
+    principal: u32,
+    source: u64,
+    ahead: u32,
+    now_ms: u64,
+    wait_ms: *mut u64,
+) -> tollgate_status {
+    let id = PrincipalId::from_raw(principal);
+    // SAFETY: NULL, live or writable, by the caller's promise.
+    unsafe { read(engine, wait_ms, |engine| engine.wait_ms_from(id, source, ahead, now_ms)) }
 }

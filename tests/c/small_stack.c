@@ -47,6 +47,7 @@ static tollgate_config *settings(tollgate_limiter limiter) {
     SUCCEEDS(tollgate_config_set_max_memory_bytes(config, 1 << 20));
     SUCCEEDS(tollgate_config_set_monotonic_clock(config, false));
     SUCCEEDS(tollgate_config_set_seed(config, 42));
+    SUCCEEDS(tollgate_config_set_default_key_limit(config, 1000000));
     SUCCEEDS(tollgate_config_set_default_quota(config, 8000.0, 1.0, text, sizeof text));
     CHECK(tollgate_config_set_default_quota(config, -1e-300, 1.0, text, sizeof text) == TOLLGATE_STATUS_OUT_OF_RANGE);
     SUCCEEDS(tollgate_config_size(config, KEYS, &size, text, sizeof text));
@@ -87,6 +88,18 @@ static void quotas(const tollgate_engine *engine, uint32_t alice, uint64_t now) 
     SUCCEEDS(tollgate_clear_quota(engine, NAME("alice"), now));
     SUCCEEDS(tollgate_clear_default_quota(engine, now));
     SUCCEEDS(tollgate_set_default_quota(engine, 8000.0, 1.0, now, text, sizeof text));
+}
+
+static void key_limits(const tollgate_engine *engine, uint32_t alice, uint64_t now) {
+    uint64_t number;
+    SUCCEEDS(tollgate_set_key_limit(engine, NAME("alice"), 100, now));
+    SUCCEEDS(tollgate_read_key_limit(engine, alice, &number));
+    const uint64_t key = tollgate_key_of(engine, NAME("a key that is new"));
+    CHECK(exported_kind(tollgate_track(engine, alice, key, now)) == TOLLGATE_KIND_THROTTLED);
+    SUCCEEDS(tollgate_wait_ms(engine, alice, 1, now, &number));
+    SUCCEEDS(tollgate_wait_ms_from(engine, alice, 2, 1, now, &number));
+    SUCCEEDS(tollgate_clear_key_limit(engine, NAME("alice"), now));
+    SUCCEEDS(tollgate_set_default_key_limit(engine, TOLLGATE_NO_KEY_LIMIT, now));
 }
 
 static void reads(const tollgate_engine *engine, uint32_t alice, uint64_t now) {
@@ -152,6 +165,7 @@ static void an_engine(tollgate_limiter limiter) {
     SUCCEEDS(tollgate_track_many(engine, bob, keys, 60, now, decisions));
     reads(engine, alice, now);
     quotas(engine, alice, now);
+    key_limits(engine, alice, now);
     restarts(config, engine, now);
     fill_the_memory(engine, bob, now);
     CHECK(tollgate_sweep(engine, now + 180 * MINUTE) == 2);

@@ -623,6 +623,90 @@ static int many_keys(void) {
            many_keys_are_answered_like_single_ones(true, true) || many_keys_with_bad_arguments();
 }
 
+static int key_limits(void) {
+    uint32_t alice;
+    uint64_t limit = 77, wait_ms = 0;
+    tollgate_engine *engine = NULL;
+    tollgate_config *config = tollgate_config_new();
+    CHECK(tollgate_config_set_default_key_limit(config, 2) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_config_free(config);
+    CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, alice, 1, 0)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(kind(tollgate_track(engine, alice, 2, 0)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(kind(tollgate_track(engine, alice, 3, 0)) == TOLLGATE_KIND_THROTTLED);
+    CHECK(tollgate_wait_ms(engine, alice, 0, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms > HOUR / 2);
+
+    CHECK(tollgate_set_key_limit(engine, NAME("alice"), 0, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == 0);
+    CHECK(kind(tollgate_track(engine, alice, 1, 0)) == TOLLGATE_KIND_KNOWN);
+    CHECK(tollgate_set_key_limit(engine, NAME("alice"), TOLLGATE_NO_KEY_LIMIT, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == UINT64_MAX);
+    CHECK(kind(tollgate_track(engine, alice, 3, 0)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_clear_key_limit(engine, NAME("alice"), 0) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, alice, 4, 0)) == TOLLGATE_KIND_THROTTLED);
+    CHECK(tollgate_set_default_key_limit(engine, 4, 0) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, alice, 4, 0)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == 4);
+
+    CHECK(tollgate_set_key_limit(engine, NAME("\xff"), 1, 0) == TOLLGATE_STATUS_NOT_UTF8);
+    CHECK(tollgate_set_key_limit(NULL, NAME("alice"), 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_clear_key_limit(engine, NULL, 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_set_default_key_limit(NULL, 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_key_limit(engine, alice, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_sweep(engine, 3 * HOUR) == 1);
+    CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_STALE && limit == 4);
+    tollgate_engine_free(engine);
+    return 0;
+}
+
+static int keys_of_bytes(void) {
+    size_t length = 0;
+    tollgate_engine *engine = twin(true, 1.0);
+    tollgate_engine *stranger = NULL, *again = NULL;
+    tollgate_config *config = tollgate_config_new();
+    const uint64_t key = tollgate_key_of(engine, NAME("a\0\xff"));
+    CHECK(key != tollgate_key_of(engine, NAME("a\0\xfe")));
+    CHECK(tollgate_key_of(engine, NULL, 0) == tollgate_key_of(engine, NAME("")));
+    CHECK(tollgate_key_of(engine, NULL, 1) == 0 && tollgate_key_of(NULL, NAME("a")) == 0);
+    CHECK(tollgate_key_of(engine, "a", (size_t)-1) == 0);
+    CHECK(tollgate_engine_new(config, &stranger, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(key != tollgate_key_of(stranger, NAME("a\0\xff")));
+    tollgate_snapshot *snapshot = tollgate_snapshot_new(engine, 0);
+    const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
+    CHECK(tollgate_engine_restore(config, bytes, length, 0, &again, NULL, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(key == tollgate_key_of(again, NAME("a\0\xff")));
+    tollgate_snapshot_free(snapshot);
+    tollgate_config_free(config);
+    tollgate_engine_free(again);
+    tollgate_engine_free(stranger);
+    tollgate_engine_free(engine);
+    return 0;
+}
+
+/* Ten keys an hour: after the burst, one comes every six minutes. */
+static int waits(void) {
+    uint32_t alice;
+    uint64_t wait_ms = 77;
+    tollgate_engine *engine = twin(true, 10.0);
+    CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_wait_ms(engine, alice, 9, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == 0);
+    CHECK(tollgate_wait_ms(engine, alice, 11, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == HOUR / 5);
+    for (uint64_t key = 0; key < 10; key++) {
+        CHECK(kind(tollgate_track_from(engine, alice, 7, key, 0)) == TOLLGATE_KIND_ADMITTED);
+    }
+    CHECK(tollgate_wait_ms_from(engine, alice, 8, 0, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == 0);
+    CHECK(tollgate_wait_ms_from(engine, alice, 7, 0, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms > 0);
+    CHECK(kind(tollgate_track_from(engine, alice, 7, 10, wait_ms / 2)) == TOLLGATE_KIND_THROTTLED);
+    CHECK(kind(tollgate_track_from(engine, alice, 7, 10, wait_ms)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_wait_ms(NULL, alice, 0, 0, &wait_ms) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_wait_ms_from(engine, alice, 7, 0, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_sweep(engine, 3 * HOUR) == 1);
+    CHECK(tollgate_wait_ms(engine, alice, 0, 3 * HOUR, &wait_ms) == TOLLGATE_STATUS_STALE);
+    tollgate_engine_free(engine);
+    return 0;
+}
+
 int main(void) {
     tollgate_engine *engine = NULL, *other = NULL;
     tollgate_config *config = tollgate_config_new();
@@ -631,8 +715,8 @@ int main(void) {
     tollgate_config_free(config);
     int failed = versions() || settings() || sizes() || principals(other) || decisions(engine) || sources() ||
                  snapshots() || nulls(engine) || limiters() || wrong_times() || a_late_clock() ||
-                 a_monotonic_clock(true) || a_monotonic_clock(false) || many_keys() || rates() || buckets() ||
-                 estimators();
+                 a_monotonic_clock(true) || a_monotonic_clock(false) || many_keys() || key_limits() ||
+                 keys_of_bytes() || waits() || rates() || buckets() || estimators();
     tollgate_engine_free(engine);
     tollgate_engine_free(other);
     if (failed) {

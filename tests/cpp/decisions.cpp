@@ -123,6 +123,41 @@ void quotas_hold_from_the_next_call() {
     CHECK(!totals.stats.tokens && !totals.stats.quota_per_hour);
 }
 
+void key_limits_hold_from_the_next_call() {
+    const Engine engine = must(Engine::try_make(Config().default_key_limit(1)));
+    const Principal bob = must(engine.try_intern("bob", 0ms));
+    const auto track = [&](std::string_view key) { return engine.track(bob, engine.key_of(key), 0ms); };
+    CHECK(track("a").admitted() && track("a").known() && track("a\0"sv).throttled());
+    CHECK(engine.try_set_key_limit("bob", tollgate::no_key_limit, 0ms).ok() && track("b").admitted());
+    CHECK(must(engine.try_key_limit(bob)) == tollgate::no_key_limit);
+    CHECK(engine.try_clear_key_limit("bob", 0ms).ok() && track("c").throttled() && track("b").known());
+    CHECK(engine.try_set_default_key_limit(3, 0ms).ok() && track("c").admitted() && track("d").throttled());
+    CHECK(must(engine.try_key_limit(bob)) == 3);
+    CHECK(engine.try_key_limit(Principal()).status() == Status::Stale);
+#if TOLLGATE_HAS_EXCEPTIONS
+    engine.set_key_limit("bob", 5, 0ms);
+    engine.set_default_key_limit(6, 0ms);
+    CHECK(engine.key_limit(bob) == 5);
+    engine.clear_key_limit("bob", 0ms);
+    CHECK(engine.key_limit(bob) == 6);
+#endif
+}
+
+void waits_are_told() {
+    const Engine engine = must(Engine::try_make(Config().default_quota({10.0, 1.0})));
+    const Principal bob = must(engine.try_intern("bob", 0ms));
+    CHECK(must(engine.try_wait_ms(bob, 9, 0ms)) == 0ms && must(engine.try_wait_ms(bob, 11, 0ms)) == 12min);
+    for (std::uint64_t key = 0; key < 10; key++) {
+        CHECK(engine.track_from(bob, 7, key, 0ms).admitted());
+    }
+    CHECK(must(engine.try_wait_ms_from(bob, 8, 0, 0ms)) == 0ms && must(engine.try_wait_ms_from(bob, 7, 0, 0ms)) > 0ms);
+    CHECK(engine.try_wait_ms(Principal(), 0, 0ms).status() == Status::Stale);
+    CHECK(engine.try_wait_ms_from(Principal(), 7, 0, 0ms).status() == Status::Stale);
+#if TOLLGATE_HAS_EXCEPTIONS
+    CHECK(engine.wait_ms(bob, 1, 0ms) == 12min && engine.wait_ms_from(bob, 8, 0, 0ms) == 0ms);
+#endif
+}
+
 void sources_without_memory_are_ignored() {
     const Engine engine = must(Engine::try_make(Config().max_principals(1000).max_memory_bytes(1 << 20)));
     for (int n = 0; n < 1000; n++) {
@@ -206,6 +241,8 @@ void decisions() {
         a_monotonic_clock_is_never_corrected(choice);
     }
     quotas_hold_from_the_next_call();
+    key_limits_hold_from_the_next_call();
+    waits_are_told();
     sources_without_memory_are_ignored();
     sources_share_a_quota();
     names_are_views();
