@@ -23,6 +23,11 @@ use std::fmt;
 /// A JNI environment or class that a method is given and does not use.
 pub(super) type Untouched = *mut c_void;
 
+/// `Tollgate.STALE`, from a method that otherwise returns 0 or more.
+pub(super) const STALE: jlong = -1;
+/// `NativeEngine.FAULT`, from such a method after an internal error.
+pub(super) const FAULT: jlong = -2;
+
 /// Why a native method has no answer.
 #[derive(Debug)]
 pub(super) enum Refused {
@@ -30,6 +35,8 @@ pub(super) enum Refused {
     Argument(String),
     /// A limit of the engine: IllegalStateException.
     Full(String),
+    /// A file or a snapshot that cannot be used: IOException.
+    Io(String),
     /// Ours: TollgateNativeException.
     Defect(String),
 }
@@ -37,7 +44,9 @@ pub(super) enum Refused {
 impl fmt::Display for Refused {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Argument(text) | Self::Full(text) | Self::Defect(text) => f.write_str(text),
+            Self::Argument(text) | Self::Full(text) | Self::Io(text) | Self::Defect(text) => {
+                f.write_str(text)
+            }
         }
     }
 }
@@ -67,6 +76,7 @@ impl Throw {
         let name = match refused {
             Refused::Argument(_) => jni_str!("java/lang/IllegalArgumentException"),
             Refused::Full(_) => jni_str!("java/lang/IllegalStateException"),
+            Refused::Io(_) => jni_str!("java/io/IOException"),
             Refused::Defect(_) => jni_str!("io/tollgate/TollgateNativeException"),
         };
         let text = JNIString::from(refused.to_string());

@@ -10,11 +10,13 @@
 #![allow(non_snake_case, reason = "the JVM finds native methods by these names")]
 
 mod boundary;
+mod config;
 mod dispatch;
 mod engine;
 mod gcra;
 mod many;
 mod quota;
+mod snapshot;
 mod stats;
 mod token_bucket;
 mod windowed_rate;

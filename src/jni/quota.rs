@@ -1,10 +1,22 @@
-//! The native methods of `io.tollgate.NativeEngine` that change quotas.
+//! The native methods of `io.tollgate.NativeEngine` for quotas and key limits.
 
-use super::boundary::{behind_or_defect, cold, time, Refused};
+use super::boundary::{behind_or_defect, cold, count, time, Refused, STALE};
+use super::engine::principal;
 use crate::{Engine, Quota};
 use jni::objects::{JClass, JString};
-use jni::sys::{jdouble, jlong};
+use jni::sys::{jdouble, jint, jlong};
 use jni::EnvUnowned;
+
+/// `Tollgate.NO_KEY_LIMIT`.
+const NO_KEY_LIMIT: jlong = jlong::MAX;
+
+pub(super) fn key_limit(keys: jlong) -> Result<Option<u64>, Refused> {
+    match keys {
+        NO_KEY_LIMIT => Ok(None),
+        0.. => Ok(Some(keys as u64)),
+        _ => Err(Refused::Argument(format!("key_limit = {keys}: must be 0 or more"))),
+    }
+}
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_setQuota<'frame>(
@@ -88,4 +100,73 @@ extern "system" fn Java_io_tollgate_NativeEngine_clearDefaultQuota<'frame>(
         engine.set_default_quota(None, time(now_ms));
         Ok(())
     });
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_setKeyLimit<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    name: JString<'frame>,
+    keys: jlong,
+    now_ms: jlong,
+) {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let limit = key_limit(keys)?;
+        let name = name.try_to_string(env)?;
+        engine.set_key_limit(&name, limit, time(now_ms)).map_err(|full| Refused::Full(full.to_string()))
+    });
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_clearKeyLimit<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    name: JString<'frame>,
+    now_ms: jlong,
+) {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let name = name.try_to_string(env)?;
+        engine.clear_key_limit(&name, time(now_ms));
+        Ok(())
+    });
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_setDefaultKeyLimit<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    keys: jlong,
+    now_ms: jlong,
+) {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        engine.set_default_key_limit(key_limit(keys)?, time(now_ms));
+        Ok(())
+    });
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_keyLimit<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    id: jint,
+) -> jlong {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        Ok(match engine.key_limit(principal(id)) {
+            Some(keys) => count(keys),
+            None if engine.is_live(principal(id)) => NO_KEY_LIMIT,
+            None => STALE,
+        })
+    })
 }

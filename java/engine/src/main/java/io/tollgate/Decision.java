@@ -1,8 +1,8 @@
 package io.tollgate;
 
 /**
- * Reads the packed decision that {@link Tollgate#track}, {@link Tollgate#touch},
- * {@link Tollgate#remember} and {@link Tollgate#await} return.
+ * Reads the packed decision that {@link Tollgate#track}, {@link Tollgate#touch} and
+ * {@link Tollgate#remember} return.
  *
  * <p>Bits 0 to 7 are the kind, bits 32 to 63 the milliseconds until the next try. A {@code long}
  * costs no allocation. No method throws.
@@ -13,8 +13,8 @@ public final class Decision {
     /** The ID is new, was charged to the quota, and is known from now on. Let it pass. */
     public static final int ADMITTED = 1;
     /**
-     * The ID is new and the quota is used up. Nothing was changed. Refuse it for
-     * {@link #retryAfterMs}.
+     * The ID is new, and the quota is used up or the key limit is reached. Nothing was changed.
+     * Refuse it for {@link #retryAfterMs}.
      */
     public static final int THROTTLED = 2;
     /**
@@ -30,7 +30,11 @@ public final class Decision {
     /** The native side had an internal error. Let the ID pass, and count the fault. */
     public static final int FAULT = 255;
 
-    private Decision() {
+    private Decision() {}
+
+    /** Packs a refusal. A wait that does not fit into 32 bits becomes the longest that does. */
+    static long throttled(long waitMs) {
+        return Math.min(waitMs, 0xffff_ffffL) << 32 | THROTTLED;
     }
 
     /**

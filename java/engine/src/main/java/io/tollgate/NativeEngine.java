@@ -1,10 +1,13 @@
 package io.tollgate;
 
+import java.io.IOException;
+
 /**
  * The engine's native methods. They are implemented in src/jni. Not API.
  *
- * <p>{@code handle} is the result of {@link #create}, and must not be used after {@link #free}.
- * {@link Tollgate} takes care of that. A handle of 0 gives a fault. Times below 0 count as 0.
+ * <p>{@code handle} is the result of {@link #create} or of a restore, and must not be used after
+ * {@link #free}. {@link Tollgate} takes care of that. {@code config} is the result of
+ * {@link #createConfig}. A handle of 0 gives a fault. Times below 0 count as 0.
  */
 final class NativeEngine {
     /**
@@ -19,26 +22,45 @@ final class NativeEngine {
     static final int STATS_GAUGES = 5;
     static final int TOTALS_COUNTS = STATS_COUNTS + 5;
 
+    /** Length of the array that a restore fills. */
+    static final int RESTORED_COUNTS = 4;
+
     /** The engine counts no more of a principal's sources. */
     static final int MAX_SOURCES = 64;
+
+    /** What {@link #waitMs} and {@link #waitMsFrom} return after an internal error. */
+    static final long FAULT = -2;
 
     private NativeEngine() {}
 
     static native int abiVersion();
 
     /** @param given a bit for each setting that is not the default, see {@link TollgateConfig} */
-    static native long create(
+    static native long createConfig(
             int given,
             long windowMs,
             int layers,
             double falsePositiveRate,
             double defaultPerHour,
             double defaultBurst,
+            long defaultKeyLimit,
             int limiter,
             int maxThrottleMs,
             int maxPrincipals,
             long maxMemoryBytes,
             long seed);
+
+    static native void freeConfig(long config);
+
+    /** @return the false-positive rate; the other components of {@link FilterSize} go to {@code counts} */
+    static native double sizeOfFilter(long config, long keys, long[] counts);
+
+    static native long create(long config);
+
+    /** @param counts gets the numbers of {@link Restored} */
+    static native long restore(long config, byte[] snapshot, long nowMs, long[] counts) throws IOException;
+
+    static native long restoreFile(long config, String path, long nowMs, long[] counts) throws IOException;
 
     static native void free(long handle);
 
@@ -52,9 +74,9 @@ final class NativeEngine {
 
     static native long remember(long handle, int principal, long pid, long nowMs);
 
-    static native long await(long handle, int principal, int ahead, long nowMs);
+    static native long waitMs(long handle, int principal, int ahead, long nowMs);
 
-    static native long awaitFrom(long handle, int principal, long source, int ahead, long nowMs);
+    static native long waitMsFrom(long handle, int principal, long source, int ahead, long nowMs);
 
     static native boolean contains(long handle, int principal, long pid, long nowMs);
 
@@ -81,6 +103,22 @@ final class NativeEngine {
     static native void setDefaultQuota(long handle, double perHour, double burst, long nowMs);
 
     static native void clearDefaultQuota(long handle, long nowMs);
+
+    static native void setKeyLimit(long handle, String principal, long keys, long nowMs);
+
+    static native void clearKeyLimit(long handle, String principal, long nowMs);
+
+    static native void setDefaultKeyLimit(long handle, long keys, long nowMs);
+
+    static native long keyLimit(long handle, int principal);
+
+    static native long keyOf(long handle, byte[] bytes);
+
+    static native String name(long handle, int principal);
+
+    static native byte[] snapshot(long handle, long nowMs);
+
+    static native void writeSnapshot(long handle, String path, long nowMs) throws IOException;
 
     static native int sweep(long handle, long nowMs);
 

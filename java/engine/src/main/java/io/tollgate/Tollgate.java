@@ -1,6 +1,8 @@
 package io.tollgate;
 
+import java.io.IOException;
 import java.lang.ref.Reference;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -33,6 +35,12 @@ public final class Tollgate extends NativeObject {
      */
     public static final int OVERFLOW = -1;
 
+    /** The key limit that stands for no limit. */
+    public static final long NO_KEY_LIMIT = Long.MAX_VALUE;
+
+    /** What {@link #waitMs}, {@link #waitMsFrom} and {@link #keyLimit} return for a stale handle. */
+    public static final long STALE = -1;
+
     private Tollgate(long handle) {
         super(handle, NativeEngine::free);
     }
@@ -44,19 +52,45 @@ public final class Tollgate extends NativeObject {
      * @throws TollgateNativeException if the native library cannot be used
      */
     public static Tollgate create(TollgateConfig config) {
-        NativeLibrary.load(config.nativeLibrary);
-        return new Tollgate(NativeEngine.create(
-                config.given,
-                config.windowMs,
-                config.layers,
-                config.falsePositiveRate,
-                config.defaultQuotaPerHour,
-                config.defaultBurst,
-                config.limiter,
-                config.maxThrottleMs,
-                config.maxPrincipals,
-                config.maxMemoryBytes,
-                config.seed));
+        try (TollgateConfig.Native checked = config.toNative()) {
+            return new Tollgate(NativeEngine.create(checked.handle()));
+        }
+    }
+
+    /**
+     * Creates an engine that knows what a {@link #snapshot} holds, for what is left of the window.
+     *
+     * <p>The settings may differ from those of the old engine. What no longer fits is left out and
+     * counted. Set the quotas and key limits of principals again: a snapshot does not hold them.
+     *
+     * @param nowMs by the clock of the engine that made the snapshot
+     * @throws IOException if the bytes are cut, damaged or no snapshot. In that case, {@link #create}
+     *     an empty engine
+     * @throws IllegalArgumentException names the setting, its value and its range
+     */
+    public static Restored restore(TollgateConfig config, byte[] snapshot, long nowMs) throws IOException {
+        Objects.requireNonNull(snapshot, "snapshot");
+        long[] counts = new long[NativeEngine.RESTORED_COUNTS];
+        try (TollgateConfig.Native checked = config.toNative()) {
+            return restored(NativeEngine.restore(checked.handle(), snapshot, nowMs, counts), counts);
+        }
+    }
+
+    /**
+     * Does the same as {@link #restore} with a file that {@link #writeSnapshot} wrote.
+     *
+     * @throws IOException also if the file cannot be read
+     */
+    public static Restored restoreFile(TollgateConfig config, Path file, long nowMs) throws IOException {
+        String path = file.toFile().getPath();
+        long[] counts = new long[NativeEngine.RESTORED_COUNTS];
+        try (TollgateConfig.Native checked = config.toNative()) {
+            return restored(NativeEngine.restoreFile(checked.handle(), path, nowMs, counts), counts);
+        }
+    }
+
+    private static Restored restored(long handle, long[] counts) {
+        return new Restored(new Tollgate(handle), counts[0], counts[1], counts[2], counts[3]);
     }
 
     /**
@@ -80,6 +114,28 @@ public final class Tollgate extends NativeObject {
         } finally {
             Reference.reachabilityFence(this);
         }
+    }
+
+    /**
+     * Turns any bytes into a key or a source. The hash uses the engine's secret seed, so strangers
+     * cannot make two keys collide. The same bytes give the same key after a restore.
+     */
+    public long keyOf(byte[] bytes) {
+        Objects.requireNonNull(bytes, "bytes");
+        ensureOpen();
+        try {
+            return NativeEngine.keyOf(handle, bytes);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns the key of a string's UTF-8: see {@link #keyOf(byte[])}. A string with an unpaired
+     * surrogate has no UTF-8, and still gets a key of its own.
+     */
+    public long keyOf(String text) {
+        return keyOf(KeyBytes.of(text));
     }
 
     /**
@@ -201,32 +257,61 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Returns when a new ID would be admitted, if {@code ahead} others come first and nobody else
-     * comes: New (at once), Throttled (after {@link Decision#retryAfterMs}), Stale, or Fault.
-     * Charges and counts nothing. For callers that let an ID wait instead of refusing it.
+     * Returns the milliseconds until {@link #track} would admit a new ID, if {@code ahead} others
+     * come first and nobody else comes. Charges and counts nothing, and does not wait. For callers
+     * that let an ID wait instead of refusing it.
      *
      * @param ahead 0 or more
-     * @return a packed {@link Decision}
+     * @return 0 for at once, and after an internal error; {@link #STALE} for a stale handle
      */
-    public long await(int principal, int ahead, long nowMs) {
+    public long waitMs(int principal, int ahead, long nowMs) {
         ensureOpen();
         try {
-            return NativeEngine.await(handle, principal, ahead, nowMs);
+            return zeroIfFault(NativeEngine.waitMs(handle, principal, ahead, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
     }
 
     /**
-     * Does the same as {@link #await} for {@link #trackFrom}, where {@code ahead} others of the
+     * Does the same as {@link #waitMs} for {@link #trackFrom}, where {@code ahead} others of the
      * same source come first. If there are any, the time is an estimate.
-     *
-     * @return a packed {@link Decision}
      */
+    public long waitMsFrom(int principal, long source, int ahead, long nowMs) {
+        ensureOpen();
+        try {
+            return zeroIfFault(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns the answer of {@link #waitMs} as a packed {@link Decision}: New (at once), Throttled
+     * (after {@link Decision#retryAfterMs}), Stale, or Fault.
+     *
+     * @deprecated It does not wait, despite its name. Use {@link #waitMs}.
+     */
+    @Deprecated
+    public long await(int principal, int ahead, long nowMs) {
+        ensureOpen();
+        try {
+            return packWait(NativeEngine.waitMs(handle, principal, ahead, nowMs));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns the answer of {@link #waitMsFrom} as a packed {@link Decision}, like {@link #await}.
+     *
+     * @deprecated It does not wait, despite its name. Use {@link #waitMsFrom}.
+     */
+    @Deprecated
     public long awaitFrom(int principal, long source, int ahead, long nowMs) {
         ensureOpen();
         try {
-            return NativeEngine.awaitFrom(handle, principal, source, ahead, nowMs);
+            return packWait(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -271,8 +356,8 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Exempts a principal from every quota, the default one included. Its IDs are still counted. A
-     * later quota starts with the tokens that the last one left.
+     * Exempts a principal from every quota, the default one included. Its IDs are still counted, and
+     * its key limit still holds. A later quota starts with the tokens that the last one left.
      */
     public void setUnlimited(String principal, long nowMs) {
         Objects.requireNonNull(principal, "principal");
@@ -314,6 +399,64 @@ public final class Tollgate extends NativeObject {
         ensureOpen();
         try {
             NativeEngine.clearDefaultQuota(handle, nowMs);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Sets how many keys a principal may have at a time. A key counts until it is forgotten. At the
+     * limit, known keys pass and new ones are throttled. A lower limit drops no key. A quota holds
+     * as well.
+     *
+     * @param keys 0 refuses every new key, and {@link #NO_KEY_LIMIT} exempts the principal from the
+     *     default limit
+     * @throws IllegalArgumentException if {@code keys} is negative
+     * @throws IllegalStateException if there is no room for another principal's settings
+     */
+    public void setKeyLimit(String principal, long keys, long nowMs) {
+        Objects.requireNonNull(principal, "principal");
+        ensureOpen();
+        try {
+            NativeEngine.setKeyLimit(handle, principal, keys, nowMs);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /** Removes a principal's own key limit, so that the default one applies. */
+    public void clearKeyLimit(String principal, long nowMs) {
+        Objects.requireNonNull(principal, "principal");
+        ensureOpen();
+        try {
+            NativeEngine.clearKeyLimit(handle, principal, nowMs);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Sets the key limit of all principals without one of their own. {@link #NO_KEY_LIMIT} removes it.
+     *
+     * @throws IllegalArgumentException if {@code keys} is negative
+     */
+    public void setDefaultKeyLimit(long keys, long nowMs) {
+        ensureOpen();
+        try {
+            NativeEngine.setDefaultKeyLimit(handle, keys, nowMs);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns the key limit in force for a principal, {@link #NO_KEY_LIMIT}, or {@link #STALE}.
+     * {@link TollgateStats#livePids} says how many keys it has.
+     */
+    public long keyLimit(int principal) {
+        ensureOpen();
+        try {
+            return NativeEngine.keyLimit(handle, principal);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -397,6 +540,61 @@ public final class Tollgate extends NativeObject {
         } finally {
             Reference.reachabilityFence(this);
         }
+    }
+
+    /** Returns the name of a principal; null if its handle is stale. */
+    public String name(int principal) {
+        ensureOpen();
+        try {
+            return NativeEngine.name(handle, principal);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns what the engine remembers, as bytes for {@link #restore} in any language. Calls may go
+     * on. A key that is admitted meanwhile may or may not be in the snapshot. The bytes hold the hash
+     * seed, so keep them secret.
+     */
+    public byte[] snapshot(long nowMs) {
+        ensureOpen();
+        try {
+            return NativeEngine.snapshot(handle, nowMs);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Writes a {@link #snapshot} into a file that only its owner can read, in place of an older one.
+     * Whenever the process stops, the file holds either the old snapshot or the new one, whole.
+     *
+     * @throws IOException names the file and says why. The old file is unchanged then, unless only
+     *     the sync of its folder failed
+     */
+    public void writeSnapshot(Path file, long nowMs) throws IOException {
+        String path = file.toFile().getPath();
+        ensureOpen();
+        try {
+            NativeEngine.writeSnapshot(handle, path, nowMs);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    private static long zeroIfFault(long waitMs) {
+        return waitMs == NativeEngine.FAULT ? 0 : waitMs;
+    }
+
+    private static long packWait(long waitMs) {
+        if (waitMs == NativeEngine.FAULT) {
+            return Decision.FAULT;
+        }
+        if (waitMs == STALE) {
+            return Decision.STALE;
+        }
+        return waitMs == 0 ? Decision.NEW : Decision.throttled(waitMs);
     }
 
     private static void ensureSameLength(long[] keys, long[] decisions) {

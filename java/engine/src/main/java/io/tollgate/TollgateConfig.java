@@ -28,6 +28,7 @@ public final class TollgateConfig {
     final double falsePositiveRate;
     final double defaultQuotaPerHour;
     final double defaultBurst;
+    final long defaultKeyLimit;
     final int limiter;
     final int maxThrottleMs;
     final int maxPrincipals;
@@ -42,6 +43,7 @@ public final class TollgateConfig {
         falsePositiveRate = builder.falsePositiveRate;
         defaultQuotaPerHour = builder.defaultQuotaPerHour;
         defaultBurst = builder.defaultBurst;
+        defaultKeyLimit = builder.defaultKeyLimit;
         limiter = builder.limiter;
         maxThrottleMs = builder.maxThrottleMs;
         maxPrincipals = builder.maxPrincipals;
@@ -55,6 +57,47 @@ public final class TollgateConfig {
         return new Builder();
     }
 
+    /**
+     * Calculates the size of a filter that remembers this many keys at once. They are expected to
+     * come evenly over a window.
+     *
+     * @throws IllegalArgumentException names the setting, its value and its range
+     */
+    public FilterSize sizeOfFilter(long keys) {
+        NativeObject.ensureNotNegative("keys", keys);
+        long[] counts = new long[5];
+        try (Native checked = toNative()) {
+            double share = NativeEngine.sizeOfFilter(checked.handle(), keys, counts);
+            return new FilterSize(counts[0], counts[1], counts[2], counts[3], counts[4], share);
+        }
+    }
+
+    /** Loads the native library on the first use, and lets it check the settings. */
+    Native toNative() {
+        NativeLibrary.load(nativeLibrary);
+        return new Native(NativeEngine.createConfig(
+                given,
+                windowMs,
+                layers,
+                falsePositiveRate,
+                defaultQuotaPerHour,
+                defaultBurst,
+                defaultKeyLimit,
+                limiter,
+                maxThrottleMs,
+                maxPrincipals,
+                maxMemoryBytes,
+                seed));
+    }
+
+    /** The settings in native memory, for one call. Close it exactly once. */
+    record Native(long handle) implements AutoCloseable {
+        @Override
+        public void close() {
+            NativeEngine.freeConfig(handle);
+        }
+    }
+
     /** Not thread-safe. */
     public static final class Builder {
         private int given;
@@ -63,6 +106,7 @@ public final class TollgateConfig {
         private double falsePositiveRate;
         private double defaultQuotaPerHour;
         private double defaultBurst;
+        private long defaultKeyLimit = Tollgate.NO_KEY_LIMIT;
         private int limiter;
         private int maxThrottleMs;
         private int maxPrincipals;
@@ -111,6 +155,15 @@ public final class TollgateConfig {
             defaultQuotaPerHour = perHour;
             defaultBurst = burst;
             given |= DEFAULT_QUOTA;
+            return this;
+        }
+
+        /**
+         * Sets how many keys a principal may have at a time, unless it has a limit of its own: see
+         * {@link Tollgate#setKeyLimit}. Default: {@link Tollgate#NO_KEY_LIMIT}.
+         */
+        public Builder defaultKeyLimit(long keys) {
+            defaultKeyLimit = keys;
             return this;
         }
 

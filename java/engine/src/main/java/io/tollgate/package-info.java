@@ -14,11 +14,13 @@
  *   <dt>principal</dt><dd>the owner of keys, such as a Kafka user or a tenant.
  *   {@link io.tollgate.Tollgate#intern} turns its name into an {@code int} handle for the other
  *   calls.</dd>
- *   <dt>ID</dt><dd>the key: any {@code long}, such as a Kafka producer id.</dd>
+ *   <dt>ID</dt><dd>the key: any {@code long}, such as a Kafka producer id.
+ *   {@link io.tollgate.Tollgate#keyOf(String)} makes one of a string.</dd>
  *   <dt>window</dt><dd>how long an ID stays known at most after its last use. It is cut into
  *   layers; a layer period is the window divided by the number of layers.</dd>
  *   <dt>quota</dt><dd>new IDs per hour, with a burst from 0 (spaced evenly) to 1 (a window's worth
  *   at once).</dd>
+ *   <dt>key limit</dt><dd>how many IDs a principal may have at a time.</dd>
  *   <dt>decision</dt><dd>the answer of a call, packed into one {@code long}, which
  *   {@link io.tollgate.Decision} reads.</dd>
  * </dl>

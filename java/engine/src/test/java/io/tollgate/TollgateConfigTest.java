@@ -2,6 +2,7 @@ package io.tollgate;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -20,6 +21,7 @@ class TollgateConfigTest {
                 refused(
                         b -> b.windowMs(Long.MAX_VALUE),
                         "window_ms = 9223372036854775807: must be 1000 to 2592000000 (milliseconds)"),
+                refused(b -> b.defaultKeyLimit(-1), "key_limit = -1: must be 0 or more"),
                 refused(b -> b.layers(2), "layers = 2: must be 3 to 64"),
                 refused(b -> b.layers(65), "layers = 65: must be 3 to 64"),
                 refused(b -> b.layers(-1), "layers = -1: must be 3 to 64"),
@@ -96,6 +98,16 @@ class TollgateConfigTest {
             }
             assertEquals(isMonotonic, gate.totals(2 * day).stats().admitted() == 1);
         }
+    }
+
+    @Test
+    void a_filter_is_sized_by_the_settings() {
+        FilterSize size = TollgateConfig.builder().layers(8).build().sizeOfFilter(8_000);
+        assertEquals(9, size.layers());
+        assertEquals(8 * size.layerBytes(), size.layerBits());
+        assertEquals(9 * size.layerBytes(), size.bytes());
+        assertTrue(size.layerPids() >= 1_000 && size.layerPids() < size.layerBytes(), size::toString);
+        assertTrue(size.falsePositiveRate() > 0 && size.falsePositiveRate() <= 0.001, size::toString);
     }
 
     @Test

@@ -16,10 +16,10 @@ import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-
 import org.junit.jupiter.api.Test;
 
 /** The engine's behaviour as Java code sees it. */
+@SuppressWarnings("deprecation") // await must go on working
 class TollgateTest {
     private static final long HOUR = 3_600_000;
 
@@ -28,7 +28,8 @@ class TollgateTest {
     }
 
     private static Tollgate limited(double perHour) {
-        return Tollgate.create(TollgateConfig.builder().defaultQuota(perHour, 1.0).build());
+        return Tollgate.create(
+                TollgateConfig.builder().defaultQuota(perHour, 1.0).build());
     }
 
     @Test
@@ -46,7 +47,11 @@ class TollgateTest {
 
     @Test
     void a_windowed_quota_admits_a_windows_worth_in_any_window() {
-        var config = TollgateConfig.builder().windowMs(8_000).defaultQuota(3_600, 1.0).limiter(Limiter.WINDOWED).build();
+        var config = TollgateConfig.builder()
+                .windowMs(8_000)
+                .defaultQuota(3_600, 1.0)
+                .limiter(Limiter.WINDOWED)
+                .build();
         try (Tollgate gate = Tollgate.create(config)) {
             int alice = gate.intern("alice", 0);
             long admitted = 0;
@@ -55,6 +60,39 @@ class TollgateTest {
                 admitted += Decision.isAdmitted(gate.track(alice, pid, pid)) ? 1 : 0;
             }
             assertEquals(8, admitted);
+        }
+    }
+
+    /** Ten keys an hour: after the burst, one comes every six minutes. */
+    @Test
+    void a_wait_is_told_in_milliseconds() {
+        try (Tollgate gate = limited(10)) {
+            int alice = gate.intern("alice", 0);
+            assertEquals(0, gate.waitMs(alice, 9, 0));
+            assertEquals(HOUR / 5, gate.waitMs(alice, 11, 0));
+            assertEquals(2_000 * HOUR, gate.waitMs(alice, 20_009, 0), "more than 32 bits");
+            assertEquals(Integer.MAX_VALUE, Decision.retryAfterMs(gate.await(alice, 20_009, 0)));
+            for (long key = 0; key < 10; key++) {
+                gate.trackFrom(alice, 7, key, 0);
+            }
+            assertEquals(0, gate.waitMsFrom(alice, 8, 0, 0));
+            long waitMs = gate.waitMsFrom(alice, 7, 0, 0);
+            assertTrue(Decision.isThrottled(gate.trackFrom(alice, 7, 10, waitMs / 2)));
+            assertTrue(Decision.isAdmitted(gate.trackFrom(alice, 7, 10, waitMs)));
+            gate.sweep(3 * HOUR);
+            assertEquals(Tollgate.STALE, gate.waitMs(alice, 0, 3 * HOUR));
+            assertEquals(Tollgate.STALE, gate.waitMsFrom(alice, 7, 0, 3 * HOUR));
+        }
+    }
+
+    @Test
+    void a_handle_has_its_name_until_it_is_stale() {
+        try (Tollgate gate = unlimited()) {
+            String name = "zo\u00eb \ud83d\ude00";
+            int handle = gate.intern(name, 0);
+            assertEquals(name, gate.name(handle));
+            gate.sweep(3 * HOUR);
+            assertNull(gate.name(handle));
         }
     }
 
@@ -147,8 +185,11 @@ class TollgateTest {
     void a_wait_behind_others_is_predicted_and_costs_nothing() {
         for (Limiter limiter : Limiter.values()) {
             // The quota allows one each second, and four at once.
-            try (Tollgate gate = Tollgate.create(TollgateConfig.builder().windowMs(4_000).limiter(limiter)
-                    .defaultQuota(3_600, 1.0).build())) {
+            try (Tollgate gate = Tollgate.create(TollgateConfig.builder()
+                    .windowMs(4_000)
+                    .limiter(limiter)
+                    .defaultQuota(3_600, 1.0)
+                    .build())) {
                 int alice = gate.intern("alice", 0);
                 assertTrue(Decision.isNew(gate.await(alice, 3, 0)));
                 for (long pid = 0; pid < 4; pid++) {
@@ -187,7 +228,8 @@ class TollgateTest {
             assertTrue(Decision.isNew(gate.awaitFrom(alice, 8, 0, 0)));
             assertTrue(Decision.isAdmitted(gate.trackFrom(alice, 8, 10, 0)));
             List<SourceCount> sources = gate.sources(alice, 0);
-            assertEquals(List.of(-7L, 8L), sources.stream().map(SourceCount::source).toList());
+            assertEquals(
+                    List.of(-7L, 8L), sources.stream().map(SourceCount::source).toList());
             assertEquals(10, sources.get(0).newPids(), 1e-6);
 
             gate.sweep(3 * HOUR);
@@ -199,7 +241,8 @@ class TollgateTest {
 
     @Test
     void principals_beyond_the_maximum_share_one_quota() {
-        try (Tollgate gate = Tollgate.create(TollgateConfig.builder().maxPrincipals(2).defaultQuota(1, 1.0).build())) {
+        try (Tollgate gate = Tollgate.create(
+                TollgateConfig.builder().maxPrincipals(2).defaultQuota(1, 1.0).build())) {
             gate.intern("alice", 0);
             gate.intern("bob", 0);
             int carol = gate.intern("carol", 0);
@@ -299,7 +342,8 @@ class TollgateTest {
 
     @Test
     void the_wait_is_at_least_1_ms_and_at_most_the_maximum() {
-        try (Tollgate gate = Tollgate.create(TollgateConfig.builder().defaultQuota(1, 0.0).maxThrottleMs(250).build())) {
+        try (Tollgate gate = Tollgate.create(
+                TollgateConfig.builder().defaultQuota(1, 0.0).maxThrottleMs(250).build())) {
             int alice = gate.intern("alice", 0);
             gate.track(alice, 0, 0);
             for (long pid = 1; pid <= 1_000; pid++) {
@@ -326,7 +370,8 @@ class TollgateTest {
     void names_are_any_strings() {
         try (Tollgate gate = unlimited()) {
             String[] names = {"", "User:alice", "käthe", "\u0000nul", "\uD83D\uDE80", "a".repeat(10_000)};
-            int[] handles = Arrays.stream(names).mapToInt(name -> gate.intern(name, 0)).toArray();
+            int[] handles =
+                    Arrays.stream(names).mapToInt(name -> gate.intern(name, 0)).toArray();
             assertEquals(names.length, Arrays.stream(handles).distinct().count());
             for (int i = 0; i < names.length; i++) {
                 assertEquals(handles[i], gate.intern(names[i], 0));
@@ -355,14 +400,38 @@ class TollgateTest {
         int alice = gate.intern("alice", 0);
         gate.close();
         gate.close();
-        List<Runnable> calls = List.of(() -> gate.intern("alice", 0), () -> gate.track(alice, 1, 0),
-                () -> gate.touch(alice, 1, 0), () -> gate.remember(alice, 1, 0), () -> gate.contains(alice, 1, 0),
-                () -> gate.isLive(alice), () -> gate.setQuota("alice", 1, 1, 0), () -> gate.setUnlimited("alice", 0),
-                () -> gate.clearQuota("alice", 0), () -> gate.setDefaultQuota(1, 1, 0), () -> gate.clearDefaultQuota(0),
-                () -> gate.sweep(0), () -> gate.stats(alice, 0), () -> gate.totals(0), gate::principals,
-                () -> gate.trackFrom(alice, 1, 2, 0), () -> gate.awaitFrom(alice, 1, 0, 0), () -> gate.sources(alice, 0));
+        List<Runnable> calls = List.of(
+                () -> gate.intern("alice", 0),
+                () -> gate.track(alice, 1, 0),
+                () -> gate.touch(alice, 1, 0),
+                () -> gate.remember(alice, 1, 0),
+                () -> gate.contains(alice, 1, 0),
+                () -> gate.isLive(alice),
+                () -> gate.setQuota("alice", 1, 1, 0),
+                () -> gate.setUnlimited("alice", 0),
+                () -> gate.clearQuota("alice", 0),
+                () -> gate.setDefaultQuota(1, 1, 0),
+                () -> gate.clearDefaultQuota(0),
+                () -> gate.sweep(0),
+                () -> gate.stats(alice, 0),
+                () -> gate.totals(0),
+                gate::principals,
+                () -> gate.trackFrom(alice, 1, 2, 0),
+                () -> gate.awaitFrom(alice, 1, 0, 0),
+                () -> gate.sources(alice, 0),
+                () -> gate.waitMs(alice, 0, 0),
+                () -> gate.waitMsFrom(alice, 1, 0, 0),
+                () -> gate.keyOf("a"),
+                () -> gate.name(alice),
+                () -> gate.snapshot(0),
+                () -> gate.setKeyLimit("alice", 1, 0),
+                () -> gate.clearKeyLimit("alice", 0),
+                () -> gate.setDefaultKeyLimit(1, 0),
+                () -> gate.keyLimit(alice));
         for (Runnable call : calls) {
-            assertEquals("this Tollgate is closed", assertThrows(IllegalStateException.class, call::run).getMessage());
+            assertEquals(
+                    "this Tollgate is closed",
+                    assertThrows(IllegalStateException.class, call::run).getMessage());
         }
     }
 
@@ -372,20 +441,32 @@ class TollgateTest {
             assertEquals(0, loaded.totals(0).principals());
             assertEquals(Decision.FAULT, Decision.kind(NativeEngine.track(0, 1, 2, 3)));
             assertEquals(Decision.FAULT, Decision.kind(NativeEngine.trackFrom(0, 1, 2, 3, 4)));
-            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.awaitFrom(0, 1, 2, 3, 4)));
+            assertEquals(NativeEngine.FAULT, NativeEngine.waitMsFrom(0, 1, 2, 3, 4));
             assertEquals(Decision.FAULT, Decision.kind(NativeEngine.touch(0, 1, 2, 3)));
             assertEquals(Decision.FAULT, Decision.kind(NativeEngine.remember(0, 1, 2, 3)));
             assertFalse(NativeEngine.contains(0, 1, 2, 3));
             assertFalse(NativeEngine.isLive(0, 1));
             NativeEngine.free(0);
-            List<Runnable> others = List.of(() -> NativeEngine.intern(0, "x", 0), () -> NativeEngine.setQuota(0, "x", 1, 1, 0),
-                    () -> NativeEngine.setUnlimited(0, "x", 0), () -> NativeEngine.clearQuota(0, "x", 0),
-                    () -> NativeEngine.setDefaultQuota(0, 1, 1, 0), () -> NativeEngine.clearDefaultQuota(0, 0),
-                    () -> NativeEngine.sweep(0, 0), () -> NativeEngine.stats(0, 1, 0, new long[8], new double[5]),
-                    () -> NativeEngine.totals(0, 0, new long[12], new double[5]), () -> NativeEngine.principals(0),
-                    () -> NativeEngine.sources(0, 1, 0, new long[64], new double[64]));
+            List<Runnable> others = List.of(
+                    () -> NativeEngine.intern(0, "x", 0),
+                    () -> NativeEngine.setQuota(0, "x", 1, 1, 0),
+                    () -> NativeEngine.setUnlimited(0, "x", 0),
+                    () -> NativeEngine.clearQuota(0, "x", 0),
+                    () -> NativeEngine.setDefaultQuota(0, 1, 1, 0),
+                    () -> NativeEngine.clearDefaultQuota(0, 0),
+                    () -> NativeEngine.sweep(0, 0),
+                    () -> NativeEngine.stats(0, 1, 0, new long[8], new double[5]),
+                    () -> NativeEngine.totals(0, 0, new long[12], new double[5]),
+                    () -> NativeEngine.principals(0),
+                    () -> NativeEngine.sources(0, 1, 0, new long[64], new double[64]),
+                    () -> NativeEngine.create(0),
+                    () -> NativeEngine.keyOf(0, new byte[1]),
+                    () -> NativeEngine.snapshot(0, 0),
+                    () -> NativeEngine.keyLimit(0, 1));
             for (Runnable call : others) {
-                assertEquals("a native object's handle is 0", assertThrows(TollgateNativeException.class, call::run).getMessage());
+                assertEquals(
+                        "a native object's handle is 0",
+                        assertThrows(TollgateNativeException.class, call::run).getMessage());
             }
         }
     }

@@ -114,14 +114,18 @@ final class ProducerIdQuota {
      *     milliseconds
      */
     int timeToTokenMs(String user, Client client, int ahead, long nowMs) {
-        return Decision.retryAfterMs(ask(user, nowMs, handle -> {
-            if (handle == Tollgate.OVERFLOW) {
-                return Decision.NEW;
-            }
-            return sharedBySource
-                    ? engine.awaitFrom(handle, source(client), ahead, nowMs)
-                    : engine.await(handle, ahead, nowMs);
-        }));
+        long waitMs = waitMs(users.handle(user, nowMs), source(client), ahead, nowMs);
+        if (waitMs == Tollgate.STALE) {
+            waitMs = waitMs(users.intern(user, nowMs), source(client), ahead, nowMs);
+        }
+        return (int) Math.max(0, Math.min(waitMs, Integer.MAX_VALUE));
+    }
+
+    private long waitMs(int handle, long source, int ahead, long nowMs) {
+        if (handle == Tollgate.OVERFLOW) {
+            return 0;
+        }
+        return sharedBySource ? engine.waitMsFrom(handle, source, ahead, nowMs) : engine.waitMs(handle, ahead, nowMs);
     }
 
     /** How many new producer IDs the user's busiest source could bring now, up to {@code most}. Charges nothing. */
@@ -130,11 +134,7 @@ final class ProducerIdQuota {
         List<SourceCount> sources = engine.sources(handle, nowMs);
         long busiest = sources == null || sources.isEmpty() ? 0 : sources.get(0).source();
         int ahead = 0;
-        while (ahead < most
-                && Decision.isNew(
-                        sharedBySource
-                                ? engine.awaitFrom(handle, busiest, ahead, nowMs)
-                                : engine.await(handle, ahead, nowMs))) {
+        while (ahead < most && waitMs(handle, busiest, ahead, nowMs) == 0) {
             ahead++;
         }
         return ahead;

@@ -1,0 +1,38 @@
+package io.tollgate;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/** Turns a string into bytes, so that no two strings have the same. Not API. */
+final class KeyBytes {
+    /** No UTF-8 has this byte. */
+    private static final byte NOT_UTF8 = (byte) 0xff;
+
+    private KeyBytes() {}
+
+    /**
+     * Returns UTF-8 where possible. Java would encode each unpaired surrogate as a question mark, and
+     * a stranger could then pass any number of strings as one key.
+     */
+    static byte[] of(String text) {
+        if (!hasUnpairedSurrogate(text)) {
+            return text.getBytes(StandardCharsets.UTF_8);
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(1 + Character.BYTES * text.length());
+        bytes.put(NOT_UTF8);
+        bytes.asCharBuffer().put(text);
+        return bytes.array();
+    }
+
+    private static boolean hasUnpairedSurrogate(String text) {
+        int at = 0;
+        while (at < text.length()) {
+            int codePoint = text.codePointAt(at);
+            if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+                return true;
+            }
+            at += Character.charCount(codePoint);
+        }
+        return false;
+    }
+}

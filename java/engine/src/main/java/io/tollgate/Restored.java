@@ -1,0 +1,14 @@
+package io.tollgate;
+
+/**
+ * A restored engine, and what the restore kept.
+ *
+ * @param engine the new engine, which the caller closes
+ * @param principals principals that were restored
+ * @param layers layers that were restored
+ * @param principalsLeftOut principals that were left out, because of {@code maxPrincipals} or for
+ *     lack of memory
+ * @param layersLeftOut layers that were left out, because they have expired under the new window or
+ *     for lack of memory
+ */
+public record Restored(Tollgate engine, long principals, long layers, long principalsLeftOut, long layersLeftOut) {}

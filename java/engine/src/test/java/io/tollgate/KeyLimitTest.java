@@ -1,0 +1,74 @@
+package io.tollgate;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** The limit on active keys, and strings as keys. */
+class KeyLimitTest {
+    private static final long HOUR = 3_600_000;
+
+    private static int track(Tollgate gate, String key, long nowMs) {
+        return Decision.kind(gate.track(gate.intern("alice", nowMs), gate.keyOf(key), nowMs));
+    }
+
+    @Test
+    void a_new_key_waits_until_an_old_one_is_forgotten() {
+        try (Tollgate gate =
+                Tollgate.create(TollgateConfig.builder().defaultKeyLimit(1).build())) {
+            assertEquals(Decision.ADMITTED, track(gate, "a", 0));
+            assertEquals(Decision.THROTTLED, track(gate, "b", 0));
+            long waitMs = gate.waitMs(gate.intern("alice", 0), 0, 0);
+            assertEquals(Decision.THROTTLED, track(gate, "b", waitMs - 1));
+            assertEquals(Decision.ADMITTED, track(gate, "b", waitMs));
+        }
+    }
+
+    @Test
+    void limits_change_while_the_engine_runs() {
+        try (Tollgate gate = Tollgate.create(TollgateConfig.builder().build())) {
+            int alice = gate.intern("alice", 0);
+            assertEquals(Tollgate.NO_KEY_LIMIT, gate.keyLimit(alice));
+            gate.setDefaultKeyLimit(0, 0);
+            assertEquals(Decision.THROTTLED, track(gate, "a", 0));
+            gate.setKeyLimit("alice", 1, 0);
+            assertEquals(1, gate.keyLimit(alice));
+            assertEquals(Decision.ADMITTED, track(gate, "a", 0));
+            assertEquals(Decision.THROTTLED, track(gate, "b", 0));
+            gate.setKeyLimit("alice", Tollgate.NO_KEY_LIMIT, 0);
+            assertEquals(Decision.ADMITTED, track(gate, "b", 0));
+            gate.clearKeyLimit("alice", 0);
+            assertEquals(0, gate.keyLimit(alice));
+            assertEquals(Decision.KNOWN, track(gate, "b", 0));
+            assertThrows(IllegalArgumentException.class, () -> gate.setKeyLimit("alice", -1, 0));
+            assertThrows(IllegalArgumentException.class, () -> gate.setDefaultKeyLimit(Long.MIN_VALUE, 0));
+            gate.sweep(3 * HOUR);
+            assertEquals(Tollgate.STALE, gate.keyLimit(alice));
+        }
+    }
+
+    @Test
+    void a_string_has_the_key_of_its_utf8_under_the_engines_secret() {
+        try (Tollgate gate = Tollgate.create(TollgateConfig.builder().build());
+                Tollgate other = Tollgate.create(TollgateConfig.builder().build())) {
+            for (String text : List.of("", "a\0b", "zo\u00eb \ud83d\ude00", "long".repeat(10_000))) {
+                assertEquals(gate.keyOf(text.getBytes(StandardCharsets.UTF_8)), gate.keyOf(text));
+                assertNotEquals(other.keyOf(text), gate.keyOf(text));
+            }
+            assertThrows(NullPointerException.class, () -> gate.keyOf((byte[]) null));
+        }
+    }
+
+    @Test
+    void strings_with_unpaired_surrogates_do_not_collide() {
+        List<String> texts = List.of("a?", "a\ud800", "a\ud801", "a\udc00", "??", "\udc00\ud800", "\ud800\udc00");
+        try (Tollgate gate = Tollgate.create(TollgateConfig.builder().build())) {
+            assertEquals(
+                    texts.size(), texts.stream().map(gate::keyOf).distinct().count());
+        }
+    }
+}
