@@ -34,7 +34,7 @@ $(C_PROGRAMS): $(LIBRARY)
 
 $(OUT)/login: cpp/login.cpp
 $(OUT)/restart-cpp: cpp/restart.cpp
-$(OUT)/gateway: cpp/gateway.cpp cpp/gateway_options.hpp cpp/worker.hpp cpp/siphash.hpp cpp/socket.hpp
+$(OUT)/gateway: cpp/gateway.cpp cpp/gateway_options.hpp cpp/worker.hpp cpp/socket.hpp
 $(OUT)/load: cpp/load.cpp cpp/socket.hpp
 
 $(CXX_PROGRAMS): $(LIBRARY) ../include/tollgate.hpp

@@ -146,15 +146,6 @@ void format_time(uint64_t time_ms, char text[TIME_TEXT]) {
     snprintf(text + length, TIME_TEXT - length, ".%03uZ", (unsigned)(time_ms % 1000));
 }
 
-/* FNV-1a, without a secret. The site makes the IDs, so no stranger can choose two that collide. */
-static uint64_t hash(struct text text) {
-    uint64_t hash = 0xcbf29ce484222325;
-    while (text.at != text.end) {
-        hash = (hash ^ (unsigned char)*text.at++) * 0x100000001b3;
-    }
-    return hash;
-}
-
 static struct text next_field(struct text *line) {
     while (take(line, " \t")) {
     }
@@ -186,7 +177,7 @@ const char *parse_login(char *line, size_t length, struct login *login) {
     login->user = user.at;
     login->user_length = (size_t)(user.end - user.at);
     login->ip = ip.at;
-    login->has_device = device.at != device.end;
-    login->device = hash(device);
+    login->device = device.at;
+    login->device_length = (size_t)(device.end - device.at);
     return NULL;
 }

@@ -12,8 +12,8 @@ struct login {
     size_t user_length;
     const char *ip;   /* in the line, terminated */
     uint64_t address; /* its key; see key_of_ip */
-    bool has_device;
-    uint64_t device; /* a hash of its id */
+    const char *device;   /* in the line, not terminated */
+    size_t device_length; /* 0 without a device */
 };
 
 /* Parses a line of `length` bytes. There must be room for a terminator after them. Returns NULL, or

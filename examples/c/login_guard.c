@@ -149,9 +149,10 @@ static enum next next_line(struct reader *reader, char **line, size_t *length) {
 }
 
 static uint64_t decide(const tollgate_engine *gate, uint32_t user, const struct login *login) {
-    if (login->has_device) {
+    if (login->device_length > 0) {
+        const uint64_t device = tollgate_key_of(gate, login->device, login->device_length);
         /* A password guesser brings many devices. Its address must leave tokens to the user. */
-        return tollgate_track_from(gate, user, login->address, login->device, login->time_ms);
+        return tollgate_track_from(gate, user, login->address, device, login->time_ms);
     }
     return tollgate_track(gate, user, login->address, login->time_ms);
 }

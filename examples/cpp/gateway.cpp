@@ -19,7 +19,6 @@
 #include <ctime>
 #include <limits>
 #include <memory>
-#include <random>
 #include <string>
 #include <thread>
 #include <tollgate.hpp>
@@ -94,10 +93,10 @@ int run(const Options& options) {
         sigaddset(&signals, signal);
     }
     pthread_sigmask(SIG_BLOCK, &signals, nullptr); // the threads inherit it
-    std::random_device random;
-    const auto word = [&] { return std::uint64_t{random()} << 32 | random(); };
-    Gateway gateway{tollgate::Engine(tollgate::Config().window(options.window).default_quota(options.quota)),
-                    SipKey{word(), word()}, options, Socket::listen_on(options.port), Socket(eventfd(0, EFD_CLOEXEC))};
+    tollgate::Config config;
+    config.window(options.window).monotonic_clock(true);
+    config.default_quota(options.quota);
+    Gateway gateway{tollgate::Engine(config), options, Socket::listen_on(options.port), Socket(eventfd(0, EFD_CLOEXEC))};
     for (const auto& [tenant, per_hour] : options.quotas) {
         gateway.engine.set_quota(tenant, {per_hour, options.quota.burst}, Clock::now());
     }

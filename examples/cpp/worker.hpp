@@ -3,7 +3,6 @@
 #define WORKER_HPP
 
 #include "gateway_options.hpp"
-#include "siphash.hpp"
 #include "socket.hpp"
 
 #include <array>
@@ -27,7 +26,6 @@ inline constexpr std::size_t most_unsent = 64 << 10;
 /// What all threads share.
 struct Gateway {
     const tollgate::Engine engine;
-    const SipKey session_key;
     const Options options;
     const Socket listener;
     const Socket stop; // an eventfd: once written it stays readable, so all threads see it
@@ -181,7 +179,7 @@ private:
             return;
         }
         const auto tenant = line.substr(hello.size(), space - hello.size());
-        const auto session = siphash(gateway_.session_key, line.substr(space + 1));
+        const auto session = gateway_.engine.key_of(line.substr(space + 1));
         const auto now = Clock::now();
         if (tenant != connection.tenant && !intern(connection, tenant, now)) {
             malformed.add(1);
