@@ -3,7 +3,7 @@
 //
 //   HELLO tenant session\n   ->   OK\n          new, within the tenant's quota
 //                                 KNOWN\n       seen within the window
-//                                 WAIT ms\n     new, over the quota: try again after this time
+//                                 WAIT ms\n     new, over the quota or limit: try again after this time
 //                                 ERR why\n     malformed; a too long line ends the connection
 //
 // A client may send lines without waiting for the answers, which come in order. All threads share
@@ -95,7 +95,7 @@ int run(const Options& options) {
     pthread_sigmask(SIG_BLOCK, &signals, nullptr); // the threads inherit it
     tollgate::Config config;
     config.window(options.window).monotonic_clock(true);
-    config.default_quota(options.quota);
+    config.default_quota(options.quota).default_key_limit(options.sessions);
     Gateway gateway{tollgate::Engine(config), options, Socket::listen_on(options.port), Socket(eventfd(0, EFD_CLOEXEC))};
     for (const auto& [tenant, per_hour] : options.quotas) {
         gateway.engine.set_quota(tenant, {per_hour, options.quota.burst}, Clock::now());

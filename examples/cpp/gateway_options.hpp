@@ -26,9 +26,11 @@ inline constexpr char help[] =
     "  --rate N              new sessions per hour and tenant (default: 3600)\n"
     "  --burst SHARE         share of a window's quota that may come at once, 0 to 1 (default: 1)\n"
     "  --quota TENANT=RATE   another rate for this tenant; may be repeated\n"
+    "  --sessions N          most sessions of a tenant at a time (default: no limit)\n"
     "  --window SECONDS      how long a session is remembered (default: 3600)\n"
     "  --connections N       most connections at the same time (default: 1000)\n"
     "  --idle SECONDS        close a connection that sends nothing for so long (default: 60)\n"
+    "  --one-tenant          refuse a second tenant on a connection, for a balancer that routes by the first\n"
     "  --help                show this text\n"
     "\n"
     "SIGUSR1 prints the counts of each tenant. SIGINT and SIGTERM print them and end the program.\n";
@@ -38,9 +40,11 @@ struct Options {
     unsigned threads = std::max(1U, std::thread::hardware_concurrency());
     tollgate::Quota quota{3600, 1};
     std::vector<std::pair<std::string, double>> quotas;
+    std::uint64_t sessions = tollgate::no_key_limit;
     std::chrono::seconds window = std::chrono::hours(1);
     std::chrono::seconds idle = std::chrono::minutes(1);
     std::size_t connections = 1000;
+    bool one_tenant = false;
 };
 
 [[noreturn]] inline void refuse(const std::string& what) {
@@ -65,6 +69,7 @@ inline Options parse(int count, char** arguments) {
         {"rate", required_argument, nullptr, 'r'},   {"burst", required_argument, nullptr, 'b'},
         {"quota", required_argument, nullptr, 'q'},  {"connections", required_argument, nullptr, 'c'},
         {"window", required_argument, nullptr, 'w'}, {"idle", required_argument, nullptr, 'i'},
+        {"one-tenant", no_argument, nullptr, 'o'},   {"sessions", required_argument, nullptr, 's'},
         {"help", no_argument, nullptr, 'h'},         {nullptr, 0, nullptr, 0},
     };
     Options options;
@@ -79,6 +84,8 @@ inline Options parse(int count, char** arguments) {
         case 'w': options.window = std::chrono::seconds(static_cast<long>(value(1, 1e9))); break;
         case 'c': options.connections = static_cast<std::size_t>(value(1, 1e6)); break;
         case 'i': options.idle = std::chrono::seconds(static_cast<long>(value(1, 1e9))); break;
+        case 's': options.sessions = static_cast<std::uint64_t>(value(0, 1e12)); break;
+        case 'o': options.one_tenant = true; break;
         case 'q': {
             const std::string text = optarg;
             const auto equals = text.rfind('=');

@@ -38,6 +38,7 @@ struct Connection {
     std::string in, out;
     bool is_ending = false;      // is closed once `out` is sent
     std::uint32_t awaited = 0;   // the epoll events that it waits for
+    std::string first_tenant;    // a balancer in front has chosen this gateway for it
     std::string tenant;          // the last tenant; its handle saves a lookup for each line
     tollgate::Principal principal;
 };
@@ -179,6 +180,14 @@ private:
             return;
         }
         const auto tenant = line.substr(hello.size(), space - hello.size());
+        if (connection.first_tenant.empty()) {
+            connection.first_tenant = tenant;
+        }
+        if (gateway_.options.one_tenant && tenant != connection.first_tenant) {
+            malformed.add(1);
+            connection.out += "ERR one tenant for each connection\n";
+            return;
+        }
         const auto session = gateway_.engine.key_of(line.substr(space + 1));
         const auto now = Clock::now();
         if (tenant != connection.tenant && !intern(connection, tenant, now)) {

@@ -8,10 +8,10 @@ use std::process::{ChildStdout, Command, Output};
 use std::time::Duration;
 
 /// A gateway on a free port, and its output.
-struct Gateway {
+pub struct Gateway {
     running: Running,
     lines: BufReader<ChildStdout>,
-    port: u16,
+    pub port: u16,
 }
 
 /// What the gateway or the load counted for a tenant.
@@ -23,7 +23,7 @@ struct Counts {
 }
 
 impl Gateway {
-    fn start(arguments: &[&str]) -> Self {
+    pub fn start(arguments: &[&str]) -> Self {
         let mut running = Running::start(Command::new(program("gateway")).args(arguments));
         let mut lines = BufReader::new(running.0.stdout.take().expect("piped"));
         let mut first = String::new();
@@ -37,19 +37,18 @@ impl Gateway {
     }
 
     fn connect(&self) -> TcpStream {
-        let stream = TcpStream::connect(("127.0.0.1", self.port)).expect("it listens");
-        stream.set_read_timeout(Some(Duration::from_secs(20))).expect("a timeout");
-        stream
+        connect(self.port)
     }
 
-    /// All answers to `lines`, until the gateway closes.
     fn answers(&self, lines: &[u8]) -> String {
-        let mut stream = self.connect();
-        stream.write_all(lines).expect("it reads");
-        stream.shutdown(Shutdown::Write).expect("an end");
-        let mut answers = String::new();
-        stream.read_to_string(&mut answers).expect("it closes");
-        answers
+        answers(self.port, lines)
+    }
+
+    /// The tenants that it knows.
+    pub fn tenants(&mut self) -> Vec<String> {
+        self.answers(b"HELLO first x\n"); // a gateway without a call prints no line for tracks
+        self.running.signal("USR1");
+        self.read_stats().0.into_keys().filter(|tenant| tenant != "first").collect()
     }
 
     /// Reads a table of stats: the counts of each tenant, then "N calls, N malformed, N faults, N
@@ -73,7 +72,7 @@ impl Gateway {
     }
 
     /// Sends SIGTERM. The gateway must exit with 0, and its port must be free.
-    fn stop(mut self) {
+    pub fn stop(mut self) {
         self.running.signal("TERM");
         let status = self.running.0.wait().expect("it ends");
         let mut said = String::new();
@@ -81,6 +80,22 @@ impl Gateway {
         assert_eq!((status.code(), said.as_str()), (Some(0), ""));
         assert!(TcpStream::connect(("127.0.0.1", self.port)).is_err(), "something listens still");
     }
+}
+
+fn connect(port: u16) -> TcpStream {
+    let stream = TcpStream::connect(("127.0.0.1", port)).expect("it listens");
+    stream.set_read_timeout(Some(Duration::from_secs(20))).expect("a timeout");
+    stream
+}
+
+/// All answers to `lines`, until the other side closes.
+pub fn answers(port: u16, lines: &[u8]) -> String {
+    let mut stream = connect(port);
+    stream.write_all(lines).expect("it reads");
+    stream.shutdown(Shutdown::Write).expect("an end");
+    let mut answers = String::new();
+    stream.read_to_string(&mut answers).expect("it closes");
+    answers
 }
 
 fn load(gateway: &Gateway, arguments: &[&str]) -> Output {
