@@ -4,5 +4,7 @@
 mod balancer;
 mod docs;
 mod gateway;
+mod limit_series;
 mod login_guard;
 mod program;
+mod text_format;

@@ -13,15 +13,21 @@ pub fn scratch(name: &str) -> PathBuf {
     Path::new(env!("CARGO_TARGET_TMPDIR")).join(name)
 }
 
-/// Builds the program with the library as it is now.
-pub fn program(name: &str) -> PathBuf {
-    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-    let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+/// Builds the library as it is now. Returns its target directory.
+pub fn library() -> PathBuf {
     let target = scratch("c-abi");
     run(Command::new(env!("CARGO"))
         .current_dir(root())
         .args(["build", "--quiet", "--locked", "-p", "tollgate", "--lib", "--target-dir"])
         .arg(&target));
+    target
+}
+
+/// Builds a program in C or C++.
+pub fn program(name: &str) -> PathBuf {
+    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+    let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+    let target = library();
     let programs = scratch("examples-c");
     let program = programs.join(name);
     run(Command::new("make")
