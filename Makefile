@@ -16,10 +16,10 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 # one by one at the end.
 TEST_COMPUTES := test-rust lint docs
 TEST_WAITS := test-java test-c test-loom
-TEST_ALONE := test-compat
+TEST_ALONE := test-compat test-library
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
-ALL_ALONE := test-compat test-cost test-start-cost test-heap-cost test-cluster test-clients test-frameworks test-platforms test-flood test-release
+ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
 # All targets are commands, except the two files that are built.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
@@ -156,6 +156,10 @@ loom-weakened:
 
 test-c: lib
 	scripts/test-c
+
+# The programs of docs/library.md, from an installed copy outside the checkout.
+test-library: java lib
+	tests/install/library-page
 
 test-c-all: lib
 	scripts/test-c all

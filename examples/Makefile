@@ -12,14 +12,15 @@ CXXFLAGS ?= -O2
 # Links a program again when the library was rebuilt.
 LIBRARY := $(filter %.a,$(TOLLGATE_LIBS))
 
-C_PROGRAMS := $(addprefix $(OUT)/,readme sources restart sizing rates login_guard producer_ids)
+C_PROGRAMS := $(addprefix $(OUT)/,readme series sources restart sizing rates login_guard producer_ids)
 
-CXX_PROGRAMS := $(addprefix $(OUT)/,login restart-cpp gateway load)
+CXX_PROGRAMS := $(addprefix $(OUT)/,login series-cpp restart-cpp gateway load)
 
 .PHONY: all
 all: $(C_PROGRAMS) $(CXX_PROGRAMS)
 
 $(OUT)/readme: c/readme.c
+$(OUT)/series: c/series.c
 $(OUT)/sources: c/sources.c
 $(OUT)/restart: c/restart.c
 $(OUT)/sizing: c/sizing.c
@@ -33,6 +34,7 @@ $(C_PROGRAMS): $(LIBRARY)
 	$(CC) -std=c11 $(WARNINGS) $(CFLAGS) $(TOLLGATE_CFLAGS) -o $@ $(filter %.c,$^) $(LIBS) $(TOLLGATE_LIBS)
 
 $(OUT)/login: cpp/login.cpp
+$(OUT)/series-cpp: cpp/series.cpp
 $(OUT)/restart-cpp: cpp/restart.cpp
 $(OUT)/gateway: cpp/gateway.cpp cpp/gateway_options.hpp cpp/worker.hpp cpp/socket.hpp
 $(OUT)/load: cpp/load.cpp cpp/socket.hpp

@@ -23,7 +23,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lint lint-benches lint-clients lint-scripts docs, test-rust test-rust-long, test-c-all, loom, tsan, test-java, test-java-all KAFKA=generations, test-demo, test-compat]
+        part: [lint lint-benches lint-clients lint-scripts docs, test-rust test-rust-long, test-c-all, loom, tsan, test-java, test-java-all KAFKA=generations, test-demo, test-compat test-library]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5

@@ -16,7 +16,7 @@ fn blocks(page: &str, language: &str) -> Vec<String> {
     doc.split(&fence).skip(1).map(|rest| rest.split("\n```").next().expect("a fence").to_owned()).collect()
 }
 
-fn read(path: &str) -> String {
+pub fn read(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap_or_else(|e| panic!("{path}: {e}"))
 }
 
@@ -47,12 +47,15 @@ fn programs_are_the_compiled_ones() {
 }
 
 #[test]
-fn the_java_program_is_the_compiled_one() {
-    let test = read("java/engine/src/test/java/io/tollgate/JavaPageTest.java");
-    let marked = test.split("// page-start\n").nth(1).unwrap().split("// page-end").next().unwrap();
-    let shown: Vec<&str> =
-        marked.trim_end().lines().map(|line| line.strip_prefix("        ").unwrap_or(line)).collect();
-    assert_eq!(blocks("docs/library.md", "java"), [shown.join("\n")]);
+fn the_library_page_shows_its_programs_as_they_are() {
+    for (language, file) in [
+        ("rust,no_run", "examples/rust/series.rs"),
+        ("c", "examples/c/series.c"),
+        ("cpp", "examples/cpp/series.cpp"),
+        ("java", "examples/java/Series.java"),
+    ] {
+        assert_eq!(blocks("docs/library.md", language), [read(file).trim_end()], "{file}");
+    }
 }
 
 #[test]

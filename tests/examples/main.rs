@@ -2,6 +2,7 @@
 //! `producer_ids` needs a broker: java/it runs it.
 
 mod balancer;
+mod calls;
 mod docs;
 mod gateway;
 mod limit_series;

@@ -1,0 +1,42 @@
+/* Lets each tenant have 1,000 active series, also across restarts. Reads lines of `tenant series`. */
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <tollgate.h>
+
+static uint64_t now_ms(void) {
+    return (uint64_t)time(NULL) * 1000;
+}
+
+int main(void) {
+    const char *file = "series.tollgate";
+    char error[256] = "", name[256], series[4096];
+    tollgate_engine *engine = NULL;
+    tollgate_config *config = tollgate_config_new();
+    tollgate_config_set_default_key_limit(config, 1000);
+    if (tollgate_engine_restore_file(config, file, strlen(file), now_ms(), &engine, NULL, error, sizeof error)) {
+        fprintf(stderr, "starting empty: %s\n", error);
+        tollgate_engine_new(config, &engine, NULL, 0);
+    }
+    tollgate_config_free(config);
+    int passed = 0, refused = 0;
+    while (scanf("%255s %4095[^\n]", name, series) == 2) {
+        uint32_t tenant = TOLLGATE_PRINCIPAL_OVERFLOW; /* stays if the name is not UTF-8 */
+        tollgate_intern(engine, name, strlen(name), now_ms(), &tenant);
+        uint64_t key = tollgate_key_of(engine, series, strlen(series));
+        if (tollgate_decision_kind(tollgate_track(engine, tenant, key, now_ms())) == TOLLGATE_KIND_THROTTLED) {
+            refused++;
+        } else {
+            passed++;
+        }
+    }
+    printf("%d passed, %d refused\n", passed, refused);
+    tollgate_snapshot *snapshot = tollgate_snapshot_new(engine, now_ms());
+    tollgate_status status = tollgate_snapshot_write(snapshot, file, strlen(file), error, sizeof error);
+    if (status != TOLLGATE_STATUS_OK) {
+        fprintf(stderr, "%s\n", error);
+    }
+    tollgate_snapshot_free(snapshot);
+    tollgate_engine_free(engine);
+    return status != TOLLGATE_STATUS_OK;
+}

@@ -1,0 +1,44 @@
+import io.tollgate.Decision;
+import io.tollgate.Tollgate;
+import io.tollgate.TollgateConfig;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Scanner;
+
+/** Lets each tenant have 1,000 active series, also across restarts. Reads lines of `tenant series`. */
+public class Series {
+    static Tollgate open(Path file) {
+        TollgateConfig config = TollgateConfig.builder().defaultKeyLimit(1_000).build();
+        try {
+            return Tollgate.restoreFile(config, file, nowMs()).engine();
+        } catch (IOException e) {
+            System.err.println("starting empty: " + e.getMessage());
+            return Tollgate.create(config);
+        }
+    }
+
+    static long nowMs() {
+        return System.currentTimeMillis();
+    }
+
+    public static void main(String[] arguments) throws IOException {
+        Path file = Path.of("series.tollgate");
+        try (Tollgate engine = open(file)) {
+            int passed = 0;
+            int refused = 0;
+            Scanner input = new Scanner(System.in, StandardCharsets.UTF_8);
+            while (input.hasNext()) {
+                int tenant = engine.intern(input.next(), nowMs());
+                long key = engine.keyOf(input.nextLine().strip());
+                if (Decision.isThrottled(engine.track(tenant, key, nowMs()))) {
+                    refused++;
+                } else {
+                    passed++;
+                }
+            }
+            System.out.println(passed + " passed, " + refused + " refused");
+            engine.writeSnapshot(file, nowMs());
+        }
+    }
+}

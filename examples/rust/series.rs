@@ -1,0 +1,39 @@
+//! Lets each tenant have 1,000 active series, also across restarts. Reads lines of `tenant series`.
+
+use std::hash::{BuildHasher, RandomState};
+use std::path::Path;
+use std::time::UNIX_EPOCH;
+use tollgate::{snapshot, Config, Decision, Engine};
+
+type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
+
+fn now_ms() -> u64 {
+    UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64
+}
+
+fn restore(config: &Config, file: &Path) -> Result<Engine> {
+    Ok(Engine::restore(config.clone(), &snapshot::read_file(file)?, now_ms())?.0)
+}
+
+fn main() -> Result<()> {
+    let file = Path::new("series.tollgate");
+    let secret = RandomState::new().hash_one(0);
+    let config = Config::builder().seed(secret).default_key_limit(Some(1_000)).build()?;
+    let engine = restore(&config, file).unwrap_or_else(|error| {
+        eprintln!("starting empty: {error}");
+        Engine::new(config)
+    });
+    let mut passed = 0;
+    let mut refused = 0;
+    for line in std::io::stdin().lines() {
+        let line = line?;
+        let Some((name, series)) = line.split_once(' ') else { continue };
+        let tenant = engine.intern(name, now_ms());
+        match engine.track(tenant, engine.key_of(series.as_bytes()), now_ms()) {
+            Decision::Throttled { .. } => refused += 1,
+            _ => passed += 1,
+        }
+    }
+    println!("{passed} passed, {refused} refused");
+    Ok(snapshot::write_file(file, &engine.snapshot(now_ms()))?)
+}
