@@ -1,216 +1,292 @@
-//! Measures each path through `track` and `contains`, beside its peers in the same run.
+//! Measures each way of a key through the engine, beside its peers.
+//!
+//! The contestants of a comparison take turns on the same keys, so that a noisy moment hits all of
+//! them. A result is the nanoseconds for a key in the median turn. Keys come in requests of 256.
 //!
 //! Every answer is checked, so a benchmark that takes another path than its name says panics.
-//! `make bench` shows the targets.
+//! `cargo bench --bench track -- refused` runs one comparison.
 
 mod common;
 
-use common::{fastbloom, fastbloom_xxh3, group, roomy, shuffled, Gate, PointerChase, Round};
+use common::{fastbloom, fastbloom_xxh3, median, publish, quick, roomy, xxh3, Gate};
 use common::{Random, LAYERS, PERIOD, RATE, STRANGERS};
-use criterion::{criterion_group, criterion_main, BenchmarkId, Criterion};
 use std::hint::black_box;
+use std::time::Instant;
 use tollgate::{Config, Decision, Quota};
 
-/// Hits in the newest and in the oldest of four full layers.
-fn known(c: &mut Criterion) {
-    for per_layer in [1_000u64, 250_000, 4_000_000] {
-        let gate = Gate::full(per_layer);
-        let before = gate.stats();
-        let newest = shuffled(0..per_layer);
-        let oldest = shuffled((LAYERS - 1) * per_layer..LAYERS * per_layer);
+const REQUEST: usize = 256;
+/// Keys of a layer, where only one size is measured.
+const PER_LAYER: u64 = 250_000;
 
-        let mut benches = group(c, "newest");
-        let mut pids = Round::new(&newest);
-        benches.bench_function(BenchmarkId::new("tollgate", per_layer), |b| {
-            b.iter(|| gate.known(black_box(pids.next())));
-        });
-        {
-            let peer = fastbloom(per_layer * LAYERS);
-            benches.bench_function(BenchmarkId::new("fastbloom", per_layer), |b| {
-                b.iter(|| assert!(peer.contains(&black_box(pids.next()))));
-            });
-        }
-        {
-            let peer = fastbloom_xxh3(per_layer * LAYERS);
-            benches.bench_function(BenchmarkId::new("fastbloom_xxh3", per_layer), |b| {
-                b.iter(|| assert!(peer.contains(&black_box(pids.next()))));
-            });
-        }
-        let newest_bytes = gate.stats().bytes / (LAYERS + 1);
-        let mut chase = PointerChase::new(newest_bytes);
-        benches.bench_function(BenchmarkId::new("pointer_chase", per_layer), |b| b.iter(|| chase.step()));
-        benches.finish();
+type Results = Vec<(String, f64)>;
+/// A name, and what handles one request.
+type Contestant<'a, T> = (&'a str, &'a mut dyn FnMut(&[T]));
 
-        let after = gate.stats();
-        assert_eq!(after.admitted + after.throttled, 0);
-        assert_eq!(after.re_recorded, before.re_recorded, "hits that were recorded again");
-
-        let mut benches = group(c, "oldest");
-        let mut pids = Round::new(&oldest);
-        // contains, because track would record the ID again, and then find it in the newest layer.
-        benches.bench_function(BenchmarkId::new("tollgate", per_layer), |b| {
-            b.iter(|| assert!(gate.engine.contains(gate.alice, black_box(pids.next()), gate.now)));
-        });
-        let peer = fastbloom(per_layer * LAYERS);
-        benches.bench_function(BenchmarkId::new("fastbloom", per_layer), |b| {
-            b.iter(|| assert!(peer.contains(&black_box(pids.next()))));
-        });
-        benches.finish();
+fn keys_per_turn() -> usize {
+    if quick() {
+        1 << 14
+    } else {
+        1 << 20
     }
 }
 
-/// What each call pays before it looks at a layer: it loads its principal, and hashes the ID.
-fn floor(c: &mut Criterion) {
-    let cell = arc_swap::ArcSwapOption::from_pointee(42_u64);
-    let load = || cell.load().as_deref().copied();
-    let hash = || xxhash_rust::xxh3::xxh3_128_with_seed(&black_box(7_u64).to_le_bytes(), black_box(42));
-    let mut benches = group(c, "floor");
-    benches.bench_function("load", |b| b.iter(load));
-    benches.bench_function("load_and_hash", |b| b.iter(|| (hash(), load())));
-    benches.finish();
+fn take_turns<T>(comparison: &str, keys: &[T], contestants: &mut [Contestant<'_, T>]) -> Results {
+    let turns = if quick() { 3 } else { 31 };
+    let mut times = vec![Vec::new(); contestants.len()];
+    for _ in 0..turns {
+        for ((_, handle), times) in contestants.iter_mut().zip(&mut times) {
+            let began = Instant::now();
+            keys.chunks(REQUEST).for_each(|request| handle(black_box(request)));
+            times.push(began.elapsed().as_nanos() as f64 / keys.len() as f64);
+        }
+    }
+    let names = contestants.iter().map(|(name, _)| format!("{comparison}/{name}"));
+    names.zip(times.iter_mut().map(|times| median(times))).collect()
 }
 
-/// A flood: new IDs with a spent quota.
-fn throttled(c: &mut Criterion) {
-    let per_layer = 250_000;
+/// The keys of a turn, drawn at random.
+fn drawn_from<T: Copy>(all: &[T]) -> Vec<T> {
+    let mut random = Random(1);
+    (0..keys_per_turn()).map(|_| all[random.below(all.len() as u64) as usize]).collect()
+}
+
+fn each_known(gate: &Gate, keys: &[u64]) {
+    keys.iter().for_each(|&key| gate.known(black_box(key)));
+}
+
+/// Keys of the newest of four full layers. The peers hold the keys of all four.
+fn known_at(per_layer: u64) -> Results {
     let gate = Gate::full(per_layer);
+    let before = gate.stats();
+    let atomic = fastbloom_xxh3(LAYERS * per_layer);
+    // 17 bits for a key give the same false-positive rate.
+    let mut parquet = sbbf_rs_safe::Filter::new(17, (LAYERS * per_layer) as usize);
+    (0..LAYERS * per_layer).for_each(|key| _ = parquet.insert_hash(xxh3(key)));
+    let mut decisions = [Decision::Stale; REQUEST];
+    let mut many = |keys: &[u64]| {
+        gate.engine.track_many(gate.alice, keys, gate.now, &mut decisions);
+        assert!(decisions.iter().all(|&decision| decision == Decision::Known));
+    };
+    let mut pinned = |keys: &[u64]| {
+        let mut alice = gate.engine.pin(gate.alice, gate.now);
+        keys.iter().for_each(|&key| assert!(alice.track(black_box(key)) == Decision::Known));
+    };
+    let mut results = take_turns(
+        &format!("known_{per_layer}"),
+        &drawn_from(&(0..per_layer).collect::<Vec<_>>()),
+        &mut [
+            ("many", &mut many),
+            ("fastbloom", &mut |keys| keys.iter().for_each(|&key| assert!(atomic.contains(&black_box(key))))),
+            ("pinned", &mut pinned),
+            ("sbbf", &mut |keys| {
+                keys.iter().for_each(|&key| assert!(parquet.contains_hash(xxh3(black_box(key)))));
+            }),
+            ("single", &mut |keys| each_known(&gate, keys)),
+        ],
+    );
+    let after = gate.stats();
+    assert_eq!(after.admitted + after.throttled, 0);
+    assert_eq!(after.re_recorded, before.re_recorded, "hits that were recorded again");
+    let live = (LAYERS * per_layer) as f64;
+    results.push((format!("bytes_{per_layer}/tollgate"), after.bytes as f64 / live));
+    results.push((format!("bytes_{per_layer}/fastbloom"), atomic.num_bits() as f64 / 8.0 / live));
+    results
+}
+
+fn known() -> Results {
+    [1_000, PER_LAYER, 4_000_000].into_iter().flat_map(known_at).collect()
+}
+
+/// A flood: new keys with a spent quota. A refusal must look into each of the four layers.
+fn refused() -> Results {
+    let gate = Gate::full(PER_LAYER);
     let quota = Quota::per_hour(0.001, 1.0).unwrap();
     gate.engine.set_quota("alice", Some(quota), gate.now).unwrap();
-    let strangers: Vec<u64> = (STRANGERS..STRANGERS + 1_000_000)
-        .filter(|&pid| !gate.engine.contains(gate.alice, pid, gate.now))
-        .collect();
+    let admitted = (STRANGERS - 2_000..STRANGERS).filter(|&key| gate.track(key) == Decision::Admitted);
+    assert_eq!(admitted.count(), 1, "lowering the quota leaves one token");
+    let mut strangers: Vec<_> = (STRANGERS..STRANGERS + 1_000_000).collect();
+    strangers.retain(|&key| !gate.engine.contains(gate.alice, key, gate.now));
     let wrong = 1_000_000 - strangers.len();
     assert!(wrong as f64 <= RATE * 1e6 * 1.2, "{wrong} of 1,000,000 strangers are called known");
-    let admitted = (STRANGERS - 2_000..STRANGERS).filter(|&pid| gate.track(pid) == Decision::Admitted);
-    assert_eq!(admitted.count(), 1, "lowering the quota leaves one token");
 
-    let mut benches = group(c, "throttled");
-    let mut pids = Round::new(&strangers);
-    benches.bench_function(BenchmarkId::new("tollgate", per_layer), |b| {
-        b.iter(|| assert!(matches!(gate.track(black_box(pids.next())), Decision::Throttled { .. })));
-    });
-    // A refusal must look into each of the four layers.
-    let layers: Vec<_> = (0..LAYERS).map(|_| fastbloom(per_layer)).collect();
-    let is_absent = |pid: &u64| !layers.iter().any(|layer| layer.contains(pid));
-    let strangers: Vec<u64> = strangers.into_iter().filter(is_absent).collect();
-    let mut pids = Round::new(&strangers);
-    benches.bench_function(BenchmarkId::new("fastbloom_layers", per_layer), |b| {
-        b.iter(|| assert!(is_absent(&black_box(pids.next()))));
-    });
-    benches.finish();
+    let layers: Vec<_> = (0..LAYERS).map(|_| fastbloom(PER_LAYER)).collect();
+    let is_absent = |key: &u64| !layers.iter().any(|layer| layer.contains(key));
+    strangers.retain(is_absent);
+    let is_refused = |key: u64| matches!(gate.track(key), Decision::Throttled { .. });
+    take_turns(
+        "refused",
+        &drawn_from(&strangers),
+        &mut [
+            ("single", &mut |keys| keys.iter().for_each(|&key| assert!(is_refused(black_box(key))))),
+            ("fastbloom", &mut |keys| keys.iter().for_each(|&key| assert!(is_absent(&black_box(key))))),
+        ],
+    )
 }
 
-/// New IDs without a quota, 250,000 a period, with rotations. Memory stays the same.
-fn admitted(c: &mut Criterion) {
-    let per_layer = 250_000;
-    let mut gate = Gate::new(Config::builder().seed(42).false_positive_rate(RATE));
-    let mut pid = 0;
-    let mut admit = move || {
-        pid += 1;
-        gate.now = pid / per_layer * PERIOD;
-        let decision = gate.track(black_box(pid));
-        if pid.is_multiple_of(per_layer) {
-            let (stats, totals) = (gate.stats(), gate.engine.totals(gate.now));
-            assert!(stats.known as f64 <= 2.0 * RATE * pid as f64, "{} of {pid} known", stats.known);
-            assert_eq!(stats.admitted + stats.known, pid);
-            assert_eq!(totals.evicted_layers, 0);
+/// A principal without a quota that gets 250,000 new keys in each period.
+struct Newcomers {
+    gate: Gate,
+    brought: u64,
+}
+
+impl Newcomers {
+    /// Its layers have grown to their size.
+    fn new() -> Self {
+        let gate = Gate::new(Config::builder().seed(42).false_positive_rate(RATE));
+        let mut newcomers = Self { gate, brought: 0 };
+        while newcomers.brought < 2 * LAYERS * PER_LAYER {
+            newcomers.one_by_one();
         }
-        decision
-    };
-    (0..2 * LAYERS * per_layer).for_each(|_| {
-        let _ = admit();
-    });
-    let mut benches = group(c, "admitted");
-    benches.bench_function(BenchmarkId::new("tollgate", per_layer), |b| b.iter(&mut admit));
-    // The peer is emptied when it is full, which costs next to nothing per ID.
-    let all = LAYERS * per_layer;
-    let peer = fastbloom::AtomicBloomFilter::with_false_pos(RATE).expected_items(all as usize);
-    let (mut pid, mut seen) = (0u64, 0u64);
-    benches.bench_function(BenchmarkId::new("fastbloom", per_layer), |b| {
-        b.iter(|| {
-            if pid.is_multiple_of(all) {
+        newcomers
+    }
+
+    fn next_request(&mut self) -> [u64; REQUEST] {
+        let first = self.brought;
+        self.brought += REQUEST as u64;
+        self.gate.now = first / PER_LAYER * PERIOD;
+        std::array::from_fn(|n| first + n as u64)
+    }
+
+    fn one_by_one(&mut self) {
+        for key in self.next_request() {
+            let _ = black_box(self.gate.track(black_box(key)));
+        }
+    }
+
+    fn at_once(&mut self) {
+        let keys = self.next_request();
+        let mut decisions = [Decision::Stale; REQUEST];
+        self.gate.engine.track_many(self.gate.alice, &keys, self.gate.now, &mut decisions);
+        black_box(&decisions);
+    }
+
+    fn check(&self) {
+        let stats = self.gate.stats();
+        assert_eq!(stats.admitted + stats.known, self.brought);
+        assert!(stats.known as f64 <= 2.0 * RATE * self.brought as f64, "{} were known", stats.known);
+        assert_eq!(self.gate.engine.totals(self.gate.now).evicted_layers, 0);
+    }
+}
+
+/// New keys, with the rotations of the layers. The peer is emptied when it is full.
+fn new_keys() -> Results {
+    let mut single = Newcomers::new();
+    let mut many = Newcomers::new();
+    let capacity = LAYERS * PER_LAYER;
+    let peer = fastbloom::AtomicBloomFilter::with_false_pos(RATE).expected_items(capacity as usize);
+    let mut inserted = 0_u64;
+    let mut seen = 0_u64;
+    let mut insert = |request: &[()]| {
+        for () in request {
+            if inserted.is_multiple_of(capacity) {
                 peer.clear();
             }
-            pid += 1;
-            seen += u64::from(peer.insert(&black_box(pid)));
-        });
-    });
-    assert!(seen as f64 <= 2.0 * RATE * pid as f64, "{seen} of {pid} seen");
-    benches.finish();
-}
-
-/// 10,000 principals with four IDs each, called in random order: the cost of the registry and the
-/// small sets.
-fn many_principals(c: &mut Criterion) {
-    let gate = Gate::new(roomy());
-    let ids: Vec<_> = (0..10_000).map(|n| gate.engine.intern(&format!("user-{n}"), 0)).collect();
-    let mut random = Random(1);
-    let pairs = shuffled(ids.iter().flat_map(|&id| [0; 4].map(|_| (id, random.below(1 << 40)))));
-    let mut distinct = pairs.iter().map(|(id, _)| id.raw()).collect::<Vec<_>>();
-    distinct.sort_unstable();
-    distinct.dedup();
-    assert_eq!(distinct.len(), ids.len(), "principals in overflow");
-    let exact = papaya::HashMap::new();
-    for &(id, pid) in &pairs {
-        assert_eq!(gate.engine.track(id, pid, 0), Decision::Admitted);
-        exact.pin().insert((id, pid), 0u64);
-    }
-    let mut benches = group(c, "principals");
-    let mut calls = Round::new(&pairs);
-    benches.bench_function(BenchmarkId::new("tollgate", 10_000), |b| {
-        b.iter(|| {
-            let (id, pid) = black_box(calls.next());
-            assert_eq!(gate.engine.track(id, pid, 0), Decision::Known);
-        });
-    });
-    benches.bench_function(BenchmarkId::new("papaya", 10_000), |b| {
-        b.iter(|| assert!(exact.pin().contains_key(&black_box(calls.next()))));
-    });
-    benches.finish();
-}
-
-/// Hits in the exact set of a principal, when it is a quarter full and full.
-fn small(c: &mut Criterion) {
-    let mut benches = group(c, "small");
-    for count in [16u64, 64] {
-        let gate = Gate::new(roomy());
-        let pids = shuffled((0..count).map(|n| n * 1_000));
-        for &pid in &pids {
-            assert_eq!(gate.track(pid), Decision::Admitted);
+            inserted += 1;
+            seen += u64::from(peer.insert(&black_box(inserted)));
         }
-        assert_eq!((gate.stats().layers, gate.stats().live_pids), (0, count));
-        let mut pids = Round::new(&pids);
-        benches.bench_function(BenchmarkId::new("tollgate", count), |b| {
-            b.iter(|| gate.known(black_box(pids.next())));
-        });
-    }
-    benches.finish();
+    };
+    // A new key can't come twice, so each contestant makes its own.
+    let results = take_turns(
+        "new",
+        &vec![(); keys_per_turn()],
+        &mut [
+            ("single", &mut |_| single.one_by_one()),
+            ("many", &mut |_| many.at_once()),
+            ("fastbloom", &mut insert),
+        ],
+    );
+    single.check();
+    many.check();
+    assert!(seen as f64 <= 2.0 * RATE * inserted as f64, "{seen} of {inserted} seen");
+    results
 }
 
-/// 10,000 long-lived IDs, under a quota of 100 new ones an hour and without a quota.
-fn long_lived(c: &mut Criterion) {
-    let count = 10_000;
-    let pids = shuffled(0..count);
-    let mut benches = group(c, "long_lived");
-    for (name, quota) in [("quota_100", Quota::per_hour(100.0, 1.0).ok()), ("no_quota", None)] {
+/// 10,000 principals with four keys each: the cost of the registry and of the exact sets.
+fn principals() -> Results {
+    let engine = Gate::new(roomy().max_principals(10_001)).engine;
+    let exact = papaya::HashMap::new();
+    let mut random = Random(7);
+    let mut pairs = Vec::new();
+    for user in 0..10_000 {
+        let id = engine.intern(&format!("user-{user}"), 0);
+        for _ in 0..4 {
+            let key = random.below(1 << 40);
+            assert_eq!(engine.track(id, key, 0), Decision::Admitted);
+            exact.pin().insert((id, key), 0_u64);
+            pairs.push((id, key));
+        }
+    }
+    assert_eq!(engine.totals(0).overflow_interns, 0);
+    let is_known = |(id, key)| engine.track(id, key, 0) == Decision::Known;
+    let is_in_map = |pair| exact.pin().contains_key(&pair);
+    take_turns(
+        "principals",
+        &drawn_from(&pairs),
+        &mut [
+            ("single", &mut |pairs| pairs.iter().for_each(|&pair| assert!(is_known(black_box(pair))))),
+            ("papaya", &mut |pairs| pairs.iter().for_each(|&pair| assert!(is_in_map(black_box(pair))))),
+        ],
+    )
+}
+
+/// Known keys of a principal whose exact set is a quarter full, and full.
+fn small() -> Results {
+    let measure = |count: u64| {
+        let gate = Gate::new(roomy());
+        let keys: Vec<_> = (0..count).collect();
+        keys.iter().for_each(|&key| assert_eq!(gate.track(key), Decision::Admitted));
+        assert_eq!(gate.stats().layers, 0);
+        let name = format!("small_{count}");
+        take_turns(&name, &drawn_from(&keys), &mut [("single", &mut |keys| each_known(&gate, keys))])
+    };
+    [16, 64].into_iter().flat_map(measure).collect()
+}
+
+/// 10,000 long-lived keys, under a quota of 100 new ones an hour and without a quota.
+fn long_lived() -> Results {
+    let keys: Vec<_> = (0..10_000).collect();
+    let [limited, unlimited] = [Quota::per_hour(100.0, 1.0).ok(), None].map(|quota| {
         let mut gate = Gate::new(roomy().default_quota(quota));
-        gate.remember(pids.iter().copied());
+        gate.remember(keys.iter().copied());
         for _ in 0..2 * LAYERS {
             gate.now += PERIOD;
-            pids.iter().for_each(|&pid| gate.known(pid));
+            each_known(&gate, &keys);
         }
-        let before = gate.stats();
         let start = if quota.is_some() { 25.0 } else { 1.0 };
-        let most = LAYERS as f64 + (count as f64 / start).log2() + 1.0;
-        assert!(before.layers as f64 <= most, "{} layers", before.layers);
-        let mut pids = Round::new(&pids);
-        benches.bench_function(BenchmarkId::new(name, count), |b| {
-            b.iter(|| gate.known(black_box(pids.next())));
-        });
-        assert_eq!(gate.stats().re_recorded, before.re_recorded, "hits that were recorded again");
-    }
-    benches.finish();
+        let most_layers = LAYERS as f64 + (keys.len() as f64 / start).log2() + 1.0;
+        assert!(gate.stats().layers as f64 <= most_layers, "{} layers", gate.stats().layers);
+        gate
+    });
+    let re_recorded = || limited.stats().re_recorded + unlimited.stats().re_recorded;
+    let before = re_recorded();
+    let results = take_turns(
+        "long_lived",
+        &drawn_from(&keys),
+        &mut [
+            ("quota", &mut |keys| each_known(&limited, keys)),
+            ("no_quota", &mut |keys| each_known(&unlimited, keys)),
+        ],
+    );
+    assert_eq!(re_recorded(), before, "hits that were recorded again");
+    results
 }
 
-criterion_group!(benches, known, floor, throttled, admitted, many_principals, small, long_lived);
-criterion_main!(benches);
+fn main() {
+    type Comparison = fn() -> Results;
+    let comparisons: [(&str, Comparison); 6] = [
+        ("known", known),
+        ("refused", refused),
+        ("new", new_keys),
+        ("principals", principals),
+        ("small", small),
+        ("long_lived", long_lived),
+    ];
+    let chosen = std::env::args().skip(1).find(|argument| !argument.starts_with('-'));
+    let mut results = Results::new();
+    for (name, compare) in comparisons {
+        if chosen.as_ref().is_none_or(|chosen| chosen == name) {
+            results.extend(compare());
+        }
+    }
+    publish("track", &results);
+}

@@ -1,5 +1,5 @@
 //! What the benchmarks share: engines with full layers, random orders, a filter that never forgets,
-//! a pointer chase, and where results go.
+//! and where results go.
 #![allow(dead_code, reason = "each benchmark uses its part")]
 
 use criterion::measurement::WallTime;
@@ -182,35 +182,13 @@ impl Hasher for Xxh3 {
 
     #[inline]
     fn write_u64(&mut self, id: u64) {
-        self.0 = xxhash_rust::xxh3::xxh3_64_with_seed(&id.to_le_bytes(), 42);
+        self.0 = xxh3(id);
     }
 }
 
-/// A cycle through all cache lines of a piece of memory: the cost of a dependent cache miss.
-pub struct PointerChase {
-    lines: Vec<Line>,
-    at: u64,
-}
-
-#[repr(align(64))]
-#[derive(Clone, Default)]
-struct Line(u64);
-
-impl PointerChase {
-    pub fn new(bytes: u64) -> Self {
-        let order = shuffled(0..bytes.div_ceil(64));
-        let mut lines = vec![Line::default(); order.len()];
-        for (i, &line) in order.iter().enumerate() {
-            lines[line as usize].0 = order[(i + 1) % order.len()];
-        }
-        Self { lines, at: 0 }
-    }
-
-    #[inline]
-    pub fn step(&mut self) -> u64 {
-        self.at = self.lines[self.at as usize].0;
-        self.at
-    }
+#[inline]
+pub fn xxh3(id: u64) -> u64 {
+    xxhash_rust::xxh3::xxh3_64_with_seed(&id.to_le_bytes(), 42)
 }
 
 /// Where cargo builds and Criterion writes: CARGO_TARGET_DIR, or three levels above this program.

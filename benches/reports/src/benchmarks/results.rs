@@ -14,8 +14,6 @@ pub enum Source {
     /// A JMH benchmark by class and method, and its perLayer parameter: the median iteration, in
     /// nanoseconds.
     Jmh(&'static str, Option<u64>),
-    /// There is nothing to compare with.
-    Nothing,
 }
 
 /// All results of one run.
@@ -44,23 +42,22 @@ impl Results {
         Self { criterion, ours, jmh }
     }
 
-    /// The JVM that ran JMH: its name and version.
+    /// The version of Java that ran JMH.
     pub fn jvm(&self) -> Option<String> {
         let run = self.jmh.first()?;
-        Some(format!("{} {}", run["vmName"].as_str()?, run["vmVersion"].as_str()?))
+        Some(format!("Java {}", run["jdkVersion"].as_str()?))
     }
 
     /// `None` if it was not measured. Panics if the value is not a number.
     pub fn value(&self, source: Source) -> Option<f64> {
         let (found, name) = match source {
-            Source::Nothing => return None,
             Source::Criterion(id) => {
                 let estimates = json(&self.criterion.join(id).join("new/estimates.json"))?;
                 (estimates["median"]["point_estimate"].clone(), id.to_owned())
             }
             Source::Ours(file, key) => {
                 let path = self.ours.join(format!("{file}.json"));
-                (json(&path)?[key].clone(), format!("{file}/{key}"))
+                (json(&path)?.get(key)?.clone(), format!("{file}/{key}"))
             }
             Source::Jmh(name, per_layer) => {
                 let metric = &self.jmh_run(name, per_layer)?["primaryMetric"];

@@ -1,14 +1,12 @@
-//! The rows of the report. To add one, add it to a list here.
+//! The rows of the report. To add one, add it to the list here.
 
-use super::results::Source::{self, Criterion, Jmh, Nothing, Ours};
+use super::results::Source::{self, Criterion, Jmh, Ours};
 
-/// What a row must meet.
+/// What a row's ratio must meet.
 #[derive(Clone, Copy)]
 pub enum Target {
-    /// At most so many times the peer's number.
-    TimesPeer(f64),
-    /// At least so many times the peer's number.
-    AtLeastTimesPeer(f64),
+    AtMost(f64),
+    AtLeast(f64),
 }
 
 /// One comparison.
@@ -19,85 +17,79 @@ pub struct Row {
     pub peer: &'static str,
     pub peers: Source,
     pub target: Option<Target>,
+    /// The other rows are only in report.json and on the terminal.
+    pub is_on_page: bool,
 }
 
-/// Nanoseconds, ours at most `times` the peer's.
-const fn against(name: &'static str, ours: Source, peer: &'static str, peers: Source, times: f64) -> Row {
-    Row { name, unit: "ns", ours, peer, peers, target: Some(Target::TimesPeer(times)) }
+impl Row {
+    /// Nanoseconds, without a target.
+    const fn new(name: &'static str, ours: Source, peer: &'static str, peers: Source) -> Self {
+        Self { name, unit: "ns", ours, peer, peers, target: None, is_on_page: true }
+    }
+
+    const fn at_most(self, ratio: f64) -> Self {
+        Self { target: Some(Target::AtMost(ratio)), ..self }
+    }
+
+    const fn at_least(self, ratio: f64) -> Self {
+        Self { target: Some(Target::AtLeast(ratio)), ..self }
+    }
+
+    const fn in_unit(self, unit: &'static str) -> Self {
+        Self { unit, ..self }
+    }
+
+    const fn off_page(self) -> Self {
+        Self { is_on_page: false, ..self }
+    }
 }
 
-/// Nanoseconds, for information.
-const fn beside(name: &'static str, ours: Source, peer: &'static str, peers: Source) -> Row {
-    Row { name, unit: "ns", ours, peer, peers, target: None }
+const fn track(key: &'static str) -> Source {
+    Ours("track", key)
 }
 
-/// What a second thread gains, ours nearly as much as fastbloom.
-const fn gain(name: &'static str, ours: Source, peers: Source) -> Row {
-    Row { name, unit: "x", ours, peer: FASTBLOOM, peers, target: Some(Target::AtLeastTimesPeer(0.95)) }
+const fn contention(key: &'static str) -> Source {
+    Ours("contention", key)
 }
 
-/// Another unit, for information.
-const fn also(
-    name: &'static str,
-    unit: &'static str,
-    ours: Source,
-    peer: &'static str,
-    peers: Source,
-) -> Row {
-    Row { name, unit, ours, peer, peers, target: None }
+const fn from_java(benchmark: &'static str) -> Source {
+    Jmh(benchmark, Some(250_000))
 }
 
-const FASTBLOOM: &str = "fastbloom contains";
-const CHASE: &str = "a dependent cache miss";
+const FASTBLOOM_XXH3: &str = "fastbloom with XXH3";
+const SENSOR: &str = "Kafka's Sensor with a Rate";
+const SENSOR_TIME: Source = Jmh("RateRecord.kafkaSensor", None);
 
-/// Rows with a target.
 #[rustfmt::skip]
-pub const TARGETS: &[Row] = &[
-    against("Known, newest of 4 x 1,000", Criterion("newest/tollgate/1000"), FASTBLOOM, Criterion("newest/fastbloom/1000"), 1.0),
-    against("Known, newest of 4 x 1,000", Criterion("newest/tollgate/1000"), "fastbloom with XXH3", Criterion("newest/fastbloom_xxh3/1000"), 1.1),
-    against("Known, newest of 4 x 250,000", Criterion("newest/tollgate/250000"), FASTBLOOM, Criterion("newest/fastbloom/250000"), 1.0),
-    against("Known, newest of 4 x 250,000", Criterion("newest/tollgate/250000"), "fastbloom with XXH3", Criterion("newest/fastbloom_xxh3/250000"), 1.0),
-    against("Known, newest of 4 x 4,000,000", Criterion("newest/tollgate/4000000"), FASTBLOOM, Criterion("newest/fastbloom/4000000"), 1.0),
-    against("Known, newest of 4 x 4,000,000, in cache misses", Criterion("newest/tollgate/4000000"), CHASE, Criterion("newest/pointer_chase/4000000"), 1.5),
-    against("Known from Java, newest of 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine cache", Jmh("KnownNewest.caffeine", Some(1_000)), 1.0),
-    gain("Known, two threads over one, 4 x 1,000", Ours("contention", "known_1000_tollgate_ratio"), Ours("contention", "known_1000_fastbloom_ratio")),
-    gain("Known, two threads over one, 4 x 250,000", Ours("contention", "known_250000_tollgate_ratio"), Ours("contention", "known_250000_fastbloom_ratio")),
-    against("Known, 10,000 principals of 4 IDs", Criterion("principals/tollgate/10000"), "papaya HashMap of pairs", Criterion("principals/papaya/10000"), 1.2),
-    against("Throttled, 4 x 250,000", Criterion("throttled/tollgate/250000"), "fastbloom, an absent ID in four layers", Criterion("throttled/fastbloom_layers/250000"), 1.5),
-    against("sliding rate of the statistics, one event", Criterion("sliding_record/tollgate"), "Kafka's Sensor with a Rate", Jmh("RateRecord.kafkaSensor", None), 1.0 / 5.0),
-    against("windowed rate, grid, one event", Criterion("windowed_record/grid"), "Kafka's Sensor with a Rate", Jmh("RateRecord.kafkaSensor", None), 1.0 / 5.0),
-    against("windowed rate, overlap, one event", Criterion("windowed_record/overlap"), "Kafka's Sensor with a Rate", Jmh("RateRecord.kafkaSensor", None), 1.0 / 5.0),
-    against("windowed rate, sliding, one event", Criterion("windowed_record/sliding"), "Kafka's Sensor with a Rate", Jmh("RateRecord.kafkaSensor", None), 1.0 / 5.0),
-    against("token bucket, one charge", Criterion("bucket_charge/tollgate"), "governor check", Criterion("bucket_charge/governor"), 1.0),
-    against("Known, 10,000 long-lived IDs under 100 per hour", Criterion("long_lived/quota_100/10000"), "no quota", Criterion("long_lived/no_quota/10000"), 1.5),
-];
+pub const ROWS: &[Row] = &[
+    Row::new("known, many, 4 x 1,000", track("known_1000/many"), FASTBLOOM_XXH3, track("known_1000/fastbloom")).at_most(0.6),
+    Row::new("known, many, 4 x 250,000", track("known_250000/many"), FASTBLOOM_XXH3, track("known_250000/fastbloom")).at_most(0.45),
+    Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), FASTBLOOM_XXH3, track("known_4000000/fastbloom")).at_most(0.15),
+    Row::new("known, many, 4 x 1,000", track("known_1000/many"), "sbbf-rs", track("known_1000/sbbf")),
+    Row::new("known, many, 4 x 250,000", track("known_250000/many"), "sbbf-rs", track("known_250000/sbbf")).at_most(1.0),
+    Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), "sbbf-rs", track("known_4000000/sbbf")).at_most(1.0),
+    Row::new("known, pinned, 4 x 1,000", track("known_1000/pinned"), FASTBLOOM_XXH3, track("known_1000/fastbloom")).at_most(0.75),
+    Row::new("known, pinned, 4 x 250,000", track("known_250000/pinned"), FASTBLOOM_XXH3, track("known_250000/fastbloom")).at_most(0.75),
+    Row::new("known, pinned, 4 x 4,000,000", track("known_4000000/pinned"), FASTBLOOM_XXH3, track("known_4000000/fastbloom")).at_most(0.75),
+    Row::new("known, single, 4 x 1,000", track("known_1000/single"), FASTBLOOM_XXH3, track("known_1000/fastbloom")).at_most(1.2),
+    Row::new("known, single, 4 x 250,000", track("known_250000/single"), FASTBLOOM_XXH3, track("known_250000/fastbloom")).at_most(1.2),
+    Row::new("known, single, 4 x 4,000,000", track("known_4000000/single"), FASTBLOOM_XXH3, track("known_4000000/fastbloom")).at_most(1.2),
+    Row::new("known, 10,000 principals of 4 keys", track("principals/single"), "papaya's HashMap", track("principals/papaya")).at_most(1.3),
+    Row::new("refused", track("refused/single"), "four look-ups in fastbloom", track("refused/fastbloom")).at_most(1.0),
+    Row::new("new keys, many", track("new/many"), "fastbloom's insert", track("new/fastbloom")).at_most(2.0),
+    Row::new("new keys, single", track("new/single"), "fastbloom's insert", track("new/fastbloom")).at_most(4.0),
+    Row::new("known from Java, many", from_java("KnownNewest.tollgateMany"), "ConcurrentHashMap's key set", from_java("KnownNewest.concurrentHashMap")).at_most(0.5),
+    Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")),
+    Row::new("known, two threads over one", contention("known_250000_tollgate_ratio"), "fastbloom", contention("known_250000_fastbloom_ratio")).in_unit("x").at_least(0.95),
+    Row::new("new keys, while 100 other threads sleep", contention("admitted_beside_100_ns"), "no other threads", contention("admitted_beside_0_ns")),
+    Row::new("memory for a live key", track("bytes_250000/tollgate"), "fastbloom", track("bytes_250000/fastbloom")).in_unit("bytes"),
+    Row::new("windowed rate, sliding, one event", Criterion("windowed_record/sliding"), SENSOR, SENSOR_TIME).at_most(0.2),
+    Row::new("token bucket, one charge", Criterion("bucket_charge/tollgate"), "governor", Criterion("bucket_charge/governor")).at_most(1.0),
 
-/// Rows without a target.
-#[rustfmt::skip]
-pub const FURTHER: &[Row] = &[
-    beside("Known, newest of 4 x 1,000", Criterion("newest/tollgate/1000"), "a load from arc-swap", Criterion("floor/load")),
-    beside("Known, newest of 4 x 1,000", Criterion("newest/tollgate/1000"), "that load and the hash", Criterion("floor/load_and_hash")),
-    beside("Known, during a flood without a quota", Ours("contention", "known_during_flood_ns"), "after it", Ours("contention", "known_after_flood_ns")),
-    beside("Known, newest of 4 x 4,000,000", Criterion("newest/tollgate/4000000"), "fastbloom with XXH3", Criterion("newest/fastbloom_xxh3/4000000")),
-    beside("Known, newest of 4 x 1,000", Criterion("newest/tollgate/1000"), CHASE, Criterion("newest/pointer_chase/1000")),
-    beside("Known, newest of 4 x 250,000", Criterion("newest/tollgate/250000"), CHASE, Criterion("newest/pointer_chase/250000")),
-    beside("contains, oldest of 4 x 1,000", Criterion("oldest/tollgate/1000"), FASTBLOOM, Criterion("oldest/fastbloom/1000")),
-    beside("contains, oldest of 4 x 250,000", Criterion("oldest/tollgate/250000"), FASTBLOOM, Criterion("oldest/fastbloom/250000")),
-    beside("contains, oldest of 4 x 4,000,000", Criterion("oldest/tollgate/4000000"), FASTBLOOM, Criterion("oldest/fastbloom/4000000")),
-    beside("Admitted, 250,000 a period, rotations included", Criterion("admitted/tollgate/250000"), "fastbloom insert", Criterion("admitted/fastbloom/250000")),
-    beside("Known, one principal of 16 IDs", Criterion("small/tollgate/16"), "", Nothing),
-    beside("Known, one principal of 64 IDs", Criterion("small/tollgate/64"), "", Nothing),
-    beside("token bucket for amounts, one charge", Criterion("bucket_charge/tollgate_amounts"), "governor check", Criterion("bucket_charge/governor")),
-    beside("token bucket, one refusal", Criterion("bucket_refuse/tollgate"), "governor check", Criterion("bucket_refuse/governor")),
-    also("Admitted, two threads over one", "x", Ours("contention", "admitted_tollgate_ratio"), "", Nothing),
-    beside("Admitted, while 100 other threads sleep", Ours("contention", "admitted_beside_100_ns"), "none", Ours("contention", "admitted_beside_0_ns")),
-    also("track, slowest near a rotation, median of all", "µs", Ours("latency", "tollgate_rotation_us"), "the timer alone", Ours("latency", "timer_p99.99_us")),
-    also("track across rotation, p99.99", "µs", Ours("latency", "tollgate_p99.99_us"), FASTBLOOM, Ours("latency", "fastbloom_p99.99_us")),
-    also("track across rotation, p50", "µs", Ours("latency", "tollgate_p50_us"), FASTBLOOM, Ours("latency", "fastbloom_p50_us")),
-    also("track across rotation, p50", "µs", Ours("latency", "tollgate_p50_us"), "the timer alone", Ours("latency", "timer_p50_us")),
-    also("track across rotation, p99", "µs", Ours("latency", "tollgate_p99_us"), FASTBLOOM, Ours("latency", "fastbloom_p99_us")),
-    also("track across rotation, p99.9", "µs", Ours("latency", "tollgate_p99.9_us"), FASTBLOOM, Ours("latency", "fastbloom_p99.9_us")),
-    also("track across rotation, p99.99", "µs", Ours("latency", "tollgate_p99.99_us"), "the timer alone", Ours("latency", "timer_p99.99_us")),
-    also("track across rotation, slowest of all", "µs", Ours("latency", "tollgate_max_us"), "the timer alone", Ours("latency", "timer_max_us")),
-    beside("Known from Java, newest of 4 x 250,000", Jmh("KnownNewest.tollgateTrack", Some(250_000)), "Caffeine cache", Jmh("KnownNewest.caffeine", Some(250_000))),
+    Row::new("windowed rate, grid, one event", Criterion("windowed_record/grid"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
+    Row::new("windowed rate, overlap, one event", Criterion("windowed_record/overlap"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
+    Row::new("sliding rate of the statistics, one event", Criterion("sliding_record/tollgate"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
+    Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine", Jmh("KnownNewest.caffeine", Some(1_000))).at_most(1.0).off_page(),
+    Row::new("known, two threads over one, 4 x 1,000", contention("known_1000_tollgate_ratio"), "fastbloom", contention("known_1000_fastbloom_ratio")).in_unit("x").at_least(0.95).off_page(),
+    Row::new("known, 10,000 old keys under 100 an hour", track("long_lived/quota"), "no quota", track("long_lived/no_quota")).at_most(1.5).off_page(),
 ];
