@@ -40,46 +40,56 @@ pub(super) fn prefetch(block: &Block) {
 #[cfg(target_arch = "x86_64")]
 mod processor {
     use super::{Block, SHIFTS};
-    use std::arch::x86_64::{
-        __m256i, _mm256_and_si256, _mm256_andnot_si256, _mm256_castsi256_pd, _mm256_movemask_pd,
-        _mm256_set1_epi64x, _mm256_setr_epi64x, _mm256_sllv_epi64, _mm256_srlv_epi64, _mm_prefetch,
-        _MM_HINT_T0,
-    };
+    use std::arch::x86_64::{_mm_prefetch, _MM_HINT_T0};
 
+    #[repr(C, align(32))]
+    struct Constants {
+        shifts: [i64; 8],
+        six_bits: [u64; 4],
+    }
+
+    static CONSTANTS: Constants = Constants { shifts: SHIFTS, six_bits: [63; 4] };
+
+    /// All in assembly, because a function with intrinsics for AVX2 could not be inlined here.
     #[inline(always)]
     pub(super) fn contains(block: &Block, bits: u64) -> Option<bool> {
         if !is_x86_feature_detected!("avx2") {
             return None;
         }
-        // SAFETY: the processor has AVX2.
-        Some(unsafe { contains_avx2(block, bits) })
-    }
-
-    #[target_feature(enable = "avx2")]
-    fn contains_avx2(block: &Block, bits: u64) -> bool {
-        let low: __m256i;
-        let high: __m256i;
-        // SAFETY: a block is 64 bytes, aligned to 64. The head of this file explains the race.
+        let signs: u32;
+        // SAFETY: the processor has AVX2. It reads the constants, and a block of 64 aligned bytes;
+        // the head of this file explains the race. `vzeroupper` changes all sixteen registers, so
+        // all are named: the caller may itself be compiled for AVX.
         unsafe {
             std::arch::asm!(
-                "vmovdqa {low}, [{block}]",
-                "vmovdqa {high}, [{block} + 32]",
+                // For each word: 63 less the number of the key's bit.
+                "vmovq xmm0, {bits}",
+                "vpbroadcastq ymm0, xmm0",
+                "vpsrlvq ymm1, ymm0, [{constants}]",
+                "vpsrlvq ymm2, ymm0, [{constants} + 32]",
+                "vpandn ymm1, ymm1, [{constants} + 64]",
+                "vpandn ymm2, ymm2, [{constants} + 64]",
+                // That shift moves the key's bit to the word's sign.
+                "vmovdqa ymm3, [{block}]",
+                "vmovdqa ymm4, [{block} + 32]",
+                "vpsllvq ymm3, ymm3, ymm1",
+                "vpsllvq ymm4, ymm4, ymm2",
+                "vpand ymm3, ymm3, ymm4",
+                "vmovmskpd {signs:e}, ymm3",
+                // Otherwise SSE code that follows is slow on some processors.
+                "vzeroupper",
+                bits = in(reg) bits,
                 block = in(reg) block,
-                low = out(ymm_reg) low,
-                high = out(ymm_reg) high,
+                constants = in(reg) &raw const CONSTANTS,
+                signs = lateout(reg) signs,
+                out("xmm0") _, out("xmm1") _, out("xmm2") _, out("xmm3") _,
+                out("xmm4") _, out("xmm5") _, out("xmm6") _, out("xmm7") _,
+                out("xmm8") _, out("xmm9") _, out("xmm10") _, out("xmm11") _,
+                out("xmm12") _, out("xmm13") _, out("xmm14") _, out("xmm15") _,
                 options(nostack, readonly, preserves_flags),
             );
         }
-        let bits = _mm256_set1_epi64x(bits as i64);
-        // Moves the key's bit of four words to their sign bits: by 63 less the bit's number.
-        let to_signs = |words, first: usize| {
-            let shifts = &SHIFTS[first..];
-            let shifts = _mm256_setr_epi64x(shifts[0], shifts[1], shifts[2], shifts[3]);
-            let distances = _mm256_andnot_si256(_mm256_srlv_epi64(bits, shifts), _mm256_set1_epi64x(63));
-            _mm256_sllv_epi64(words, distances)
-        };
-        let signs = _mm256_and_si256(to_signs(low, 0), to_signs(high, 4));
-        _mm256_movemask_pd(_mm256_castsi256_pd(signs)) == 0b1111
+        Some(signs == 0b1111)
     }
 
     #[inline(always)]
