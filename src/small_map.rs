@@ -48,7 +48,15 @@ impl<V: Copy + Default, const CAPACITY: usize> SmallMap<V, CAPACITY> {
     }
 
     #[inline]
+    fn is_empty(&self) -> bool {
+        self.newest_count == 0 && self.older_used == 0
+    }
+
+    #[inline(always)]
     pub(crate) fn get(&self, key: u64) -> Option<V> {
+        if self.is_empty() {
+            return None;
+        }
         if let Some(place) = self.newest_place_of(key) {
             return Some(self.newest[place].value);
         }
@@ -101,7 +109,11 @@ impl<V: Copy + Default, const CAPACITY: usize> SmallMap<V, CAPACITY> {
         }
     }
 
+    #[inline]
     pub(crate) fn remove(&mut self, key: u64) {
+        if self.is_empty() {
+            return;
+        }
         if let Some(place) = self.newest_place_of(key) {
             self.newest_count -= 1;
             self.newest[place] = self.newest[self.newest_count];

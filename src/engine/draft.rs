@@ -21,8 +21,8 @@ pub(super) struct Draft<'a> {
     call: &'a Call<'a>,
     max_throttle_ms: u32,
     loaded: &'a Principal,
-    /// Made at the first change.
-    next: Option<Principal>,
+    /// Made at the first change, on the heap, so that it is never copied again.
+    next: Option<Arc<Principal>>,
     admitted: u32,
     throttled: u32,
     re_recorded: u32,
@@ -37,16 +37,17 @@ impl<'a> Draft<'a> {
     /// The principal with the changes so far.
     #[inline]
     fn current(&self) -> &Principal {
-        self.next.as_ref().unwrap_or(self.loaded)
+        self.next.as_deref().unwrap_or(self.loaded)
     }
 
-    #[inline]
+    #[inline(always)]
     fn change(&mut self) -> &mut Principal {
-        self.next.get_or_insert_with(|| self.loaded.successor())
+        let next = self.next.get_or_insert_with(|| Arc::new(self.loaded.successor()));
+        Arc::get_mut(next).expect("nobody else has a draft's value")
     }
 
     /// After an error the draft is as before.
-    #[inline]
+    #[inline(always)]
     pub(super) fn decide(&mut self, key: HashedKey, attempt: &Attempt) -> Result<Outcome, Lack> {
         let found = self.current().keys.find(key, self.call.window);
         match (found, self.call.ask) {
@@ -59,15 +60,15 @@ impl<'a> Draft<'a> {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn admit(&mut self, key: HashedKey, source: Option<u64>, attempt: &Attempt) -> Result<Outcome, Lack> {
         let window = self.call.window;
         let principal = self.current();
         if source.is_some() && principal.sources.is_none() && !attempt.has_asked_for_source_counts {
             return Err(Lack::SourceCounts);
         }
-        let charged_gate = match principal.charged_gate(source, window) {
-            Ok(gate) => gate,
+        let payment = match principal.payment(source, window) {
+            Ok(payment) => payment,
             Err(refused) => {
                 self.throttled += 1;
                 let retry_after_ms = retry_after(refused, key.hash.spread(), self.max_throttle_ms);
@@ -78,7 +79,7 @@ impl<'a> Draft<'a> {
         let is_ghost = principal.keys.is_ghost(key, window);
 
         let next = self.change();
-        next.gate = charged_gate;
+        next.gate.pay(payment);
         next.keys.record(key, destination, window);
         next.admitted = next.admitted.wrapping_add(1);
         next.ghost_hits = next.ghost_hits.wrapping_add(is_ghost.into());
@@ -123,10 +124,9 @@ impl<'a> Draft<'a> {
 
     /// Makes the outcomes hold, and counts them. `false` if another thread was faster.
     #[must_use]
-    #[inline]
+    #[inline(always)]
     pub(super) fn publish(&mut self, loaded: &Loaded) -> bool {
         if let Some(next) = self.next.take() {
-            let next = Arc::new(next);
             if !self.call.slot.replace(loaded, Some(Arc::clone(&next))) {
                 return false;
             }

@@ -4,7 +4,7 @@
 //! replaces it as a whole. What changes with nearly every call stands beside it, in [`Shared`].
 
 use crate::filter::{Keys, SmallSet, Window};
-use crate::quota::gate::{Gate, Refused};
+use crate::quota::gate::{Gate, Payment, Refused};
 use crate::quota::{sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
 use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
@@ -125,7 +125,7 @@ impl Principal {
     }
 
     /// A copy to change, and then to publish in place of this value.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn successor(&self) -> Self {
         Self {
             id: self.id,
@@ -146,16 +146,16 @@ impl Principal {
         sources.counts.count(source, self.gate.period_ms(window.window_ms), window.now_ms)
     }
 
-    /// The gate after it has paid for a new key, if both the quota and the key limit let one pass.
-    #[inline]
-    pub(crate) fn charged_gate(&self, source: Option<u64>, window: Window) -> Result<Gate, Refused> {
+    /// What a new key takes from the gate, if both the quota and the key limit let one pass.
+    #[inline(always)]
+    pub(crate) fn payment(&self, source: Option<u64>, window: Window) -> Result<Payment, Refused> {
         /// Room comes for many keys at once, so those who wait for it may come back close together.
         const SPREAD_MS: u64 = 1000;
         let brought = source.map(|source| self.count_of(source, window));
-        let charged = self.gate.charge(brought, window.now_ms);
+        let payment = self.gate.payment(brought, window.now_ms);
         let wait_ms = self.wait_for_room_ms(0, window);
-        match charged {
-            Ok(gate) if wait_ms == 0 => Ok(gate),
+        match payment {
+            Ok(payment) if wait_ms == 0 => Ok(payment),
             Err(refused) if refused.wait_ms >= wait_ms => Err(refused),
             _ => Err(Refused { wait_ms, interval_ms: SPREAD_MS }),
         }

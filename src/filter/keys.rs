@@ -74,7 +74,7 @@ impl Keys {
     }
 
     /// A copy to change. It names no pending key, so their bits are set first.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn successor(&self) -> Self {
         self.settle();
         Self {
@@ -154,7 +154,7 @@ impl Keys {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn find(&self, key: HashedKey, window: Window) -> Found {
         let live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms));
         for (index, layer) in live.enumerate() {
@@ -173,7 +173,7 @@ impl Keys {
     }
 
     /// Whether an absent key expired less than a period ago. If so, it was forgotten too soon.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn is_ghost(&self, key: HashedKey, window: Window) -> bool {
         let is_ghost = |recorded_ms| window.is_retained(recorded_ms) && !window.is_live(recorded_ms);
         let is_in_layer =
@@ -201,7 +201,7 @@ impl Keys {
     }
 
     /// Records a key in this value alone. Others see it once the value is published.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn record(&mut self, key: HashedKey, destination: Destination, window: Window) {
         match destination {
             Destination::Set => self.small.record(key.key, window),

@@ -13,41 +13,79 @@ pub(crate) const MOST_PENDING: usize = 64;
 pub(super) struct Pending {
     /// Stands apart, so that a single key allocates nothing.
     first: Option<Place>,
-    further: Vec<Place>,
+    further: Option<Box<List>>,
+}
+
+struct List {
+    places: Vec<Place>,
+    /// A bit for the block of each place, modulo 1,024. It spares most lookups the whole list.
+    blocks: [u64; 16],
+}
+
+impl List {
+    fn new() -> Self {
+        Self { places: Vec::with_capacity(MOST_PENDING), blocks: [0; 16] }
+    }
+
+    /// The word of `blocks` for a place, and its bit there.
+    #[inline]
+    fn mark_of(place: Place) -> (usize, u64) {
+        (place.block / 64 % 16, 1 << (place.block % 64))
+    }
+
+    #[inline]
+    fn push(&mut self, place: Place) {
+        let (word, bit) = Self::mark_of(place);
+        self.blocks[word] |= bit;
+        self.places.push(place);
+        debug_assert!(self.places.len() < MOST_PENDING);
+    }
+
+    #[inline]
+    fn may_share_block_with(&self, place: Place) -> bool {
+        let (word, bit) = Self::mark_of(place);
+        self.blocks[word] & bit != 0
+    }
 }
 
 impl Pending {
+    #[inline]
     pub(super) fn push(&mut self, place: Place) {
-        if self.first.is_none() {
-            self.first = Some(place);
-            return;
+        match self.first {
+            None => self.first = Some(place),
+            Some(_) => self.further.get_or_insert_with(|| Box::new(List::new())).push(place),
         }
-        if self.further.is_empty() {
-            self.further.reserve_exact(MOST_PENDING - 1);
-        }
-        self.further.push(place);
-        debug_assert!(self.further.len() < MOST_PENDING);
     }
 
     pub(super) fn is_allocated(&self) -> bool {
-        !self.further.is_empty()
+        self.further.is_some()
     }
 
-    fn places(&self) -> impl Iterator<Item = Place> + Clone + '_ {
-        self.first.iter().chain(&self.further).copied()
+    #[inline]
+    fn further(&self) -> &[Place] {
+        self.further.as_ref().map_or(&[], |list| &list.places)
     }
 
     /// Whether the layer will contain a key once these are set. That includes false positives, so
     /// that many keys in one call get the answers of one call each.
     #[inline]
     pub(super) fn completes(&self, layer: &Layer, place: Place) -> bool {
-        let mut neighbours = self.places().filter(|other| other.block == place.block);
-        neighbours.clone().any(|_| true) && layer.contains_with(place, &mut neighbours)
+        let Some(first) = &self.first else { return false };
+        let is_in_list = self.further.as_ref().is_some_and(|list| list.may_share_block_with(place));
+        if first.block != place.block && !is_in_list {
+            return false;
+        }
+        let all = self.further().iter().chain([first]);
+        layer.contains_with(place, all.copied().filter(|other| other.block == place.block))
     }
 
     /// Sets the bits. Doing that twice does no harm.
     #[inline]
     pub(super) fn settle(&self, layer: &Layer) {
-        self.places().for_each(|place| layer.set(place));
+        let Some(first) = self.first else { return };
+        layer.set(first);
+        for &place in self.further() {
+            layer.set(place);
+        }
     }
 }

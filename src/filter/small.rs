@@ -45,6 +45,7 @@ impl SmallSet {
         self.0.insert(key, window.now_ms.max(before_ms.unwrap_or(0)));
     }
 
+    #[inline]
     pub(crate) fn remove(&mut self, key: u64) {
         self.0.remove(key);
     }

@@ -98,6 +98,10 @@ pub(crate) struct Refused {
     pub(crate) interval_ms: u64,
 }
 
+/// What a new key takes from a gate: its limiter afterwards, or nothing if it has no quota.
+#[must_use]
+pub(crate) struct Payment(Option<Meter>);
+
 /// A principal's quota at one moment.
 #[derive(Clone, Default)]
 pub(crate) struct Gate {
@@ -140,23 +144,28 @@ impl Gate {
         self.meter.as_ref().filter(|_| self.quota.is_some())
     }
 
-    /// The gate after one new key is charged. `count` is what the key's source brought within
+    /// What one new key would take. `count` is what the key's source brought within
     /// [`period_ms`](Self::period_ms), if the call names a source.
-    pub(crate) fn charge(&self, count: Option<f64>, now_ms: u64) -> Result<Self, Refused> {
-        let Some(meter) = self.meter() else { return Ok(self.clone()) };
+    #[inline(always)]
+    pub(crate) fn payment(&self, count: Option<f64>, now_ms: u64) -> Result<Payment, Refused> {
+        let Some(meter) = self.meter() else { return Ok(Payment(None)) };
         let next = match meter {
             Meter::Bucket(bucket) => bucket.charge(count, now_ms).map(Meter::Bucket),
             // It promises a bound for every window, and has no reserve to share by source.
             Meter::Window(window) => window.charge(now_ms).map(Meter::Window),
         };
         match next {
-            Ok(next) => Ok(Self {
-                quota: self.quota,
-                meter: Some(next),
-                restored: self.restored.clone(),
-                charged: self.charged.wrapping_add(1),
-            }),
+            Ok(next) => Ok(Payment(Some(next))),
             Err(wait_ms) => Err(Refused { wait_ms, interval_ms: meter.interval_ms() }),
+        }
+    }
+
+    /// The payment must come from this gate, or from the one that it is a copy of.
+    #[inline(always)]
+    pub(crate) fn pay(&mut self, payment: Payment) {
+        if let Payment(Some(next)) = payment {
+            self.meter = Some(next);
+            self.charged = self.charged.wrapping_add(1);
         }
     }
 
@@ -267,7 +276,7 @@ mod tests {
         }
 
         fn admits(&mut self, now_ms: u64) -> bool {
-            self.gate.charge(None, now_ms).map(|next| self.gate = next).is_ok()
+            self.gate.payment(None, now_ms).map(|payment| self.gate.pay(payment)).is_ok()
         }
 
         fn admitted(&mut self, tries: u32, now_ms: u64) -> usize {

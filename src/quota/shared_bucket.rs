@@ -56,6 +56,7 @@ impl SharedBucket {
 
     /// The bucket after one more token is taken, or the milliseconds until there is one. `count` is
     /// what the source of the call brought, if the call names one.
+    #[inline]
     pub(crate) fn charge(&self, count: Option<f64>, now_ms: u64) -> Result<Self, u64> {
         let now = self.ticks(now_ms);
         let reserve = self.reserve(now);
