@@ -28,8 +28,9 @@
 //! | call | progress |
 //! |---|---|
 //! | `track`, `touch`: key recorded within the last layer period | wait-free |
-//! | `contains`, `is_live`, `wait_ms`, `intern` of a known name | wait-free |
-//! | all others, and a principal's first `track` or `touch` in each millisecond | lock-free |
+//! | `track_many` and [`Pinned`], for such keys | wait-free |
+//! | `contains`, `key_of`, `is_live`, `wait_ms`, `intern` of a known name | wait-free |
+//! | all others, and a principal's first call in each millisecond | lock-free |
 //!
 //! A thread that is stopped anywhere holds up no other, except for two waits for memory. The
 //! allocator may lock, also when the last reader of an old value frees it. And a call that needs a
