@@ -278,10 +278,10 @@ test-clients: lint-clients engine-jni reports ## docs/clients.md: each client li
 	$(if $(KAFKA),scripts/broker-jars $(KAFKA))
 	$(IT) -Dit.test=ClientLibraries -Dtollgate.clients=$(CLIENTS) $(if $(KAFKA),-Dtollgate.clients.kafka=$(KAFKA))
 
-test-cost: engine-jni reports ## docs/cost.md: a broker's throughput, latency and CPU with and without the agent
-	$(IT) -Dit.test=AgentCost
+test-cost: engine-jni reports ## docs/cost.md: what a request costs, in twenty minutes; TEST=HookCost writes the page in two
+	$(IT) '-Dit.test=$(or $(TEST),HookCost$(comma)AgentCost)'
 
-test-start-cost: engine-jni ## Prints the table of docs/cost.md: a broker's start and memory with and without the agent
+test-start-cost: engine-jni reports ## docs/cost.md: a broker's start and memory with and without the agent
 	$(IT) -Dit.test=StartCost
 
 test-heap-cost: engine-jni reports ## docs/cost.md: what the heap's budget costs, in half an hour; TEST=HeapPause measures one part

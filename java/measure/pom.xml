@@ -19,6 +19,12 @@
       <artifactId>tollgate-it</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For HookTimer. -->
+    <dependency>
+      <groupId>net.bytebuddy</groupId>
+      <artifactId>byte-buddy</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>

@@ -15,8 +15,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Measures what the agent costs producers that it already knows. {@code make test-cost} runs this
- * and writes docs/cost.md.
+ * Looks for a large cost outside the hook, which {@link HookCost} would miss. Brokers differ by about
+ * a tenth, so this cannot show a smaller one. {@code make test-cost} runs it.
  *
  * <p>Three brokers run side by side: a stock one, a second stock one and a guarded one. They are
  * measured in turn, in slices of two seconds and in an order that changes. Each slice is compared
@@ -36,7 +36,7 @@ class AgentCost {
     private static final double WITHIN = 0.01;
 
     @Test
-    void known_producers_show_no_cost_above_one_percent() throws Exception {
+    void known_producers_show_no_cost_beyond_the_noise() throws Exception {
         List<CostRow> rows = CostShape.ALL.stream().map(CostRow::new).toList();
         Random random = new Random(7);
         Allocations allocations = null;
@@ -54,7 +54,8 @@ class AgentCost {
                 }
                 if (round == ROUNDS) {
                     CostSide guarded = sides.get(GUARDED);
-                    allocations = Allocations.during(guarded, () -> guarded.run(CostShape.SMALL, SLICE.multipliedBy(2)));
+                    allocations =
+                            Allocations.during(guarded, () -> guarded.run(CostShape.SMALL, SLICE.multipliedBy(2)));
                 }
                 BrokerProcess guarded = sides.get(GUARDED).broker();
                 assertEquals(CostShape.ALL.size(), Guarded.total(guarded, "Admitted"));
@@ -66,13 +67,17 @@ class AgentCost {
             ClientRun.tell("  round %d of %d", round, ROUNDS);
             rows.forEach(row -> ClientRun.tell("    %s", row.line()));
         }
-        CostPage.write(rows, allocations);
+        ClientRun.tell("  %s", allocations);
         assertTrue(allocations.samples() > 100, "too few samples: " + allocations);
         // KnownRequestIT counts exactly, and finds nothing. But in some JVMs the compiler leaves an
         // iterator for each request, which is 0.3 per cent.
-        assertTrue(allocations.ofOurs() <= WITHIN * allocations.samples(), "allocated for known producers: " + allocations);
+        assertTrue(
+                allocations.ofOurs() <= WITHIN * allocations.samples(),
+                "allocated for known producers: " + allocations);
         for (CostRow row : rows) {
-            assertTrue(!row.isWorseThan(WITHIN), String.format(Locale.ROOT, "more than %.0f %%: %s", 100 * WITHIN, row.line()));
+            assertTrue(
+                    !row.isWorseThan(WITHIN),
+                    String.format(Locale.ROOT, "more than %.0f %%: %s", 100 * WITHIN, row.line()));
         }
     }
 

@@ -25,10 +25,6 @@ final class CostRow {
         this.guarded.add(guarded);
     }
 
-    CostShape shape() {
-        return shape;
-    }
-
     int turns() {
         return stock.size();
     }
@@ -36,14 +32,6 @@ final class CostRow {
     /** Records per second. For a paced shape, the 99th percentile of the latency in ms. */
     ToDoubleFunction<CostSide.Slice> measure() {
         return shape.isPaced() ? CostSide.Slice::p99Ms : CostSide.Slice::perSecond;
-    }
-
-    double stockMedian(ToDoubleFunction<CostSide.Slice> measure) {
-        return Ratio.median(stock.stream().mapToDouble(measure));
-    }
-
-    double guardedMedian(ToDoubleFunction<CostSide.Slice> measure) {
-        return Ratio.median(guarded.stream().mapToDouble(measure));
     }
 
     Ratio guarded(ToDoubleFunction<CostSide.Slice> measure) {
@@ -77,8 +65,21 @@ final class CostRow {
         Ratio guarded = guarded(measure());
         Ratio secondStock = secondStock(measure());
         Ratio cpu = guarded(CostSide.Slice::brokerMicros);
-        return String.format(Locale.ROOT, "%s, %d turns: %s %.3f (%.3f to %.3f) of stock, a second stock broker %.3f (%.3f to %.3f);"
-                + " broker's CPU per record %.3f (%.3f to %.3f)", shape.name(), turns(), shape.isPaced() ? "p99" : "throughput",
-                guarded.median(), guarded.low(), guarded.high(), secondStock.median(), secondStock.low(), secondStock.high(), cpu.median(), cpu.low(), cpu.high());
+        return String.format(
+                Locale.ROOT,
+                "%s, %d turns: %s %.3f (%.3f to %.3f) of stock, a second stock broker %.3f (%.3f to %.3f);"
+                        + " broker's CPU per record %.3f (%.3f to %.3f)",
+                shape.name(),
+                turns(),
+                shape.isPaced() ? "p99" : "throughput",
+                guarded.median(),
+                guarded.low(),
+                guarded.high(),
+                secondStock.median(),
+                secondStock.low(),
+                secondStock.high(),
+                cpu.median(),
+                cpu.low(),
+                cpu.high());
     }
 }

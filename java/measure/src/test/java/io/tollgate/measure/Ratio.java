@@ -1,7 +1,6 @@
 package io.tollgate.measure;
 
 import java.util.List;
-import java.util.stream.DoubleStream;
 
 /**
  * The median of ratios that were measured in pairs, with its 95 % confidence interval. The bounds
@@ -18,16 +17,13 @@ record Ratio(double low, double median, double high) {
         }
         List<Double> sorted = ratios.stream().sorted().toList();
         int out = (int) Math.floor((count - 1.96 * Math.sqrt(count)) / 2);
-        return new Ratio(sorted.get(Math.max(0, out - 1)), median(sorted), sorted.get(Math.min(count - 1, count - out)));
+        return new Ratio(
+                sorted.get(Math.max(0, out - 1)), median(sorted), sorted.get(Math.min(count - 1, count - out)));
     }
 
     /** @param values sorted, at least one */
     private static double median(List<Double> values) {
         int middle = values.size() / 2;
         return values.size() % 2 == 1 ? values.get(middle) : (values.get(middle - 1) + values.get(middle)) / 2;
-    }
-
-    static double median(DoubleStream values) {
-        return median(values.sorted().boxed().toList());
     }
 }

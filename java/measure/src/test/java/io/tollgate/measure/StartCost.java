@@ -6,7 +6,6 @@ import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Jmx;
-import io.tollgate.it.client.ClientRun;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,10 +20,11 @@ import javax.management.openmbean.CompositeData;
 import org.junit.jupiter.api.Test;
 
 /**
- * Measures what the agent adds to a broker's start and to its memory, and prints the table for
+ * Measures what the agent adds to a broker's start and to its memory, and writes the table in
  * docs/cost.md. Stock and guarded brokers start in turn, one at a time.
  */
 class StartCost {
+    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-start-cost");
     private static final int ROUNDS = Integer.getInteger("tollgate.cost.rounds", 5);
     private static final double MIB = 1 << 20;
 
@@ -38,8 +38,12 @@ class StartCost {
             measure(BrokerProcess.builder("start-stock"), stock);
             measure(Guarded.broker("start-guarded").property(Guarded.RATE, "1000"), guarded);
         }
-        stock.forEach((what, values) ->
-                ClientRun.tell("  | %s | %s | %s |", what, cell(values), cell(guarded.get(what))));
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of("medians of " + ROUNDS + " starts, lowest to highest", "stock", "guarded"));
+        stock.forEach((what, values) -> rows.add(List.of(what, cell(values), cell(guarded.get(what)))));
+        StringBuilder table = new StringBuilder();
+        DocsPart.table(table, rows, 1);
+        PART.write(table.toString());
         String heap = "live heap without byte arrays, MiB";
         assertTrue(Collections.min(guarded.get(heap)) - Collections.min(stock.get(heap)) < 5);
     }
@@ -51,7 +55,8 @@ class StartCost {
         try (BrokerProcess broker = builder.asInProduction().start()) {
             add.accept("until it serves clients, s", (System.nanoTime() - start) / 1e9);
             try (Jmx jmx = broker.openJmx()) {
-                add.accept("processor time until then, s",
+                add.accept(
+                        "processor time until then, s",
                         (Long) jmx.attribute("java.lang:type=OperatingSystem", "ProcessCpuTime") / 1e9);
                 add.accept("live heap without byte arrays, MiB", jmx.live().withoutBytesMb());
                 CompositeData code = (CompositeData) jmx.attribute("java.lang:type=Memory", "NonHeapMemoryUsage");
@@ -66,7 +71,7 @@ class StartCost {
     /** The median, the lowest and the highest. */
     private static String cell(List<Double> values) {
         List<Double> sorted = values.stream().sorted().toList();
-        return String.format(Locale.ROOT, "%.1f (%.1f to %.1f)", sorted.get(ROUNDS / 2), sorted.get(0),
-                sorted.get(ROUNDS - 1));
+        return String.format(
+                Locale.ROOT, "%.1f (%.1f to %.1f)", sorted.get(ROUNDS / 2), sorted.get(0), sorted.get(ROUNDS - 1));
     }
 }
