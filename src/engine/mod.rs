@@ -43,8 +43,8 @@ pub use principal::PrincipalId;
 ///
 /// Any number of threads may call the methods at the same time. Times are milliseconds from any
 /// origin, and all calls must use the same clock. A time may be up to ten minutes late, and then
-/// counts as the latest one. [`Totals::time_jumps`] counts times that cannot be right. The engine
-/// reads no clock and does no I/O.
+/// counts as the latest one. [`Totals::time_jumps`](crate::Totals::time_jumps) counts times that
+/// cannot be right. The engine reads no clock and does no I/O.
 ///
 /// Decisions never fail. If there is no room for a new principal or layer, the call is decided
 /// without it. If no layer can take a key, the engine does not remember it.
