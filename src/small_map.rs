@@ -8,8 +8,8 @@
 
 use crate::sync::{Arc, ARC_BYTES};
 
-/// Entries that stand in the map itself.
-const INLINE: usize = 4;
+/// Entries that stand in the map itself. One under a model checker, whose exact set holds two.
+pub(crate) const INLINE: usize = if cfg!(tollgate_loom) { 1 } else { 4 };
 
 #[derive(Clone, Copy, Default)]
 struct Entry<V> {
@@ -17,34 +17,33 @@ struct Entry<V> {
     value: V,
 }
 
+/// Holds up to [`INLINE`] + `OLDER` entries.
 #[derive(Clone)]
 #[repr(C)] // what a lookup reads first comes first
-pub(crate) struct SmallMap<V, const CAPACITY: usize> {
+pub(crate) struct SmallMap<V, const OLDER: usize> {
     newest_count: usize,
     newest: [Entry<V>; INLINE],
     /// A bit for each place of `older` that holds an entry. No key has two entries.
     older_used: u64,
-    older: Arc<[Entry<V>]>,
+    older: Arc<[Entry<V>; OLDER]>,
 }
 
-impl<V: Copy + Default, const CAPACITY: usize> SmallMap<V, CAPACITY> {
-    const OLDER: usize = CAPACITY.saturating_sub(INLINE);
-
+impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
     /// The bytes of the shared array.
-    pub(crate) const BYTES: u64 = (Self::OLDER * size_of::<Entry<V>>()) as u64 + ARC_BYTES;
+    pub(crate) const BYTES: u64 = size_of::<[Entry<V>; OLDER]>() as u64 + ARC_BYTES;
 
     pub(crate) fn new() -> Self {
-        const { assert!(CAPACITY <= u64::BITS as usize) };
+        const { assert!(OLDER <= u64::BITS as usize) };
         Self {
             newest_count: 0,
             newest: [Entry::default(); INLINE],
             older_used: 0,
-            older: std::iter::repeat_n(Entry::default(), Self::OLDER).collect(),
+            older: Arc::new([Entry::default(); OLDER]),
         }
     }
 
     pub(crate) fn is_full(&self) -> bool {
-        self.newest_count + self.older_used.count_ones() as usize == CAPACITY
+        self.newest_count + self.older_used.count_ones() as usize == INLINE + OLDER
     }
 
     #[inline]
@@ -159,7 +158,7 @@ mod tests {
     use proptest::prelude::*;
     use std::collections::BTreeMap;
 
-    type Map = SmallMap<u64, 64>;
+    type Map = SmallMap<u64, { 64 - INLINE }>;
 
     proptest! {
         #![proptest_config(ProptestConfig {

@@ -427,6 +427,14 @@ fn a_sweep_between_a_restore_and_the_quota_hands_out_no_token() {
     assert_eq!(restore(builder(), &saved, 2 * HOUR).0.sweep(3 * HOUR).principals, 1, "no quota came");
 }
 
+/// With more bytes, the snapshot of an engine that was full of principals would not open whole.
+#[test]
+fn a_principal_takes_no_more_memory_than_in_older_releases() {
+    let engine = Engine::new(Config::builder().seed(1).build().unwrap());
+    let bytes = engine.stats(engine.intern("", 0), 0).unwrap().bytes;
+    assert!(bytes <= 1448, "{bytes} bytes");
+}
+
 #[test]
 fn bytes_give_the_same_key_after_a_restore_and_another_one_in_another_engine() {
     let config = |seed| Config::builder().seed(seed).build().unwrap();

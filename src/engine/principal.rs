@@ -94,7 +94,8 @@ pub(crate) struct Principal {
 impl Principal {
     /// The bytes of a principal besides its layers.
     pub(crate) fn bytes_for(name: &str, limiter: Limiter) -> u64 {
-        const PLACE_IN_MAP_BYTES: u64 = 56;
+        /// Its bucket counts with the slots.
+        const PLACE_IN_MAP_BYTES: u64 = size_of::<(Arc<str>, PrincipalId)>() as u64;
         let value = size_of::<Self>() as u64 + ARC_BYTES;
         let shared = size_of::<Shared>() as u64 + ARC_BYTES;
         let name = name.len() as u64 + ARC_BYTES + PLACE_IN_MAP_BYTES;

@@ -2,12 +2,12 @@
 //! It has no false positives.
 
 use super::window::Window;
-use crate::small_map::SmallMap;
+use crate::small_map::{SmallMap, INLINE};
 
 /// Two under a model checker, so that a set grows into a filter within the steps it can explore.
 pub(crate) const SMALL_CAPACITY: usize = if cfg!(tollgate_loom) { 2 } else { 64 };
 
-type RecordedTimes = SmallMap<u64, SMALL_CAPACITY>;
+type RecordedTimes = SmallMap<u64, { SMALL_CAPACITY - INLINE }>;
 
 #[derive(Clone)]
 pub(crate) struct SmallSet(RecordedTimes);

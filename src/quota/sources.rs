@@ -8,7 +8,7 @@
 //! A counter holds its source, and the moment at which its count has fallen to one. At `now` the
 //! count is `exp((moment - now) / period)`. So it falls to 1/e in a period without being touched.
 
-use crate::small_map::SmallMap;
+use crate::small_map::{SmallMap, INLINE};
 
 /// Counters of one principal. If more sources than that are heavy, nobody is held back.
 const COUNTERS: usize = 64;
@@ -24,7 +24,7 @@ pub struct SourceCount {
 }
 
 /// For each source, the moment at which its count is one, in milliseconds since `first_ms`.
-type Moments = SmallMap<f64, COUNTERS>;
+type Moments = SmallMap<f64, { COUNTERS - INLINE }>;
 
 /// The count at `now` of a counter that is one at `one_at`.
 fn count_at(now: f64, one_at: f64, period_ms: f64) -> f64 {

@@ -47,7 +47,7 @@ fn sample_log_is_answered_line_by_line() {
     assert_eq!(
         errors(&output),
         "login_guard: 37 lines: 17 known, 10 admitted, 8 throttled, 0 malformed, 2 comments; \
-         4 users and 10 addresses or devices remembered in 7457 bytes\n"
+         4 users and 10 addresses or devices remembered in 7257 bytes\n"
     );
     assert_eq!(status, 0);
 }
