@@ -123,30 +123,38 @@ impl Engine {
     }
 
     /// Decides about keys in their order. They take one swap, unless one of them needs memory.
+    /// Returns whether it has published a list of pending keys.
     #[inline(always)]
-    pub(super) fn decide(&self, call: &Call<'_>, mut loaded: Loaded, keys: &[u64], outcomes: &mut [Outcome]) {
+    pub(super) fn decide(
+        &self,
+        call: &Call<'_>,
+        mut loaded: Loaded,
+        keys: &[u64],
+        outcomes: &mut [Outcome],
+    ) -> bool {
         let mut decided = 0;
-        // Belongs to the first key that is not decided.
+        let mut has_published_list = false;
+        // It belongs to the first key that is not decided, and begins again with each such key.
         let mut attempt = Attempt::default();
         loop {
+            let call = &self.at_latest_time(call);
             let Some(principal) = call.enter(&loaded) else {
                 outcomes[decided..].fill(Outcome::Stale);
                 break;
             };
             let mut draft = Draft::new(call, principal, self.config.max_throttle_ms());
             let (drafted, lack) = self.fill(&mut draft, &keys[decided..], &mut outcomes[decided..], &attempt);
+            let has_list = draft.has_pending_list();
             let is_published = draft.publish(&loaded);
-            if is_published && drafted > 0 {
-                decided += drafted;
-                attempt = Attempt::default();
-            }
-            if decided == keys.len() {
-                break;
-            }
-            drop(draft);
             // A loaded value would keep evicted layers in memory.
             drop(loaded);
-            if let (true, Some(lack)) = (is_published, lack) {
+            if is_published {
+                decided += drafted;
+                has_published_list |= has_list;
+                if drafted > 0 {
+                    attempt = Attempt::default();
+                }
+                let Some(lack) = lack else { break };
                 self.supply(call, lack, &mut attempt);
             }
             loaded = call.slot.load();
@@ -155,6 +163,15 @@ impl Engine {
         if known > 0 {
             self.count_known(call, known);
         }
+        has_published_list
+    }
+
+    /// A call can be long, or pinned. At its own time it would revive keys that have expired for
+    /// other calls, and whose places under a key limit are taken by now.
+    #[inline(always)]
+    pub(super) fn at_latest_time<'a>(&self, call: &Call<'a>) -> Call<'a> {
+        let window = Window { now_ms: self.time.latest_ms(), ..call.window };
+        Call { window, ..*call }
     }
 
     /// Decides about keys until one needs memory. Returns how many it has decided, and that lack.

@@ -110,8 +110,9 @@ impl<'a> Draft<'a> {
     fn insert_without_swap(&self, key: HashedKey, found: Found) {
         let layers = &self.loaded.keys.layers;
         let is_counted = layers[0].insert(key.hash);
-        if let (true, Found::OlderInLayer(index)) = (is_counted, found) {
-            layers[index].note_moved();
+        match found {
+            Found::OlderInLayer(index) if is_counted => layers[index].note_moved(),
+            _ => {}
         }
         self.loaded.shared.re_recorded.fetch_add(1, Relaxed);
     }
@@ -122,10 +123,15 @@ impl<'a> Draft<'a> {
         keys.destination(key.key, self.call.window, attempt.growth.overfill).ok_or(Lack::Layer)
     }
 
+    #[inline]
+    pub(super) fn has_pending_list(&self) -> bool {
+        self.next.as_ref().is_some_and(|next| next.keys.has_pending_list())
+    }
+
     /// Makes the outcomes hold, and counts them. `false` if another thread was faster.
     #[must_use]
     #[inline(always)]
-    pub(super) fn publish(&mut self, loaded: &Loaded) -> bool {
+    pub(super) fn publish(mut self, loaded: &Loaded) -> bool {
         if let Some(next) = self.next.take() {
             if !self.call.slot.replace(loaded, Some(Arc::clone(&next))) {
                 return false;

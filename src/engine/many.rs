@@ -5,7 +5,7 @@
 //! one swap.
 
 use super::decide::{Ask, Call, Outcome};
-use super::slot::Loaded;
+use super::slot::{Loaded, Slot};
 use super::{Engine, PrincipalId};
 use crate::decision::Decision;
 use crate::filter::MOST_PENDING;
@@ -65,7 +65,7 @@ impl Engine {
             decisions.fill(Decision::Stale);
             return;
         };
-        let mut has_drafted = false;
+        let mut has_published_list = false;
         for (keys, decisions) in keys.chunks(GROUP).zip(decisions.chunks_mut(GROUP)) {
             let loaded = call.slot.load();
             let Some(principal) = call.enter(&loaded) else {
@@ -79,22 +79,33 @@ impl Engine {
                 for &key in &keys[known..] {
                     principal.keys.prefetch(self.hashed(key).hash);
                 }
-                self.decide_rest(&call, loaded, &keys[known..], &mut decisions[known..]);
-                has_drafted = true;
+                has_published_list |=
+                    self.decide_rest(&call, loaded, &keys[known..], &mut decisions[known..]);
             }
         }
-        if has_drafted {
-            // The engine's memory counts no list of pending keys, so none may outlive its call.
-            call.slot.change(|old| old.keys.has_pending_list().then(|| old.successor()));
+        if has_published_list {
+            free_pending_list(call.slot);
         }
     }
 
+    /// Returns whether it has published a list of pending keys.
     #[inline(never)]
-    fn decide_rest(&self, call: &Call<'_>, loaded: Loaded, keys: &[u64], decisions: &mut [Decision]) {
+    fn decide_rest(&self, call: &Call<'_>, loaded: Loaded, keys: &[u64], decisions: &mut [Decision]) -> bool {
         let outcomes = &mut [Outcome::Stale; GROUP][..keys.len()];
-        self.decide(call, loaded, keys, outcomes);
+        let has_published_list = self.decide(call, loaded, keys, outcomes);
         for (decision, outcome) in decisions.iter_mut().zip(outcomes) {
             *decision = outcome.decision();
         }
+        has_published_list
     }
+}
+
+/// The engine's memory counts no list of pending keys, so none may outlive its call.
+fn free_pending_list(slot: &Slot) {
+    slot.change(|old| {
+        if !old.keys.has_pending_list() {
+            return None;
+        }
+        Some(old.successor())
+    });
 }

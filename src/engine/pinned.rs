@@ -7,7 +7,7 @@ use crate::decision::Decision;
 
 /// A principal at one time, for the keys of one request. [`Engine::pin`] creates it.
 ///
-/// Its answers are those of the engine's own calls at that time. Known keys are about twice as
+/// Its answers are those of the engine's own calls with that time. Known keys are about twice as
 /// fast, because the principal stays loaded. They count in the statistics when the handle is
 /// dropped.
 ///
@@ -54,7 +54,7 @@ fn load_unless_stale(call: &Call<'_>) -> Option<Loaded> {
     Some(loaded)
 }
 
-impl Pinned<'_> {
+impl<'a> Pinned<'a> {
     /// Decides about one key, like [`Engine::track`].
     #[inline]
     pub fn track(&mut self, key: u64) -> Decision {
@@ -83,11 +83,13 @@ impl Pinned<'_> {
 
     /// The pinned value may be out of date, so it can't admit or refuse.
     #[inline(never)]
-    fn decide_on_newest_value(&mut self, call: Call<'_>, key: u64) -> Decision {
+    fn decide_on_newest_value(&mut self, call: Call<'a>, key: u64) -> Decision {
         // Otherwise the call could wait for memory that this handle holds.
         self.loaded = None;
         let outcome = self.engine.decide_one(call, call.slot.load(), key);
+        let call = self.engine.at_latest_time(&call);
         self.loaded = load_unless_stale(&call);
+        self.call = Some(call);
         outcome.decision()
     }
 }

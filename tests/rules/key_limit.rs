@@ -93,6 +93,17 @@ fn names_with_a_limit_are_bounded_and_a_cleared_one_makes_room() {
 }
 
 #[test]
+fn a_principal_that_was_pinned_earlier_revives_no_expired_keys() {
+    let engine = engine(builder().default_key_limit(Some(1_000)));
+    let alice = engine.intern("alice", 0);
+    assert_eq!(admitted(&engine, alice, 0..1_000, 0), 1_000);
+    let mut pinned = engine.pin(alice, HOUR - 1);
+    assert_eq!(admitted(&engine, alice, 1_000..2_000, HOUR), 1_000);
+    assert!((0..1_000).all(|key| matches!(pinned.track(key), Decision::Throttled { .. })));
+    assert_eq!(live(&engine, alice, HOUR), 1_000);
+}
+
+#[test]
 fn a_restored_engine_counts_the_same_keys() {
     let config = || builder().default_key_limit(Some(1_000));
     let before = engine(config());
