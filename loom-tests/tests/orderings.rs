@@ -141,6 +141,18 @@ fn a_key_limit_against_an_id_that_moves() {
     });
 }
 
+/// Otherwise the ID would take two places under a key limit, until its new layer expires.
+#[test]
+fn two_calls_move_one_id_and_it_counts_once() {
+    explore(3, || {
+        let model = model(8, 1..4);
+        assert_eq!(model.track(1, PERIOD), Known);
+        let decisions = race(&model, [|model| model.track(3, PERIOD), |model| model.track(3, PERIOD)]);
+        assert_eq!(decisions, [Known, Known]);
+        assert_eq!(model.stats(WINDOW).live_pids, 2);
+    });
+}
+
 enum Idle {
     Called(Decision),
     Touched(Touch),

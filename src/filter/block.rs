@@ -64,14 +64,15 @@ impl Block {
         }
     }
 
-    /// Like [`set`](Self::set), but returns whether this call has set a bit. That is slower.
+    /// Like [`set`](Self::set), but returns whether this call has set the key's last missing bit.
+    /// Of several threads with the same key, that is one.
     pub(super) fn insert(&self, bits: u64) -> bool {
-        let mut has_set_one = false;
-        for (word, held) in self.0.iter().enumerate() {
-            let mask = mask(bits, word);
-            has_set_one |= held.fetch_or(mask, Relaxed) & mask == 0;
+        let is_missing = |&word: &usize| self.0[word].load(Relaxed) & mask(bits, word) == 0;
+        let Some(last) = (0..WORDS).rev().find(is_missing) else { return false };
+        for word in 0..last {
+            self.0[word].fetch_or(mask(bits, word), Relaxed);
         }
-        has_set_one
+        self.0[last].fetch_or(mask(bits, last), Relaxed) & mask(bits, last) == 0
     }
 }
 
