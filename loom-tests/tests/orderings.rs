@@ -153,6 +153,23 @@ fn two_calls_move_one_id_and_it_counts_once() {
     });
 }
 
+/// One call ends a long run of old events, so the engine follows their clock. Another one has the
+/// time of today, and must not leap ahead by the difference.
+#[test]
+fn a_call_in_time_against_a_change_of_clock() {
+    const MINUTE: u64 = 60_000;
+    const TODAY: u64 = 1_000 * MINUTE;
+    explore(3, || {
+        let engine = Engine::new(config(1).window_ms(60 * MINUTE).build().unwrap());
+        let id = engine.intern("alice", TODAY);
+        let model = Arc::new(Model(engine, id));
+        assert_eq!(model.track(7, TODAY), Admitted);
+        (0..5).for_each(|minute| assert_eq!(model.track(7, minute * MINUTE), Known));
+        let decisions = race(&model, [|model| model.track(7, 5 * MINUTE), |model| model.track(7, TODAY)]);
+        assert_eq!(decisions, [Known, Known]);
+    });
+}
+
 enum Idle {
     Called(Decision),
     Touched(Touch),

@@ -87,6 +87,29 @@ fn a_replay_of_old_events_hands_out_no_more_than_the_time_that_it_covers() {
     assert!(admitted_after(replay) <= 10);
 }
 
+#[test]
+fn a_pause_after_a_replay_counts_by_the_clock_of_today() {
+    let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+    let alice = engine.intern("alice", TODAY);
+    assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
+    (0..=6).for_each(|minute| _ = engine.track(alice, 0, TODAY - 24 * HOUR + minute * MINUTE));
+    assert_eq!(admitted(&engine, alice, 200..400, TODAY + HOUR / 2), 50);
+    assert_eq!(admitted(&engine, alice, 400..600, TODAY + HOUR), 50);
+}
+
+/// One call was 300 days ahead. The right clock comes with an old event each half minute.
+#[test]
+fn stray_times_do_not_keep_the_engine_from_following_a_clock() {
+    let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+    let alice = engine.intern("alice", TODAY);
+    assert_eq!(admitted(&engine, alice, 0..200, TODAY + 300 * 24 * HOUR), 100);
+    let admit = |second: u64| {
+        let now = if second % 30 == 29 { TODAY - HOUR } else { TODAY + second * 1000 };
+        admitted(&engine, alice, 1000 + second..1001 + second, now)
+    };
+    assert_eq!((0..3600).map(admit).sum::<u64>(), 99);
+}
+
 /// Keys expire and the quota refills at the pace of the corrected clock, also when that clock gets
 /// to where the wrong one was.
 #[test]
@@ -118,6 +141,12 @@ fn a_monotonic_clock_may_leap_ahead_by_years() {
     assert_eq!(admitted(&engine, alice, 0..200, HOUR), 100);
     assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
     assert_eq!(engine.totals(TODAY).time_jumps, 0);
+    // But the largest number and nanoseconds are mistakes, which would stop time for good.
+    for wrong in [u64::MAX, TODAY * 1_000_000] {
+        assert_eq!(admitted(&engine, alice, 200..201, wrong), 0);
+    }
+    assert_eq!(engine.totals(TODAY).time_jumps, 2);
+    assert_eq!(admitted(&engine, alice, 200..400, TODAY + HOUR / 2), 50);
 }
 
 #[test]

@@ -9,18 +9,18 @@
 //! | up to ten minutes late | a thread that slept, or events out of order: the engine's time waits |
 //! | later than that | the same, unless a run of such calls goes on for five minutes |
 //! | over a year ahead or late | a mistake, unless a run of such calls goes on for most of a minute |
-//! | back at the clock that the engine has left | the run was old events: no time has passed |
+//! | back at the clock that the engine has left | the run was old events: that clock counts again |
 //!
 //! A call in time ends a run (run.rs). After a run that is long enough, the engine follows the new
 //! clock: it changes its *lead*, the difference between its own time and the host's.
 //!
-//! All orderings are relaxed. Only the lead decides what a time means, and it changes by
-//! compare-and-swap. A caller that reads an old value of another word answers as if it had come a
-//! moment earlier.
+//! The lead changes by compare-and-swap, and publishes the clock that is left. All other orderings
+//! are relaxed: a caller that reads an old value answers as if it had come a moment earlier.
 
 mod run;
 
-use crate::sync::{AtomicU64, Ordering::Relaxed};
+use crate::sync::AtomicU64;
+use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use run::{Pace, Run};
 
 /// A time that is late by no more than this is never taken for a corrected clock.
@@ -49,10 +49,29 @@ pub(crate) struct EngineTime {
     jumps: AtomicU64,
 }
 
-/// Where a call's time lies from the latest time.
-enum Offset {
-    /// Ahead by so much. A time that is late within the bound is ahead by 0.
-    InTime(u64),
+/// A call's time, and the engine's as that call has read it.
+#[derive(Clone, Copy)]
+#[allow(clippy::struct_field_names, reason = "each names its unit")]
+struct Reading {
+    now_ms: u64,
+    lead_ms: u64,
+    latest_ms: u64,
+}
+
+impl Reading {
+    /// How far the call is ahead of the latest time. Below 0 if it is late.
+    #[inline]
+    fn ahead_ms(self) -> i128 {
+        i128::from(self.now_ms) + i128::from(self.lead_ms as i64) - i128::from(self.latest_ms)
+    }
+}
+
+/// What a call's time means.
+enum Meaning {
+    /// So much time has passed. A time that is late within the bound is ahead by 0.
+    InTime { ahead_ms: u64 },
+    /// The clock that the engine has left is back, and by that clock so much time has passed.
+    LeftClock { ahead_ms: u64 },
     /// Late beyond the bound.
     Late,
     /// More than a year ahead.
@@ -79,7 +98,7 @@ impl EngineTime {
         let taken_ms = taken_ms.min(LAST_START_MS);
         self.latest_ms.store(taken_ms, Relaxed);
         self.lead_ms.store(lead_ms, Relaxed);
-        if self.is_monotonic && distance(now_ms, lead_ms, taken_ms) < 0 {
+        if self.is_monotonic && self.read(now_ms).ahead_ms() < 0 {
             // A monotonic clock begins again when its machine does.
             self.lead_ms.store(taken_ms.wrapping_sub(now_ms), Relaxed);
         }
@@ -92,7 +111,7 @@ impl EngineTime {
     pub(crate) fn advance(&self, now_ms: u64) -> u64 {
         let latest_ms = self.latest_ms();
         // A time that is ahead wraps around to far more than the bound.
-        let late_by_ms = latest_ms.wrapping_sub(now_ms.wrapping_add(self.lead_ms()));
+        let late_by_ms = latest_ms.wrapping_sub(now_ms.wrapping_add(self.lead_ms.load(Relaxed)));
         if late_by_ms <= LATE_BOUND_MS && self.run.load(Relaxed) == Run::NONE.pack() {
             return latest_ms;
         }
@@ -101,111 +120,117 @@ impl EngineTime {
 
     #[cold]
     fn move_to(&self, now_ms: u64) -> u64 {
-        let latest_ms = self.latest_ms();
-        let lead_ms = self.lead_ms();
-        let pace = match self.offset(now_ms, lead_ms, latest_ms) {
-            Offset::InTime(ahead_ms) => return self.move_by(ahead_ms, now_ms, lead_ms, latest_ms),
-            Offset::Late => Pace::SET_BACK,
-            Offset::FarBehind => Pace::FAR_BEHIND,
-            Offset::FarAhead => {
+        let reading = self.read(now_ms);
+        match self.meaning_of(reading) {
+            Meaning::InTime { ahead_ms } => self.move_by(reading, ahead_ms),
+            // The mark of that clock stays: a racing call with the same reading must find it, too.
+            Meaning::LeftClock { ahead_ms } => self.follow(reading, ahead_ms),
+            Meaning::Late => self.extend_run(reading, Pace::SET_BACK),
+            Meaning::FarBehind => self.extend_run(reading, Pace::FAR_BEHIND),
+            Meaning::FarAhead => {
                 self.jumps.fetch_add(1, Relaxed);
                 if now_ms > LAST_REAL_MS {
-                    return latest_ms;
+                    return reading.latest_ms;
                 }
-                Pace::FAR_AHEAD
+                self.extend_run(reading, Pace::FAR_AHEAD)
             }
-        };
-        // Of racing calls one may be lost. That makes a run longer, never shorter.
-        let run = Run::unpack(self.run.load(Relaxed)).with(now_ms, pace);
-        if !run.is_long() {
-            self.run.store(run.pack(), Relaxed);
-            return latest_ms;
         }
-        // The run has shown that at least so much time has passed.
-        let resumed_ms = latest_ms + pace.long_run_ms();
-        if !self.follow(now_ms, lead_ms, resumed_ms) {
-            return latest_ms;
-        }
-        let left_clock_ms = latest_ms.wrapping_sub(lead_ms);
-        self.left_lead_ms.store(lead_ms, Relaxed);
-        self.left_clock_ms.store(if now_ms < left_clock_ms { left_clock_ms } else { NEVER }, Relaxed);
-        self.raise_latest(resumed_ms)
-    }
-
-    /// Takes the time of a call that is in time.
-    fn move_by(&self, ahead_ms: u64, now_ms: u64, lead_ms: u64, latest_ms: u64) -> u64 {
-        self.run.store(Run::NONE.pack(), Relaxed);
-        if self.is_left_clock(ahead_ms, now_ms, latest_ms) {
-            // The mark stays: a racing call that has read the old lead must find it, too.
-            self.follow(now_ms, lead_ms, latest_ms);
-            return latest_ms;
-        }
-        let left_clock_ms = self.left_clock_ms.load(Relaxed);
-        if now_ms > left_clock_ms.saturating_add(LATE_BOUND_MS) {
-            self.left_clock_ms.store(NEVER, Relaxed);
-        }
-        self.raise_latest(latest_ms + ahead_ms)
-    }
-
-    /// Whether a time leaps ahead to where the clock that the engine has left would be by now.
-    fn is_left_clock(&self, ahead_ms: u64, now_ms: u64, latest_ms: u64) -> bool {
-        if ahead_ms <= LATE_BOUND_MS {
-            return false;
-        }
-        let left_clock_ms = self.left_clock_ms.load(Relaxed);
-        if left_clock_ms == NEVER {
-            return false;
-        }
-        let earliest_ms = left_clock_ms.saturating_sub(LATE_BOUND_MS);
-        let ahead_by_left_clock = distance(now_ms, self.left_lead_ms.load(Relaxed), latest_ms);
-        now_ms >= earliest_ms && ahead_by_left_clock <= LATE_BOUND_MS.into()
-    }
-
-    /// Lets the host's `now_ms` mean the engine's `engine_ms`. `false` if another thread has
-    /// changed the lead since it was read.
-    fn follow(&self, now_ms: u64, lead_ms: u64, engine_ms: u64) -> bool {
-        let next_lead_ms = engine_ms.wrapping_sub(now_ms);
-        if self.lead_ms.compare_exchange(lead_ms, next_lead_ms, Relaxed, Relaxed).is_err() {
-            return false;
-        }
-        self.run.store(Run::NONE.pack(), Relaxed);
-        self.jumps.fetch_add(1, Relaxed);
-        true
-    }
-
-    fn raise_latest(&self, engine_ms: u64) -> u64 {
-        self.latest_ms.fetch_max(engine_ms, Relaxed).max(engine_ms)
     }
 
     /// The time of a call that only reads. Wait-free.
     #[inline]
     pub(crate) fn at(&self, now_ms: u64) -> u64 {
-        let latest_ms = self.latest_ms();
-        match self.offset(now_ms, self.lead_ms(), latest_ms) {
-            Offset::InTime(ahead_ms) if !self.is_left_clock(ahead_ms, now_ms, latest_ms) => {
-                latest_ms + ahead_ms
-            }
-            _ => latest_ms,
+        let reading = self.read(now_ms);
+        match self.meaning_of(reading) {
+            Meaning::InTime { ahead_ms } | Meaning::LeftClock { ahead_ms } => reading.latest_ms + ahead_ms,
+            Meaning::Late | Meaning::FarAhead | Meaning::FarBehind => reading.latest_ms,
         }
     }
 
     #[inline]
-    fn offset(&self, now_ms: u64, lead_ms: u64, latest_ms: u64) -> Offset {
-        let ahead_ms = distance(now_ms, lead_ms, latest_ms);
-        // The first time of an engine may be any.
-        if self.is_monotonic || (latest_ms == 0 && ahead_ms > 0) {
-            let room_ms = LAST_START_MS.saturating_sub(latest_ms);
-            return Offset::InTime(ahead_ms.clamp(0, room_ms.into()) as u64);
+    fn read(&self, now_ms: u64) -> Reading {
+        Reading { now_ms, latest_ms: self.latest_ms(), lead_ms: self.lead_ms() }
+    }
+
+    #[inline]
+    fn meaning_of(&self, reading: Reading) -> Meaning {
+        let ahead_ms = reading.ahead_ms();
+        // The first time of an engine may be any. No clock leaps by millennia, not even a monotonic one.
+        let is_first = reading.latest_ms == 0 && ahead_ms > 0;
+        if is_first || (self.is_monotonic && ahead_ms <= LAST_REAL_MS.into()) {
+            return Meaning::InTime { ahead_ms: ahead_ms.clamp(0, LAST_START_MS.into()) as u64 };
         }
         if ahead_ms > YEAR_MS.into() {
-            Offset::FarAhead
+            Meaning::FarAhead
+        } else if ahead_ms > LATE_BOUND_MS.into() {
+            self.meaning_of_leap(reading, ahead_ms as u64)
         } else if -ahead_ms > YEAR_MS.into() {
-            Offset::FarBehind
+            Meaning::FarBehind
         } else if -ahead_ms > LATE_BOUND_MS.into() {
-            Offset::Late
+            Meaning::Late
         } else {
-            Offset::InTime(ahead_ms.max(0) as u64)
+            Meaning::InTime { ahead_ms: ahead_ms.max(0) as u64 }
         }
+    }
+
+    /// A leap to where the left clock stood, or beyond, may be that clock or a pause of the new one.
+    /// The engine assumes the one by which less time has passed.
+    #[cold]
+    fn meaning_of_leap(&self, reading: Reading, ahead_ms: u64) -> Meaning {
+        let left_clock_ms = self.left_clock_ms.load(Relaxed);
+        if left_clock_ms == NEVER || reading.now_ms < left_clock_ms.saturating_sub(LATE_BOUND_MS) {
+            return Meaning::InTime { ahead_ms };
+        }
+        let by_left_clock = Reading { lead_ms: self.left_lead_ms.load(Relaxed), ..reading };
+        if by_left_clock.ahead_ms() >= ahead_ms.into() {
+            return Meaning::InTime { ahead_ms };
+        }
+        Meaning::LeftClock { ahead_ms: by_left_clock.ahead_ms().max(0) as u64 }
+    }
+
+    /// Takes the time of a call that is in time.
+    fn move_by(&self, reading: Reading, ahead_ms: u64) -> u64 {
+        self.run.store(Run::NONE.pack(), Relaxed);
+        let left_clock_ms = self.left_clock_ms.load(Relaxed);
+        if reading.now_ms > left_clock_ms.saturating_add(LATE_BOUND_MS) {
+            self.left_clock_ms.store(NEVER, Relaxed);
+        }
+        self.raise_latest(reading.latest_ms + ahead_ms)
+    }
+
+    /// Adds a call that is out of bounds to the run, and follows its clock if the run is long.
+    fn extend_run(&self, reading: Reading, pace: Pace) -> u64 {
+        let before = self.run.load(Relaxed);
+        let run = Run::unpack(before).with(reading.now_ms, pace);
+        if !run.is_long() {
+            // If another call was faster, this one does not count. So no reset is undone.
+            let _ = self.run.compare_exchange(before, run.pack(), Relaxed, Relaxed);
+            return reading.latest_ms;
+        }
+        let left_clock_ms = reading.latest_ms.wrapping_sub(reading.lead_ms);
+        let is_set_back = reading.now_ms < left_clock_ms;
+        self.left_lead_ms.store(reading.lead_ms, Relaxed);
+        self.left_clock_ms.store(if is_set_back { left_clock_ms } else { NEVER }, Relaxed);
+        // By the new clock, at least so much time has passed during the run.
+        self.follow(reading, pace.long_run_ms())
+    }
+
+    /// Changes the lead, so that the call is `ahead_ms` ahead of the latest time. If another thread
+    /// has changed it since it was read, the call counts as late.
+    fn follow(&self, reading: Reading, ahead_ms: u64) -> u64 {
+        let engine_ms = reading.latest_ms + ahead_ms;
+        let lead_ms = engine_ms.wrapping_sub(reading.now_ms);
+        // Whoever reads the new lead must see the clock that is left, or its calls would leap.
+        if self.lead_ms.compare_exchange(reading.lead_ms, lead_ms, Release, Relaxed).is_err() {
+            return reading.latest_ms;
+        }
+        self.run.store(Run::NONE.pack(), Relaxed);
+        self.jumps.fetch_add(1, Relaxed);
+        self.raise_latest(engine_ms)
+    }
+
+    fn raise_latest(&self, engine_ms: u64) -> u64 {
+        self.latest_ms.fetch_max(engine_ms, Relaxed).max(engine_ms)
     }
 
     #[inline]
@@ -215,19 +240,13 @@ impl EngineTime {
 
     #[inline]
     pub(crate) fn lead_ms(&self) -> u64 {
-        self.lead_ms.load(Relaxed)
+        self.lead_ms.load(Acquire)
     }
 
     /// Times that were ignored as too far ahead, and changes of the lead.
     pub(crate) fn jumps(&self) -> u64 {
         self.jumps.load(Relaxed)
     }
-}
-
-/// How far the host's `now_ms` is ahead of the engine's `latest_ms`. Below 0 if it is late.
-#[inline]
-fn distance(now_ms: u64, lead_ms: u64, latest_ms: u64) -> i128 {
-    i128::from(now_ms) + i128::from(lead_ms as i64) - i128::from(latest_ms)
 }
 
 #[cfg(test)]

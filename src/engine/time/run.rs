@@ -7,15 +7,17 @@ use super::LATE_BOUND_MS;
 
 /// Steps of a long run.
 const LONG_RUN_STEPS: u64 = 5;
-const STEP_BITS: u32 = 3;
-/// Later times count as this one, so that a time and the steps fit into a word.
-const LAST_MS: u64 = (u64::MAX >> STEP_BITS) - 1;
+const STEPS_MASK: u64 = 0b111;
+const STRAY_BIT: u64 = 1 << 3;
+const TIME_SHIFT: u32 = 4;
+/// Later times count as this one, so that a run fits into a word.
+const LAST_MS: u64 = (u64::MAX >> TIME_SHIFT) - 1;
 
 /// How the times of a run must rise.
 #[derive(Clone, Copy)]
 pub(super) struct Pace {
     shortest_step_ms: u64,
-    /// After a longer step the run begins again.
+    /// A call that is further ahead does not belong to the run.
     longest_step_ms: u64,
 }
 
@@ -40,11 +42,17 @@ pub(super) struct Run {
     /// The host's time at the last step.
     stepped_ms: u64,
     steps: u64,
+    /// The last call did not belong to the run.
+    had_stray: bool,
 }
 
 impl Run {
     /// The last call was in time.
-    pub(super) const NONE: Self = Self { stepped_ms: LAST_MS + 1, steps: 0 };
+    pub(super) const NONE: Self = Self::beginning_at(LAST_MS + 1);
+
+    const fn beginning_at(now_ms: u64) -> Self {
+        Self { stepped_ms: now_ms, steps: 0, had_stray: false }
+    }
 
     /// The run after one more call.
     pub(super) fn with(self, now_ms: u64, pace: Pace) -> Self {
@@ -52,13 +60,15 @@ impl Run {
         let rise_ms = now_ms.saturating_sub(self.stepped_ms);
         let fall_ms = self.stepped_ms.saturating_sub(now_ms);
         // The times of the new clock may come out of order, like those of any other.
-        if self == Self::NONE || fall_ms > LATE_BOUND_MS || rise_ms > pace.longest_step_ms {
-            return Self { stepped_ms: now_ms, steps: 0 };
+        let is_stray = fall_ms > LATE_BOUND_MS || rise_ms > pace.longest_step_ms;
+        if self == Self::NONE || (is_stray && self.had_stray) {
+            return Self::beginning_at(now_ms);
         }
-        if rise_ms < pace.shortest_step_ms {
-            return self;
+        // If one stray began the run again, an old event now and then would stop time for good.
+        if is_stray || rise_ms < pace.shortest_step_ms {
+            return Self { had_stray: is_stray, ..self };
         }
-        Self { stepped_ms: now_ms, steps: self.steps + 1 }
+        Self { stepped_ms: now_ms, steps: self.steps + 1, had_stray: false }
     }
 
     pub(super) fn is_long(self) -> bool {
@@ -67,11 +77,12 @@ impl Run {
 
     #[inline]
     pub(super) fn pack(self) -> u64 {
-        debug_assert!(self.steps < 1 << STEP_BITS);
-        self.stepped_ms << STEP_BITS | self.steps
+        debug_assert!(self.steps <= STEPS_MASK);
+        let stray = if self.had_stray { STRAY_BIT } else { 0 };
+        self.stepped_ms << TIME_SHIFT | stray | self.steps
     }
 
     pub(super) fn unpack(word: u64) -> Self {
-        Self { stepped_ms: word >> STEP_BITS, steps: word & ((1 << STEP_BITS) - 1) }
+        Self { stepped_ms: word >> TIME_SHIFT, steps: word & STEPS_MASK, had_stray: word & STRAY_BIT != 0 }
     }
 }
