@@ -17,7 +17,7 @@ use super::block::Block;
 const IS_CHECKED: bool = cfg!(any(tollgate_loom, tollgate_scalar, miri));
 
 /// Where each word's six bits begin in a hash.
-#[cfg(any(target_arch = "x86_64", target_arch = "aarch64"))]
+#[cfg(any(target_arch = "x86_64", all(target_arch = "aarch64", target_endian = "little")))]
 const SHIFTS: [i64; 8] = [0, 6, 12, 18, 24, 30, 36, 42];
 
 /// Whether the block has the eight bits. `None` if the scalar code must answer.
@@ -99,7 +99,7 @@ mod processor {
     }
 }
 
-#[cfg(target_arch = "aarch64")]
+#[cfg(all(target_arch = "aarch64", target_endian = "little"))]
 mod processor {
     use super::{Block, SHIFTS};
     use std::arch::aarch64::{
@@ -158,7 +158,7 @@ mod processor {
     }
 }
 
-#[cfg(not(any(target_arch = "x86_64", target_arch = "aarch64")))]
+#[cfg(not(any(target_arch = "x86_64", all(target_arch = "aarch64", target_endian = "little"))))]
 mod processor {
     use super::Block;
 
