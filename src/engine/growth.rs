@@ -33,6 +33,14 @@ enum Patience {
     Long,
 }
 
+/// What came of a try to add a layer.
+enum LayerTry {
+    Added,
+    NoMemory,
+    /// Another thread has added it, or dropped the principal.
+    NotNeeded,
+}
+
 impl Engine {
     /// Takes one step towards a layer with room.
     #[cold]
@@ -46,15 +54,14 @@ impl Engine {
             growth.overfill = Overfill::Double;
             return;
         }
-        if self.try_to_add_layer(id, window) {
-            growth.overfill = Overfill::Any;
+        match self.try_to_add_layer(id, window) {
+            LayerTry::Added | LayerTry::NoMemory => growth.overfill = Overfill::Any,
+            LayerTry::NotNeeded => {}
         }
         slot.growing.store(0, Relaxed);
     }
 
-    /// Returns `true` if it has added a layer or found no memory for one, and `false` if another
-    /// thread was faster.
-    fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> bool {
+    fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
         let next_layer = |principal: &Principal| {
             let rate = principal.gate.quota.map(|quota| quota.rate_per_hour());
             let may_refuse = rate.is_some() || principal.key_limit != NO_KEY_LIMIT;
@@ -62,19 +69,26 @@ impl Engine {
             let least = sizing.start_capacity(rate, window.window_ms, self.config.layers());
             principal.keys.next_layer(sizing, least, window)
         };
-        let Some((start_ms, shape)) = self.registry.with(id, next_layer).flatten() else { return false };
+        let Some((start_ms, shape)) = self.registry.with(id, next_layer).flatten() else {
+            return LayerTry::NotNeeded;
+        };
         // A full layer of this period will do for a while, so only the first one is waited for.
         let patience = if shape.growth == 0 { Patience::Long } else { Patience::Brief };
-        let Some(memory) = self.reserve(Layer::bytes_for(shape), patience) else { return true };
+        let Some(memory) = self.reserve(Layer::bytes_for(shape), patience) else { return LayerTry::NoMemory };
         let layer = Layer::new(start_ms, shape, memory);
-        self.registry.change(id, |old| {
+        let is_added = self.registry.change(id, |old| {
             if !old.keys.is_next(&layer, window) {
                 return None;
             }
             let mut next = old.successor();
             next.keys.add_layer(&layer, window);
             Some(next)
-        })
+        });
+        if is_added {
+            LayerTry::Added
+        } else {
+            LayerTry::NotNeeded
+        }
     }
 
     /// Lets a principal count its sources, if there is memory for that.

@@ -146,11 +146,9 @@ impl Engine {
         change: impl Fn(OwnLimits) -> OwnLimits,
     ) -> Result<(), ConfigError> {
         self.time.advance(now_ms);
-        let mut needs_entry = false;
         let stored = self.quotas.own.update(&name.into(), |before| {
             let limits = change(before.map(|before| before.limits).unwrap_or_default());
-            needs_entry = limits != OwnLimits::default();
-            if !needs_entry {
+            if limits == OwnLimits::default() {
                 return None;
             }
             let place = match before {
@@ -159,7 +157,8 @@ impl Engine {
             };
             Some(NameEntry { limits, place })
         });
-        if needs_entry && stored.is_none() {
+        let sets_something = change(OwnLimits::default()) != OwnLimits::default();
+        if sets_something && stored.is_none() {
             return Err(self.too_many_names());
         }
         self.apply_quota_of(name);
