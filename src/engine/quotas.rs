@@ -91,8 +91,9 @@ impl Engine {
     /// active, and a lower limit drops none of them. If the name also has a quota, a new key must
     /// pass both.
     ///
-    /// [`Stats::live_pids`](crate::Stats::live_pids) is the count. It is exact up to 64 keys, and
-    /// beyond that it misses only false positives.
+    /// [`Stats::live_pids`](crate::Stats::live_pids) is the count. It is exact until the principal
+    /// outgrows 64 keys. After that, false positives pass the limit. Keys that the host records with
+    /// [`remember`](Self::remember) count, but are never refused.
     ///
     /// # Errors
     /// Returns an error if there is no room for the name, like [`set_quota`](Self::set_quota).

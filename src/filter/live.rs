@@ -2,7 +2,8 @@
 //!
 //! A key counts once, where it was last recorded: in the exact set, or in a layer. When it is
 //! recorded again, the newer layer gains it and the older one loses it. The oldest
-//! layer is read first, so a key that moves meanwhile may count twice, but is never missed.
+//! layer is read first, so a key that moves between the layers of this value may count twice, but
+//! is not missed. If it moves to the layer of a newer value, no swap can follow on this one.
 
 use super::keys::Keys;
 use super::small::SMALL_CAPACITY;
