@@ -23,7 +23,7 @@ final class ClientsPage {
     static String text(List<ClientRun> runs) {
         StringBuilder text = new StringBuilder();
         section(text, runs, "advised", "%,d messages of %,d idempotent producers, %d at a time:");
-        section(text, runs, "defaults", "The same with the library's own settings, where these are not enough:");
+        section(text, runs, "defaults", "The same without the recommended setting, for the libraries that need one:");
         section(
                 text,
                 runs,
