@@ -31,8 +31,8 @@ help:
 
 ## Every day
 
-check: ## Format, lints and quick tests, in two minutes
-	@scripts/parts "lint test-quick"
+check: ## Format, lints and the tests of cargo test, in about three minutes
+	@scripts/parts "lint test-rust"
 	@scripts/also-run
 
 test: ## The main tests, in about ten minutes, and then test-compat
@@ -137,11 +137,8 @@ test-rust:
 test-rust-long:
 	$(CARGO) test --locked --workspace --features jni --tests -- --ignored long_
 
-# All tests but the slowest.
-QUICK_TESTS := $(filter-out allocator c_abi corpus examples false_positives flood, \
-	$(basename $(notdir $(wildcard tests/*.rs cli/tests/*.rs) $(patsubst %/main.rs,%,$(wildcard tests/*/main.rs cli/tests/*/main.rs)))))
-test-quick:
-	$(CARGO) test --locked --workspace --features jni --lib --bins $(addprefix --test ,$(QUICK_TESTS))
+# An old name.
+test-quick: test-rust
 
 test-loom:
 	scripts/loom 1
