@@ -3,7 +3,7 @@
 //
 //   HELLO tenant session\n   ->   OK\n          new, within the tenant's quota
 //                                 KNOWN\n       seen within the window
-//                                 WAIT ms\n     new, over the quota or limit: try again after this time
+//                                 WAIT ms\n     new, over a limit: try again after this time
 //                                 ERR why\n     malformed; a too long line ends the connection
 //
 // A client may send lines without waiting for the answers, which come in order. All threads share

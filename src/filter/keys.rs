@@ -109,7 +109,8 @@ impl Keys {
         self.layers.first().filter(|newest| window.is_recent(newest.start_ms))
     }
 
-    /// Keys that were recorded in the layer with this index.
+    /// Keys that were recorded in the layer with this index. They came with a swap or without one.
+    /// The layer counts both kinds, except for the swaps since it became the newest.
     #[inline]
     pub(super) fn recorded_in(&self, index: usize) -> u64 {
         let added = if index == 0 { self.added_to_newest } else { 0 };

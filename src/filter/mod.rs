@@ -3,7 +3,9 @@
 //! | file | holds |
 //! |---|---|
 //! | keys | what a principal remembers at one moment, and the rules of growth and expiry |
-//! | pending, live, saved | of these keys: those whose bits may not be set yet, their count, and their snapshot |
+//! | pending | keys whose bits may not be set yet |
+//! | live | how many keys are live, and when there will be fewer |
+//! | saved | the keys in a snapshot |
 //! | layer | one Bloom filter, for the keys of one stretch of time |
 //! | block, vector | one cache line of a layer, and its test in vector instructions |
 //! | small | the exact set of a principal with up to 64 keys |

@@ -6,9 +6,9 @@
 //!
 //! | a call's time is | it means |
 //! |---|---|
-//! | up to ten minutes late | a thread that slept, or events out of order: the engine's time waits |
+//! | up to ten minutes late | a slow thread or a late event: the engine's time waits |
 //! | later than that | the same, unless a run of such calls goes on for five minutes |
-//! | over a year ahead or late | a mistake, unless a run of such calls goes on for most of a minute |
+//! | over a year ahead or late | a mistake, unless a run of them lasts 25 seconds or more |
 //! | back at the clock that the engine has left | the run was old events: that clock counts again |
 //!
 //! A call in time ends a run (run.rs). After a run that is long enough, the engine follows the new
@@ -173,8 +173,8 @@ impl EngineTime {
         }
     }
 
-    /// A leap to where the left clock stood, or beyond, may be that clock or a pause of the new one.
-    /// The engine assumes the one by which less time has passed.
+    /// After the engine has left a clock, a leap ahead can have two causes: that clock is back, or
+    /// the host has paused. The engine assumes the cause by which less time has passed.
     #[cold]
     fn meaning_of_leap(&self, reading: Reading, ahead_ms: u64) -> Meaning {
         let left_clock_ms = self.left_clock_ms.load(Relaxed);
