@@ -244,7 +244,8 @@ impl ConfigBuilder {
     ///
     /// The engine then guesses nothing: any late time counts as the latest one, and any time ahead
     /// as time that has passed, unless it is ahead by millennia. That also suits the times of
-    /// events that can be very late. The clock may begin again at a [restore](crate::Engine::restore).
+    /// events that can be very late. The clock may begin again at a
+    /// [restore](crate::Engine::restore).
     #[must_use]
     pub fn monotonic_clock(mut self, is_monotonic: bool) -> Self {
         self.config.monotonic_clock = is_monotonic;

@@ -79,7 +79,8 @@ impl Drop for Reservation {
     }
 }
 
-/// Bytes that belong to a name. They count twice: in the names' part of the memory, and in all of it.
+/// Bytes that belong to a name. They count twice: in the names' part of the memory, and in all of
+/// it.
 pub(crate) struct NameMemory {
     _in_names_part: Reservation,
     in_total: Reservation,

@@ -1,4 +1,4 @@
-// Lets each tenant have 1,000 active series, also across restarts. Reads lines of `tenant series`.
+// Lets each tenant have 1,000 active series, across restarts. Reads `tenant series` lines.
 #include <iostream>
 #include <tollgate.hpp>
 

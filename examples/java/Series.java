@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Scanner;
 
-/** Lets each tenant have 1,000 active series, also across restarts. Reads lines of `tenant series`. */
+/** Lets each tenant have 1,000 active series, across restarts. Reads `tenant series` lines. */
 public class Series {
     static Tollgate open(Path file) {
         TollgateConfig config = TollgateConfig.builder().defaultKeyLimit(1_000).build();

@@ -45,8 +45,8 @@ impl Engine {
     /// Takes one step towards a layer with room.
     #[cold]
     pub(super) fn grow(&self, slot: &Slot, id: PrincipalId, window: Window, growth: &mut Growth) {
-        // If each thread made a layer, they would evict for memory that nobody needs. But the thread
-        // that makes it may be gone, so nobody waits for long.
+        // If each thread made a layer, they would evict for memory that nobody needs. But the
+        // thread that makes it may be gone, so nobody waits for long.
         let is_another_growing = slot.growing.swap(1, Relaxed) != 0;
         if is_another_growing && growth.pauses < MANY_PAUSES {
             pause(growth.pauses);

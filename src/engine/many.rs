@@ -37,7 +37,8 @@ impl Engine {
         self.ask_many(id, None, keys, now_ms, decisions);
     }
 
-    /// Like [`track_many`](Self::track_many), with one [`track_from`](Self::track_from) for each key.
+    /// Like [`track_many`](Self::track_many), with one [`track_from`](Self::track_from) for each
+    /// key.
     ///
     /// # Panics
     /// Panics if `keys` and `decisions` differ in length.

@@ -92,8 +92,8 @@ impl Engine {
     /// pass both.
     ///
     /// [`Stats::live_pids`](crate::Stats::live_pids) is the count. It is exact until the principal
-    /// outgrows 64 keys. After that, false positives pass the limit. Keys that the host records with
-    /// [`remember`](Self::remember) count, but are never refused.
+    /// outgrows 64 keys. After that, false positives pass the limit. Keys that the host records
+    /// with [`remember`](Self::remember) count, but are never refused.
     ///
     /// # Errors
     /// Returns an error if there is no room for the name, like [`set_quota`](Self::set_quota).

@@ -1,8 +1,8 @@
 //! The test of a block in vector instructions, and prefetch.
 //!
-//! The processor decides at run time: AVX2 on x86-64, NEON on ARM64. Other processors use the scalar
-//! code of block.rs. So do the model checkers, Miri and ThreadSanitizer (cfg `tollgate_scalar`),
-//! because they can't see into assembly.
+//! The processor decides at run time: AVX2 on x86-64, NEON on ARM64. Other processors use the
+//! scalar code of block.rs. So do the model checkers, Miri and ThreadSanitizer (cfg
+//! `tollgate_scalar`), because they can't see into assembly.
 //!
 //! # Why the loads are assembly
 //! Other threads set bits while a block is read, and Rust has no atomic vector load. An intrinsic

@@ -1,6 +1,7 @@
 /* Calls every exported function on a thread with the smallest stack: 16 kB, or PTHREAD_STACK_MIN
- * if that is more. An overflow ends the program with SIGSEGV. scripts/test-c checks that no function
- * is missing here. Large values are static, so that this file leaves the stack to the library. */
+ * if that is more. An overflow ends the program with SIGSEGV. scripts/test-c checks that no
+ * function is missing here. Large values are static, so that this file leaves the stack to the
+ * library. */
 #include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -55,7 +56,8 @@ static tollgate_config *settings(tollgate_limiter limiter) {
 }
 
 /* Takes a principal through the exact set, several layers and refusals, with more sources than the
- * engine counts. Half of each period's keys are those of the period before. Returns the last time. */
+ * engine counts. Half of each period's keys are those of the period before. Returns the last
+ * time. */
 static uint64_t grow(const tollgate_engine *engine, uint32_t alice) {
     uint64_t now = 0;
     for (uint64_t period = 0; period < 6; period++) {

@@ -1,5 +1,5 @@
-//! The table of calls in docs/library.md has each call of the engine in each language, and no other.
-//! So a call that one language lacks shows as a gap there.
+//! The table of calls in docs/library.md has each call of the engine in each language, and no
+//! other. So a call that one language lacks shows as a gap there.
 
 use super::docs::read;
 use super::program::root;

@@ -1,4 +1,5 @@
-//! Many keys in one call, and those of a pinned principal, get the answers of one call for each key.
+//! Many keys in one call, and those of a pinned principal, get the answers of one call for each
+//! key.
 
 use super::random::Random;
 use super::{builder, engine, quota, HOUR, PERIOD};

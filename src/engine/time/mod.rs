@@ -155,7 +155,8 @@ impl EngineTime {
     #[inline]
     fn meaning_of(&self, reading: Reading) -> Meaning {
         let ahead_ms = reading.ahead_ms();
-        // The first time of an engine may be any. No clock leaps by millennia, not even a monotonic one.
+        // The first time of an engine may be any. No clock leaps by millennia, not even a monotonic
+        // one.
         let is_first = reading.latest_ms == 0 && ahead_ms > 0;
         if is_first || (self.is_monotonic && ahead_ms <= LAST_REAL_MS.into()) {
             return Meaning::InTime { ahead_ms: ahead_ms.clamp(0, LAST_START_MS.into()) as u64 };

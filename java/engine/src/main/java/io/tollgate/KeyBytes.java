@@ -11,8 +11,8 @@ final class KeyBytes {
     private KeyBytes() {}
 
     /**
-     * Returns UTF-8 where possible. Java would encode each unpaired surrogate as a question mark, and
-     * a stranger could then pass any number of strings as one key.
+     * Returns UTF-8 where possible. Java would encode each unpaired surrogate as a question mark,
+     * and a stranger could then pass any number of strings as one key.
      */
     static byte[] of(String text) {
         if (!hasUnpairedSurrogate(text)) {

@@ -52,7 +52,10 @@ final class NativeEngine {
 
     static native void freeConfig(long config);
 
-    /** @return the false-positive rate; the other components of {@link FilterSize} go to {@code counts} */
+    /**
+     * @return the false-positive rate; the other components of {@link FilterSize} go to {@code
+     *     counts}
+     */
     static native double sizeOfFilter(long config, long keys, long[] counts);
 
     static native long create(long config);

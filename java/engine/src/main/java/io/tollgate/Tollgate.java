@@ -38,7 +38,9 @@ public final class Tollgate extends NativeObject {
     /** The key limit that stands for no limit. */
     public static final long NO_KEY_LIMIT = Long.MAX_VALUE;
 
-    /** What {@link #waitMs}, {@link #waitMsFrom} and {@link #keyLimit} return for a stale handle. */
+    /**
+     * What {@link #waitMs}, {@link #waitMsFrom} and {@link #keyLimit} return for a stale handle.
+     */
     public static final long STALE = -1;
 
     private Tollgate(long handle) {
@@ -64,8 +66,8 @@ public final class Tollgate extends NativeObject {
      * counted. Set the quotas and key limits of principals again: a snapshot does not hold them.
      *
      * @param nowMs by the clock of the engine that made the snapshot
-     * @throws IOException if the bytes are cut, damaged or no snapshot. In that case, {@link #create}
-     *     an empty engine
+     * @throws IOException if the bytes are cut, damaged or no snapshot. In that case, {@link
+     *     #create} an empty engine
      * @throws IllegalArgumentException names the setting, its value and its range
      */
     public static Restored restore(TollgateConfig config, byte[] snapshot, long nowMs) throws IOException {
@@ -203,8 +205,8 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Does the same as {@link #trackMany(int, long[], long, long[])} for keys that all come from one
-     * source. The answers are those of {@link #trackFrom}.
+     * Does the same as {@link #trackMany(int, long[], long, long[])} for keys that all come from
+     * one source. The answers are those of {@link #trackFrom}.
      */
     public void trackManyFrom(int principal, long source, long[] keys, long nowMs, long[] decisions) {
         ensureSameLength(keys, decisions);
@@ -212,8 +214,8 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Does the same as {@link #trackMany(int, long[], int, int, long, long[])} for keys that all come
-     * from one source.
+     * Does the same as {@link #trackMany(int, long[], int, int, long, long[])} for keys that all
+     * come from one source.
      */
     public void trackManyFrom(
             int principal, long source, long[] keys, int offset, int count, long nowMs, long[] decisions) {
@@ -356,8 +358,8 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Exempts a principal from every quota, the default one included. Its IDs are still counted, and
-     * its key limit still holds. A later quota starts with the tokens that the last one left.
+     * Exempts a principal from every quota, the default one included. Its IDs are still counted,
+     * and its key limit still holds. A later quota starts with the tokens that the last one left.
      */
     public void setUnlimited(String principal, long nowMs) {
         Objects.requireNonNull(principal, "principal");
@@ -436,7 +438,8 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Sets the key limit of all principals without one of their own. {@link #NO_KEY_LIMIT} removes it.
+     * Sets the key limit of all principals without one of their own. {@link #NO_KEY_LIMIT} removes
+     * it.
      *
      * @throws IllegalArgumentException if {@code keys} is negative
      */
@@ -553,9 +556,9 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Returns what the engine remembers, as bytes for {@link #restore} in any language. Calls may go
-     * on. A key that is admitted meanwhile may or may not be in the snapshot. The bytes hold the hash
-     * seed, so keep them secret.
+     * Returns what the engine remembers, as bytes for {@link #restore} in any language. Calls may
+     * go on. A key that is admitted meanwhile may or may not be in the snapshot. The bytes hold the
+     * hash seed, so keep them secret.
      */
     public byte[] snapshot(long nowMs) {
         ensureOpen();
@@ -567,8 +570,9 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Writes a {@link #snapshot} into a file that only its owner can read, in place of an older one.
-     * Whenever the process stops, the file holds either the old snapshot or the new one, whole.
+     * Writes a {@link #snapshot} into a file that only its owner can read, in place of an older
+     * one. Whenever the process stops, the file holds either the old snapshot or the new one,
+     * whole.
      *
      * @throws IOException names the file and says why. The old file is unchanged then, unless only
      *     the sync of its folder failed

@@ -80,7 +80,10 @@ class TollgateConfigTest {
         }
     }
 
-    /** Calls come with rising times, but a day late. Only an engine without the promise follows them. */
+    /**
+     * Calls come with rising times, but a day late. Only an engine without the promise follows
+     * them.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void a_monotonic_clock_is_never_corrected(boolean isMonotonic) {

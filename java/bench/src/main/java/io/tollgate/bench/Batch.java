@@ -13,7 +13,10 @@ public class Batch {
     private final long[] keys = new long[KEYS];
     private int at;
 
-    /** Returns the next keys, in the order of a {@link Cursor}. Copying them counts as part of a call. */
+    /**
+     * Returns the next keys, in the order of a {@link Cursor}. Copying them counts as part of a
+     * call.
+     */
     long[] next(long[] ids) {
         int untilEnd = Math.min(KEYS, ids.length - at);
         System.arraycopy(ids, at, keys, 0, untilEnd);

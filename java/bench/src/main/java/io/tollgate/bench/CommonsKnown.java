@@ -50,8 +50,8 @@ public class CommonsKnown {
     }
 
     /**
-     * Asks layer by layer, in the filter's own order: the oldest first. The filter's {@code contains}
-     * gives the same answer, but creates a full-size filter for each call.
+     * Asks layer by layer, in the filter's own order: the oldest first. The filter's {@code
+     * contains} gives the same answer, but creates a full-size filter for each call.
      */
     boolean contains(long id) {
         IndexExtractor indices = hasher(id).indices(shape);

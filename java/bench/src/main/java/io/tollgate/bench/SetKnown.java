@@ -7,7 +7,9 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 
-/** The key set of a ConcurrentHashMap. It is exact, never forgets, and its memory is not bounded. */
+/**
+ * The key set of a ConcurrentHashMap. It is exact, never forgets, and its memory is not bounded.
+ */
 @State(Scope.Benchmark)
 public class SetKnown {
     @Param({"1000", "250000"})

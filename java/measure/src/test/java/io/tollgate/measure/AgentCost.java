@@ -15,8 +15,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Looks for a large cost outside the hook, which {@link HookCost} would miss. Brokers differ by about
- * a tenth, so this cannot show a smaller one. {@code make test-cost} runs it.
+ * Looks for a large cost outside the hook, which {@link HookCost} would miss. Brokers differ by
+ * about a tenth, so this cannot show a smaller one. {@code make test-cost} runs it.
  *
  * <p>Three brokers run side by side: a stock one, a second stock one and a guarded one. They are
  * measured in turn, in slices of two seconds and in an order that changes. Each slice is compared

@@ -15,8 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures the time inside the hook for a known producer's request, and writes it into docs/cost.md. It uses a real
- * broker, because a loop around the hook alone would find all its data in the processor's cache.
+ * Measures the time inside the hook for a known producer's request, and writes it into
+ * docs/cost.md. It uses a real broker, because a loop around the hook alone would find all its data
+ * in the processor's cache.
  */
 class HookCost {
     private static final DocsPart PART = new DocsPart("docs/cost.md", "test-cost TEST=HookCost");

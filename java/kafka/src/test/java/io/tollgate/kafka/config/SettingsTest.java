@@ -150,7 +150,9 @@ class SettingsTest {
         assertEquals(0, admittedAgain(Settings.read(properties)));
     }
 
-    /** The broker's clock is monotonic, so late times are no correction, however long they go on. */
+    /**
+     * The broker's clock is monotonic, so late times are no correction, however long they go on.
+     */
     @Test
     void late_times_do_not_refill_the_quota() throws Exception {
         long day = 86_400_000;
