@@ -68,6 +68,13 @@ final class FaultyNetwork implements AutoCloseable {
         return lost.getOrDefault(clientId, 0);
     }
 
+    /** Breaks all connections now, also the silent ones. */
+    void breakConnections() throws IOException {
+        for (Socket client : open) {
+            client.close();
+        }
+    }
+
     /** While this is on, nobody can fetch from the brokers that have a relay. */
     void loseFetches(boolean isOn) {
         losesFetches = isOn;
@@ -185,8 +192,6 @@ final class FaultyNetwork implements AutoCloseable {
         for (ServerSocket relay : relays.values()) {
             relay.close();
         }
-        for (Socket client : open) {
-            client.close();
-        }
+        breakConnections();
     }
 }
