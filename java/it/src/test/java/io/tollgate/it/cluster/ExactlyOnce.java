@@ -13,6 +13,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeProducersOptions;
 import org.apache.kafka.clients.admin.ProducerState;
@@ -45,6 +47,7 @@ class ExactlyOnce {
     private static final double SLOW_FLOOD = 0.5 * BUDGET_ENTRIES / MIN_IDLE_S;
     private static final double FAST_FLOOD = 8 * BUDGET_ENTRIES / MIN_IDLE_S;
     private static final int ROUNDS = Size.of(1, NODES);
+    private static final Pattern CAUSE = Pattern.compile("Out of order sequence number.*|.*Tollgate forgets active");
 
     private final Progress progress = new Progress();
     private final FaultyNetwork network = new FaultyNetwork();
@@ -179,6 +182,9 @@ class ExactlyOnce {
         } else {
             node.stop();
         }
+        // The other two must answer the retries. After its start this broker recognises only the
+        // last batch of each producer, also without the agent: see RetryAfterRestart.
+        writers.awaitProgress();
         node.start();
         cluster.awaitInSync(admin, TOPIC);
         cluster.leadAsPreferred(admin, TOPIC);
@@ -218,11 +224,28 @@ class ExactlyOnce {
         assertEquals(
                 List.of(),
                 log.stream().filter(value -> value.startsWith(Writer.ABORTED)).toList());
-        Log.assertExactlyOnceInOrder(
-                log, writers.all().stream().mapToInt(Writer::messages).toArray());
+        try {
+            Log.assertExactlyOnceInOrder(
+                    log, writers.all().stream().mapToInt(Writer::messages).toArray());
+        } catch (AssertionError e) {
+            throw new AssertionError(e.getMessage() + ". The brokers said: " + causesOfDuplicates(), e);
+        }
         progress.tell(
                 "%,d messages are in the log once and in order, beside %,d of the flood and %,d aborted ones",
                 log.size(), flood.entries(), aborted);
+    }
+
+    /** Tells a batch that Kafka did not recognise from an entry that the agent forgot early. */
+    private List<String> causesOfDuplicates() {
+        return IntStream.rangeClosed(1, NODES)
+                .boxed()
+                .flatMap(id -> cluster.node(id)
+                        .log()
+                        .lines()
+                        .flatMap(line -> CAUSE.matcher(line).results())
+                        .limit(5)
+                        .map(cause -> "broker " + id + ": " + cause.group()))
+                .toList();
     }
 
     private void awaitOnAll(String counter) throws Exception {
