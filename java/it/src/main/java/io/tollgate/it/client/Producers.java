@@ -18,7 +18,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * Runs many real KafkaProducers, each with a producer ID of its own. Producer n sends "n:0", "n:1"
- * and so on to partition (n modulo partitions). Each message is a batch of its own, and several are
+ * and so on to partition (n modulo partitions). A batch has one or two messages, and several are
  * in flight at once, as with a busy producer.
  */
 public final class Producers {
@@ -45,8 +45,15 @@ public final class Producers {
     }
 
     /** Runs {@code atOnce} producers at a time, and returns when all have closed. */
-    public static Seen run(BrokerProcess broker, String topic, int partitions, int producers, int messages, int atOnce,
-            Map<String, String> extra) throws Exception {
+    public static Seen run(
+            BrokerProcess broker,
+            String topic,
+            int partitions,
+            int producers,
+            int messages,
+            int atOnce,
+            Map<String, String> extra)
+            throws Exception {
         Queue<String> errors = new ConcurrentLinkedQueue<>();
         ExecutorService threads = Executors.newFixedThreadPool(atOnce);
         List<Future<double[]>> runs = new ArrayList<>();
@@ -56,14 +63,17 @@ public final class Producers {
                 try (KafkaProducer<String, String> producer = new KafkaProducer<>(settings(broker, "", extra))) {
                     for (int i = 0; i < messages; i++) {
                         String message = number + ":" + i;
-                        producer.send(new ProducerRecord<>(topic, number % partitions, null, message), (metadata, error) -> {
-                            if (error != null) {
-                                errors.add(message + ": " + error);
-                            }
-                        });
+                        producer.send(
+                                new ProducerRecord<>(topic, number % partitions, null, message), (metadata, error) -> {
+                                    if (error != null) {
+                                        errors.add(message + ": " + error);
+                                    }
+                                });
                     }
                     producer.flush();
-                    return new double[] {metric(producer, "record-retry-total"), metric(producer, "produce-throttle-time-max")};
+                    return new double[] {
+                        metric(producer, "record-retry-total"), metric(producer, "produce-throttle-time-max")
+                    };
                 }
             }));
         }
@@ -85,8 +95,10 @@ public final class Producers {
     public static double metric(KafkaProducer<?, ?> producer, String name) {
         double sum = 0;
         for (Metric metric : producer.metrics().values()) {
-            if (metric.metricName().name().equals(name) && metric.metricName().group().equals("producer-metrics")
-                    && metric.metricValue() instanceof Double value && !value.isNaN()) {
+            if (metric.metricName().name().equals(name)
+                    && metric.metricName().group().equals("producer-metrics")
+                    && metric.metricValue() instanceof Double value
+                    && !value.isNaN()) {
                 sum += value;
             }
         }

@@ -24,6 +24,9 @@ final class Writer implements AutoCloseable {
     /** As many batches as Kafka remembers of a producer. */
     private static final int BURST = 5;
 
+    /** Even a batch of size 0 has about 20 bytes to spare. With this key no second message fits. */
+    private static final String KEY = "k".repeat(32);
+
     private static final String PATIENCE_MS = "300000";
 
     enum Kind {
@@ -95,7 +98,7 @@ final class Writer implements AutoCloseable {
         List<Future<RecordMetadata>> answers = new ArrayList<>();
         for (int i = 0; i < BURST; i++) {
             String value = isAborting ? ABORTED + ":" + number + ":" + abortedMessages++ : number + ":" + messages++;
-            answers.add(producer.send(new ProducerRecord<>(topic, partition, null, value)));
+            answers.add(producer.send(new ProducerRecord<>(topic, partition, KEY, value)));
         }
         for (Future<RecordMetadata> answer : answers) {
             answer.get();
