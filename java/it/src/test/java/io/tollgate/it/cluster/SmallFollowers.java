@@ -124,7 +124,7 @@ class SmallFollowers {
         assertEquals(0L, leader.attribute("kafka.server:type=ReplicaManager,name=IsrShrinksPerSec", "Count"));
         assertEquals(0, Guarded.total(leader, "Forgotten"));
         assertLastResort(FOLLOWER, 0);
-        report("a follower took the flood", FOLLOWER);
+        report("a follower took the flood", FOLLOWER, 0);
     }
 
     @Test
@@ -135,7 +135,7 @@ class SmallFollowers {
         cluster.awaitInSync(admin, TOPIC);
         assertLastResort(NEW_REPLICA, 0);
         assertKnowsLatestProducer(NEW_REPLICA);
-        report("a new replica caught up", NEW_REPLICA);
+        report("a new replica caught up", NEW_REPLICA, 0);
     }
 
     /** Kafka then loads the snapshot of the first segment, and replays all of the flood. */
@@ -164,7 +164,7 @@ class SmallFollowers {
         assertLastResort(FOLLOWER, forgotten);
         cluster.awaitInSync(admin, TOPIC);
         assertKnowsLatestProducer(FOLLOWER);
-        report("the follower truncated its log", FOLLOWER);
+        report("the follower truncated its log", FOLLOWER, forgotten);
     }
 
     private static void flood(long firstPid, int producerIds) throws Exception {
@@ -229,13 +229,13 @@ class SmallFollowers {
         assertEquals(end, endOffset(id), "a batch that was sent again was stored again");
     }
 
-    private static void report(String what, int id) throws Exception {
+    private static void report(String what, int id, long forgottenBefore) throws Exception {
         PROGRESS.tell(
-                "%s: %,d producer IDs, at most %,d entries and %d MB of producer state, %,d forgotten early",
+                "%s: %,d producer IDs, at most %,d entries and %d MiB of producer state, %,d forgotten early",
                 what,
                 BEFORE_SNAPSHOT + FLOOD,
                 WATCHES.get(id).mostEntries(),
                 WATCHES.get(id).mostBytes() >> 20,
-                Guarded.total(cluster.node(id), "ForgottenEarly"));
+                Guarded.total(cluster.node(id), "ForgottenEarly") - forgottenBefore);
     }
 }
