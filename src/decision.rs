@@ -37,14 +37,18 @@ pub enum Touch {
 }
 
 /// Deprecated: use `Decision::Known.pack()`.
+#[cfg_attr(doc, deprecated = "use `Decision::Known.pack()`")]
 pub const KIND_KNOWN: u64 = 0;
 /// Deprecated: use `Decision::Admitted.pack()`.
+#[cfg_attr(doc, deprecated = "use `Decision::Admitted.pack()`")]
 pub const KIND_ADMITTED: u64 = 1;
 /// The low byte of a packed [`Decision::Throttled`].
 pub const KIND_THROTTLED: u64 = 2;
 /// Deprecated: use `Decision::Stale.pack()`.
+#[cfg_attr(doc, deprecated = "use `Decision::Stale.pack()`")]
 pub const KIND_STALE: u64 = 3;
 /// Deprecated: use `Touch::New.pack()`.
+#[cfg_attr(doc, deprecated = "use `Touch::New.pack()`")]
 pub const KIND_NEW: u64 = 4;
 /// What C and JNI answer if the engine could not be asked, because of a null handle or a panic. The
 /// host lets the call pass.
