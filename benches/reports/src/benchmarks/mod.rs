@@ -37,6 +37,17 @@ impl Measured {
         }
     }
 
+    /// Two decimals. A miss gets more if it would otherwise read like its target.
+    fn ratio_text(&self) -> String {
+        let ratio = self.ratio();
+        let is_near = match self.row.target {
+            Some(Target::AtMost(target) | Target::AtLeast(target)) => (ratio - target).abs() < 0.005,
+            None => false,
+        };
+        let decimals = if is_near && self.met() == Some(false) { 4 } else { 2 };
+        format!("{ratio:.decimals$}")
+    }
+
     fn cells(&self) -> Vec<String> {
         let number = |value| format!("{} {}", rounded(value), self.row.unit);
         let target = match self.row.target {
@@ -50,7 +61,7 @@ impl Measured {
             self.row.peer.to_owned(),
             number(self.ours),
             number(self.peers),
-            format!("{:.2}", self.ratio()),
+            self.ratio_text(),
             target + verdict,
         ]
     }
