@@ -21,10 +21,11 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A producer loses its answers, and sends its batches again to a broker that has restarted. Kafka's
- * snapshot has only the last batch of each producer, so Kafka takes an earlier one for out of order.
- * A KafkaProducer then sends all of them again in a new epoch, and they are stored twice.
+ * snapshot has only the last batch of each producer, so Kafka refuses an earlier one as out of
+ * order. A KafkaProducer then sends all of them again in a new epoch, and they are stored twice.
  *
- * <p>The agent must do no worse. {@link ExactlyOnce} avoids this case, because no agent can pass it.
+ * <p>The agent must do no worse. {@link ExactlyOnce} avoids this case, because a stock broker fails
+ * it, too.
  */
 class RetryAfterRestart {
     private static final String TOPIC = "orders";
