@@ -1,35 +1,75 @@
-//! What the agent does with a heap, if no setting is changed. The formulas are those of the agent's
-//! package `heap`, which docs/heap.md explains.
+//! What the agent does with a heap. The formulas are those of the agent's package `heap`, which
+//! docs/heap.md explains. Both are tested with tests/vectors/heap.csv.
 
 use serde::Serialize;
 
 use crate::report::{Report, Table};
 use crate::text::{bytes, count, duration, thousands};
 
-/// producer.id.quota.heap.share
-const SHARE: f64 = 0.25;
 /// producer.id.quota.min.idle.ms
 pub const MIN_IDLE_MS: u64 = 900_000;
-/// log.cleaner.dedupe.buffer.size
-pub const CLEANER_BYTES: f64 = 134_217_728.0;
 /// What the agent leaves to the broker's own work.
-const WORKING_BYTES: f64 = 50_331_648.0;
-/// The agent counts each entry at its largest size.
-const ENTRY_BYTES: f64 = 440.0;
+const WORKING_BYTES: u64 = 48 << 20;
+/// The agent counts each unpacked entry at its largest size.
+const ENTRY_BYTES: u64 = 440;
+/// An upper figure for a producer that sent one batch. The agent counts the real bytes.
+const PACKED_ENTRY_BYTES: u64 = 16;
+/// A smaller budget does not make Kafka's snapshots smaller.
+const LEAST_SHARE_FOR_SNAPSHOTS: f64 = 0.25;
 /// The last resort forgets entries until this share of its threshold is left.
 const LEFT_BY_LAST_RESORT: f64 = 0.9;
 const HOUR_MS: f64 = 3_600_000.0;
 
-/// The thresholds of the agent's three steps.
+/// The broker's settings that the thresholds depend on.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub struct Settings {
+    /// producer.id.quota.heap.share
+    pub heap_share: f64,
+    /// log.cleaner.dedupe.buffer.size
+    pub cleaner_bytes: u64,
+}
+
+impl Settings {
+    pub const DEFAULT: Self = Self { heap_share: 0.25, cleaner_bytes: 128 << 20 };
+}
+
+/// The thresholds in bytes.
+struct Limits {
+    budget: u64,
+    danger: u64,
+    last_resort: u64,
+}
+
+impl Limits {
+    fn new(heap_bytes: u64, settings: Settings) -> Self {
+        let budget = (heap_bytes as f64 * settings.heap_share) as u64;
+        let room = budget.max(heap_bytes.saturating_sub(settings.cleaner_bytes + WORKING_BYTES));
+        let danger = (2 * budget).min(budget.midpoint(room));
+        let last_resort = (budget * 5 / 2).min(danger + (room - danger) / 4).max(danger + budget / 4);
+        Self { budget, danger, last_resort }
+    }
+}
+
+/// The thresholds of packing, and of the agent's three steps.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[expect(clippy::struct_field_names, reason = "they are the names in JSON")]
 pub struct Budget {
-    broker_heap_bytes: u64,
+    pub broker_heap_bytes: u64,
+    #[serde(flatten)]
+    settings: Settings,
     budget_bytes: u64,
+    refusal_bytes: u64,
+    last_resort_bytes: u64,
+    /// Unpacked entries that fill the budget.
+    packing_entries: u64,
+    packed_entry_bytes: u64,
+    /// Packed entries that fill the budget.
     pub budget_entries: u64,
     refusal_entries: u64,
     last_resort_entries: u64,
     absorbed_entries_per_hour: u64,
+    /// The most that Kafka's own snapshots hold together, beside open transactions.
+    pub snapshot_entries: u64,
 }
 
 /// The entries of a broker without the agent.
@@ -45,7 +85,7 @@ pub struct Demand {
     pub fitting_idle_ms: u64,
 }
 
-/// The highest step that the agent takes.
+/// The highest step that the agent takes. Packing is no step, because it loses nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Step {
@@ -62,9 +102,10 @@ pub struct Outlook {
     budget: Budget,
     partitions_per_id: u64,
     absorbed_ids_per_hour: u64,
-    /// The next four fields are `None` if the load is not known.
+    /// The next five fields are `None` if the load is not known.
     entries: Option<u64>,
     new_entries_per_hour: Option<u64>,
+    packs: Option<bool>,
     step: Option<Step>,
     idle_kept_ms: Option<u64>,
     /// The steady load passes, but not the bursts of all principals at once.
@@ -72,29 +113,40 @@ pub struct Outlook {
 }
 
 impl Budget {
-    pub fn new(broker_heap_bytes: u64) -> Self {
-        let heap = broker_heap_bytes as f64;
-        let budget = SHARE * heap;
-        let room = budget.max(heap - CLEANER_BYTES - WORKING_BYTES);
-        let danger = (2.0 * budget).min(f64::midpoint(budget, room));
-        let last_resort = (2.5 * budget).min(danger + (room - danger) / 4.0).max(danger + budget / 4.0);
-        let entries = |bytes: f64| (bytes / ENTRY_BYTES) as u64;
+    pub fn new(broker_heap_bytes: u64, settings: Settings) -> Self {
+        let Limits { budget, danger, last_resort } = Limits::new(broker_heap_bytes, settings);
+        let heap_share = settings.heap_share.max(LEAST_SHARE_FOR_SNAPSHOTS);
+        let for_snapshots = Limits::new(broker_heap_bytes, Settings { heap_share, ..settings });
         Self {
             broker_heap_bytes,
-            budget_bytes: budget as u64,
-            budget_entries: entries(budget),
-            refusal_entries: entries(danger),
-            last_resort_entries: entries(last_resort),
-            absorbed_entries_per_hour: per_hour(entries(budget)),
+            settings,
+            budget_bytes: budget,
+            refusal_bytes: danger,
+            last_resort_bytes: last_resort,
+            packing_entries: budget / ENTRY_BYTES,
+            packed_entry_bytes: PACKED_ENTRY_BYTES,
+            budget_entries: budget / PACKED_ENTRY_BYTES,
+            refusal_entries: danger / PACKED_ENTRY_BYTES,
+            last_resort_entries: last_resort / PACKED_ENTRY_BYTES,
+            absorbed_entries_per_hour: per_hour(budget / PACKED_ENTRY_BYTES),
+            snapshot_entries: for_snapshots.danger / ENTRY_BYTES,
         }
     }
 
-    /// The least and the most entries that a start keeps, of those that Kafka alone would keep.
-    pub fn kept_at_start(&self, entries: u64) -> (u64, u64) {
-        if entries < self.last_resort_entries {
+    /// The least and the most that a start keeps of so many entries without an open transaction.
+    /// Open ones take their room first, but leave the others one budget.
+    pub fn kept_at_start(&self, entries: u64, open: u64) -> (u64, u64) {
+        let room_bytes = self.last_resort_bytes.saturating_sub(open * ENTRY_BYTES).max(self.budget_bytes);
+        let most = room_bytes / PACKED_ENTRY_BYTES;
+        if entries <= most {
             return (entries, entries);
         }
-        ((LEFT_BY_LAST_RESORT * self.last_resort_entries as f64) as u64, self.last_resort_entries)
+        ((LEFT_BY_LAST_RESORT * most as f64) as u64, most)
+    }
+
+    /// Whether so many entries with an open transaction fit. They stay unpacked.
+    pub fn bears_open(&self, open: u64) -> bool {
+        open * ENTRY_BYTES <= self.last_resort_bytes
     }
 
     fn step(&self, demand: &Demand) -> Step {
@@ -131,6 +183,7 @@ impl Budget {
             absorbed_ids_per_hour: self.absorbed_entries_per_hour / partitions_per_id,
             entries: demand.map(|demand| demand.entries),
             new_entries_per_hour: demand.map(|demand| per_hour(demand.added)),
+            packs: demand.map(|demand| demand.entries > self.packing_entries),
             step,
             idle_kept_ms,
             refuses_bursts: step == Some(Step::ForgetIdle) && step_in_burst == Some(Step::Refuse),
@@ -148,7 +201,7 @@ impl Outlook {
         let budget = &self.budget;
         report
             .heading(format!("What the agent does with {} of heap", bytes(budget.broker_heap_bytes as f64)));
-        let (size, entries) = (bytes(budget.budget_bytes as f64), thousands(budget.budget_entries));
+        let entries = |entries| format!("{} entries", thousands(entries));
         let absorbed = format!(
             "{} new entries per hour: {} IDs in {} each",
             thousands(budget.absorbed_entries_per_hour),
@@ -156,10 +209,22 @@ impl Outlook {
             count(self.partitions_per_id, "partition")
         );
         let mut table = Table::facts([
-            ("budget", format!("{size}: {entries} entries of {ENTRY_BYTES} bytes")),
+            ("budget", bytes(budget.budget_bytes as f64)),
+            (
+                "packs, and loses nothing, from",
+                format!("{} of {ENTRY_BYTES} bytes", entries(budget.packing_entries)),
+            ),
+            (
+                "forgets idle producers from",
+                format!("{} of {PACKED_ENTRY_BYTES} bytes", entries(budget.budget_entries)),
+            ),
             ("absorbs without a refusal", absorbed),
-            ("refuses a faster flood from", format!("{} entries", thousands(budget.refusal_entries))),
-            ("forgets active producers from", format!("{} entries", thousands(budget.last_resort_entries))),
+            ("refuses a faster flood from", entries(budget.refusal_entries)),
+            ("forgets active producers from", entries(budget.last_resort_entries)),
+            (
+                "leaves in Kafka's snapshots",
+                format!("at most {}, for a start without the agent", entries(budget.snapshot_entries)),
+            ),
         ]);
         if let Some((entries, rate)) = self.entries.zip(self.new_entries_per_hour) {
             let (entries, rate) = (thousands(entries), thousands(rate));
@@ -170,10 +235,15 @@ impl Outlook {
             report.paragraph(self.verdict(step));
         }
         report.paragraph(format!(
-            "This assumes the defaults: producer.id.quota.heap.share={SHARE}, \
-             producer.id.quota.min.idle.ms={MIN_IDLE_MS}, and Kafka's log.cleaner.dedupe.buffer.size={CLEANER_BYTES}."
+            "{PACKED_ENTRY_BYTES} bytes is an upper figure for a packed entry of a producer that sent one batch. One \
+             that keeps writing can take more than twice as much."
         ));
-        if budget.broker_heap_bytes as f64 <= 2.0 * CLEANER_BYTES {
+        let Settings { heap_share, cleaner_bytes } = budget.settings;
+        report.paragraph(format!(
+            "This assumes producer.id.quota.heap.share={heap_share}, producer.id.quota.min.idle.ms={MIN_IDLE_MS}, \
+             and Kafka's log.cleaner.dedupe.buffer.size={cleaner_bytes}."
+        ));
+        if budget.broker_heap_bytes / 2 <= cleaner_bytes {
             report.paragraph(
                 "That buffer takes half of this heap or more. Make it smaller, to leave room for producers.",
             );
@@ -183,6 +253,9 @@ impl Outlook {
     fn verdict(&self, step: Step) -> String {
         let min_idle = duration(MIN_IDLE_MS);
         match step {
+            Step::None if self.packs == Some(true) => {
+                "That is over the budget, so the agent packs producers. It forgets none, and refuses nobody.".to_owned()
+            }
             Step::None => "That is within the budget: the agent changes nothing.".to_owned(),
             Step::ForgetIdle => {
                 let whole_minutes_ms = self.idle_kept_ms.unwrap_or(0) / 60_000 * 60_000;
@@ -195,7 +268,7 @@ impl Outlook {
                     "nobody"
                 };
                 let kept = duration(whole_minutes_ms);
-                format!("That is over the budget: the agent keeps idle producers for about {kept}. It refuses {refused}.")
+                format!("That is over the budget even when packed: the agent keeps idle producers for about {kept}. It refuses {refused}.")
             }
             Step::Refuse => format!(
                 "That is too fast: the agent refuses new producers of the clients that add most entries. It keeps \
@@ -223,15 +296,15 @@ mod tests {
             (256, [64, 72, 88]),
             (128, [32, 32, 40]),
         ] {
-            let budget = Budget::new(heap * MIB);
+            let budget = Budget::new(heap * MIB, Settings::DEFAULT);
             let entries = [budget.budget_entries, budget.refusal_entries, budget.last_resort_entries];
-            assert_eq!(entries, thresholds.map(|mib| mib * MIB / 440), "{heap} MiB");
+            assert_eq!(entries, thresholds.map(|mib| mib * MIB / 16), "{heap} MiB");
         }
     }
 
     #[test]
     fn each_step_begins_at_its_threshold() {
-        let budget = Budget::new(1_024 * MIB);
+        let budget = Budget::new(1_024 * MIB, Settings::DEFAULT);
         let (full, danger, last) =
             (budget.budget_entries, budget.refusal_entries, budget.last_resort_entries);
         for (entries, in_use, added, step) in [
@@ -253,8 +326,16 @@ mod tests {
 
     #[test]
     fn a_start_keeps_all_entries_below_the_last_resort() {
-        let budget = Budget::new(128 * MIB);
-        assert_eq!(budget.kept_at_start(95_324), (95_324, 95_324));
-        assert_eq!(budget.kept_at_start(560_000), (85_792, 95_325));
+        let budget = Budget::new(128 * MIB, Settings::DEFAULT);
+        assert_eq!(budget.kept_at_start(2_621_440, 0), (2_621_440, 2_621_440));
+        assert_eq!(budget.kept_at_start(2_621_441, 0), (2_359_296, 2_621_440));
+    }
+
+    #[test]
+    fn open_transactions_take_room_from_a_start_but_leave_one_budget() {
+        let budget = Budget::new(128 * MIB, Settings::DEFAULT);
+        assert_eq!(budget.kept_at_start(9_000_000, 1_600).1, 2_621_440 - 44_000);
+        assert_eq!(budget.kept_at_start(9_000_000, 90_000).1, budget.budget_entries);
+        assert!(budget.bears_open(95_325) && !budget.bears_open(95_326));
     }
 }

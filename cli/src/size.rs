@@ -5,7 +5,7 @@ use clap::Args;
 use serde::Serialize;
 use tollgate::{Config, FilterSize, Quota};
 
-use crate::budget::{Budget, Demand, Outlook, MIN_IDLE_MS};
+use crate::budget::{Budget, Demand, Outlook, Settings, MIN_IDLE_MS};
 use crate::options::{heap, milliseconds, rate, refused};
 use crate::output;
 use crate::report::{Report, Table};
@@ -34,7 +34,8 @@ pub struct Arguments {
     /// Quota: new producer IDs per hour and principal (producer_ids_rate)
     #[arg(long, required_unless_present = "heap", value_parser = rate)]
     rate: Option<f64>,
-    /// The broker's heap as in -Xmx, such as 6G, to see what the agent does with it
+    /// The broker's heap as in -Xmx, such as 6G, to see from which size the agent packs, forgets or
+    /// refuses producers
     #[arg(long, value_name = "SIZE", allow_hyphen_values = true, value_parser = heap)]
     heap: Option<u64>,
     /// Longest time that a producer ID is remembered after its last use
@@ -260,7 +261,8 @@ impl Answer {
 
 pub fn run(arguments: &Arguments) -> Result<(), String> {
     let costs = arguments.rate.map(|rate| costs(rate, arguments)).transpose()?;
-    let agent = arguments.heap.map(Budget::new).map(|budget| {
+    let agent = arguments.heap.map(|heap| {
+        let budget = Budget::new(heap, Settings::DEFAULT);
         let demand = costs.as_ref().map(|costs| costs.demand(&budget));
         budget.outlook(arguments.load.partitions, demand.as_ref())
     });

@@ -6,6 +6,8 @@ mod corpus;
 #[allow(dead_code, reason = "each fuzzer uses a part of the input")]
 #[path = "../../fuzz/bodies/input.rs"]
 mod input;
+#[path = "../../fuzz/bodies/packed_file.rs"]
+mod packed_file;
 #[path = "../../fuzz/bodies/producer_snapshot.rs"]
 mod producer_snapshot;
 #[path = "../../fuzz/bodies/segment.rs"]
@@ -16,6 +18,16 @@ use std::path::Path;
 #[test]
 fn segment_corpus() {
     corpus::replay(&Path::new(env!("CARGO_MANIFEST_DIR")).join(".."), "segment", 20, segment::segment);
+}
+
+#[test]
+fn packed_file_corpus() {
+    corpus::replay(
+        &Path::new(env!("CARGO_MANIFEST_DIR")).join(".."),
+        "packed_file",
+        5,
+        packed_file::packed_file,
+    );
 }
 
 #[test]

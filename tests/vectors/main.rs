@@ -1,7 +1,7 @@
 //! What rates, buckets, limiters and the dispatch estimator answer, step by step. The tests of
 //! every language read the same two files, rates.json and dispatch.json. Their numbers come from
 //! plain models, never from the code under test. `TOLLGATE_BLESS=1 cargo test --test vectors`
-//! updates them.
+//! updates them. heap.csv is not written here: it serves the tests of the agent and of the tool.
 //!
 //! In a step the event comes first and its readings after; a step without an event only reads.
 //! Integers must be equal. Doubles may differ by 1e-9 of the expected one, or by 1e-9 where that is

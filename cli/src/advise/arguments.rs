@@ -18,7 +18,8 @@ use crate::{options, output};
   tollgate advise config/server.properties --heap 6G
   tollgate advise /var/lib/kafka/data --html report.html --trace trace.csv
 
-The broker can keep running: its log directories are only read.")]
+The broker can keep running: its log directories are only read. If the agent has packed
+producers, its files (*.tollgate) are read, too.")]
 pub struct Arguments {
     /// All log directories of one broker, as in its setting log.dirs, or its server.properties
     #[arg(value_name = "LOG_DIR", required = true)]
@@ -37,8 +38,8 @@ pub struct Arguments {
     /// server.properties, or 24h]
     #[arg(long, value_parser = options::milliseconds)]
     pub expiration: Option<u64>,
-    /// The broker's heap as in -Xmx, such as 6G, to see what the agent does with it, and whether a
-    /// restart fits into it
+    /// The broker's heap as in -Xmx, such as 6G, to see from which size the agent packs, forgets or
+    /// refuses producers, and whether a restart fits, with the agent and without it
     #[arg(long, value_name = "SIZE", allow_hyphen_values = true, value_parser = options::heap)]
     pub heap: Option<u64>,
     /// Count the IDs that the broker still keeps at this time, such as 2026-11-30T18:00:00Z,

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::server_properties::{split_list, ServerProperties};
-use crate::budget::CLEANER_BYTES;
+use crate::budget::Settings;
 use crate::kafka_log::LogDirectory;
 
 const DEFAULT_EXPIRATION_MS: u64 = 86_400_000;
@@ -17,8 +17,7 @@ pub struct Broker {
     pub expiration_ms: u64,
     /// num.recovery.threads.per.data.dir
     pub recovery_threads: u64,
-    /// log.cleaner.dedupe.buffer.size
-    pub cleaner_bytes: f64,
+    pub budget_settings: Settings,
 }
 
 impl Broker {
@@ -47,7 +46,10 @@ impl Broker {
             directories,
             expiration_ms: expiration_ms.or(settings.expiration_ms).unwrap_or(DEFAULT_EXPIRATION_MS),
             recovery_threads: settings.recovery_threads.unwrap_or(DEFAULT_RECOVERY_THREADS),
-            cleaner_bytes: settings.cleaner_bytes.map_or(CLEANER_BYTES, |bytes| bytes as f64),
+            budget_settings: Settings {
+                heap_share: settings.heap_share.unwrap_or(Settings::DEFAULT.heap_share),
+                cleaner_bytes: settings.cleaner_bytes.unwrap_or(Settings::DEFAULT.cleaner_bytes),
+            },
         })
     }
 }

@@ -84,9 +84,8 @@ impl<'a> Census<'a> {
         self.entries.div_ceil(self.all.counts.alive.max(1)).max(1)
     }
 
-    /// What the agent does with these entries in a heap of this size.
-    pub fn outlook(&self, heap_bytes: u64) -> Outlook {
-        let budget = Budget::new(heap_bytes);
+    /// What the agent does with these entries under this budget.
+    pub fn outlook(&self, budget: Budget) -> Outlook {
         let demand =
             self.scan.activity.demand(self.entries, self.as_of_ms, self.expiration_ms, budget.budget_entries);
         budget.outlook(self.partitions_per_id(), Some(&demand))

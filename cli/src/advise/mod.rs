@@ -52,6 +52,7 @@ use recommend::Recommendation;
 use restart::Restart;
 use scan::Scan;
 
+use crate::budget::Budget;
 use crate::text::{printable, thousands};
 use crate::trace::TraceWriter;
 use crate::{output, Success};
@@ -72,11 +73,12 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
         Some(recommended) => impact::try_quotas(&census, recommended, &arguments.rates)?,
         None => Vec::new(),
     };
+    let budget = arguments.heap.map(|heap| Budget::new(heap, broker.budget_settings));
     let advice = Advice {
         candidates,
         recommendation,
-        agent: arguments.heap.map(|heap| census.outlook(heap)),
-        restart: Restart::new(&scan.on_disk, &broker, arguments.heap),
+        agent: budget.map(|budget| census.outlook(budget)),
+        restart: Restart::new(&scan.on_disk, &broker, budget),
     };
 
     if let Some(path) = &arguments.trace {

@@ -15,7 +15,7 @@ pub fn heap_bytes(entries: u64) -> f64 {
     entries as f64 * entry_bytes(1)
 }
 
-/// The entries of one partition.
+/// The entries of one partition. Only `packed` and `packed_kept` count those that need the agent.
 #[derive(Default)]
 pub struct Entries {
     pub all: u64,
@@ -24,6 +24,10 @@ pub struct Entries {
     pub in_transaction: u64,
     /// Those that stay, for each of [`OnDisk::expirations_ms`].
     pub kept: [u64; 1 + EXPIRATIONS_MS.len()],
+    /// Those that only the agent's file has.
+    pub packed: u64,
+    /// Those of them that stay with the broker's own expiration.
+    pub packed_kept: u64,
     /// The heap of all, if the broker has to replay their batches.
     loading_bytes: f64,
 }
@@ -59,6 +63,11 @@ impl OnDisk {
         let mut entries = Entries::default();
         for producer in producers {
             let Some(entry) = producer.entry else { continue };
+            if producer.is_packed {
+                entries.packed += one_in;
+                entries.packed_kept += one_in * u64::from(entry.is_kept(self.at_ms, self.expirations_ms[0]));
+                continue;
+            }
             entries.all += one_in;
             entries.loading_bytes += one_in as f64 * entry_bytes(producer.batches);
             entries.not_expiring += one_in * u64::from(entry.is_kept(self.at_ms.max(read_ms), 0));

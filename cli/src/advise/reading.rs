@@ -1,6 +1,7 @@
-//! Reads one partition: its newest snapshot, and then its segments.
+//! Reads one partition: its newest snapshot, the agent's file beside that, and then its segments.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use indicatif::ProgressBar;
 use jiff::Timestamp;
@@ -13,7 +14,8 @@ use super::findings::Findings;
 use super::period::Span;
 use super::producers::{Memory, Producers};
 use super::times::{interpret, seconds, OddTime, HOUR_MS};
-use crate::kafka_log::{producer_snapshot, BatchHeader, File, Item, PartitionFiles, Segment};
+use crate::kafka_log::producer_snapshot::{self, Marker, ProducerEntry};
+use crate::kafka_log::{packed, BatchHeader, File, Finding, FindingKind, Item, PartitionFiles, Segment};
 
 /// Where transactions write the offsets of consumers. A batch there always has the sequence number
 /// 0, so it does not show the age of a producer ID.
@@ -49,8 +51,11 @@ pub struct Reading<'a> {
     batches: Batches,
     /// When the current file was opened. A running broker goes on writing during a long scan.
     now_ms: i64,
-    /// The snapshot covers the batches before this offset.
-    pub snapshot_offset: Option<i64>,
+    /// A start takes the entries of earlier batches from the snapshot.
+    replayed_from: i64,
+    pub has_snapshot: bool,
+    /// The snapshot names a file of the agent, and that could be read.
+    pub has_packed_file: bool,
     pub newest_in_snapshot_ms: Option<i64>,
     pub producers: Producers,
     pub odd_times: BTreeMap<OddTime, u64>,
@@ -59,15 +64,29 @@ pub struct Reading<'a> {
     pub bytes: u64,
 }
 
+/// A broker without the agent leaves the agent's files behind.
+fn unused(path: &Path) -> Finding {
+    let text = "No snapshot names this file of the agent, so no start loads it.".to_owned();
+    Finding { path: path.to_owned(), offset: None, kind: FindingKind::Leftover, skipped_bytes: 0, text }
+}
+
 impl<'a> Reading<'a> {
-    pub fn new(files: &'a PartitionFiles, topic: u32, memory: Memory, options: &'a Options<'a>) -> Self {
+    pub fn new(
+        files: &'a PartitionFiles,
+        is_stopped_cleanly: bool,
+        topic: u32,
+        memory: Memory,
+        options: &'a Options<'a>,
+    ) -> Self {
         let mut reading = Self {
             files,
             options,
             topic,
             batches: Batches::default(),
             now_ms: Timestamp::now().as_millisecond(),
-            snapshot_offset: None,
+            replayed_from: i64::MIN,
+            has_snapshot: false,
+            has_packed_file: false,
             newest_in_snapshot_ms: None,
             producers: Producers::new(memory),
             odd_times: BTreeMap::new(),
@@ -75,8 +94,13 @@ impl<'a> Reading<'a> {
             segments: 0,
             bytes: 0,
         };
-        let newest = files.snapshots.iter().rev().find(|file| reading.snapshot(file));
-        reading.snapshot_offset = newest.map(|file| file.offset.cast_signed());
+        reading.has_snapshot =
+            files.snapshots.iter().rev().any(|file| reading.snapshot(file, is_stopped_cleanly));
+        for (offset, path) in &files.packed {
+            if files.snapshots.binary_search_by_key(offset, |file| file.offset).is_err() {
+                reading.findings.add(unused(path));
+            }
+        }
         for (index, file) in files.segments.iter().enumerate() {
             reading.segment(file, files.segments[..index].last());
         }
@@ -84,21 +108,52 @@ impl<'a> Reading<'a> {
     }
 
     /// Returns whether it could be read.
-    fn snapshot(&mut self, file: &File) -> bool {
-        let first_offset = self.files.segments.first().map_or(i64::MAX, |file| file.offset.cast_signed());
-        let read = producer_snapshot::read(&file.path, |entry| {
-            let (time_ms, odd) = interpret(entry.timestamp_ms, self.now_ms);
-            self.newest_in_snapshot_ms = self.newest_in_snapshot_ms.max(time_ms);
-            // Otherwise its batch is counted.
-            self.count(odd.filter(|_| entry.last_offset < first_offset));
-            self.producers.update(entry.producer_id, self.topic, |producer| {
-                producer.entry = Some(Entry::of_snapshot(&entry));
-            });
+    fn snapshot(&mut self, file: &File, is_stopped_cleanly: bool) -> bool {
+        let snapshot = match producer_snapshot::read(&file.path, |entry| self.entry(&entry, false)) {
+            Ok(Some(snapshot)) => snapshot,
+            Ok(None) => return false,
+            Err(finding) => {
+                self.findings.add(finding);
+                return false;
+            }
+        };
+        self.replayed_from = file.offset.cast_signed();
+        if let Some(marker) = snapshot.marker {
+            self.packed_file(file, marker, is_stopped_cleanly);
+        } else if let Some(path) = self.files.packed.get(&file.offset) {
+            self.findings.add(unused(path));
+        }
+        true
+    }
+
+    fn packed_file(&mut self, snapshot: &File, marker: Marker, is_stopped_cleanly: bool) {
+        match packed::read(snapshot, marker, |entry| self.entry(&entry, true)) {
+            Ok(()) => self.has_packed_file = true,
+            Err(finding) => self.findings.add(finding),
+        }
+        // After a crash, Kafka replays the whole active segment, also the part before the snapshot.
+        // So it finds packed entries again, even without the agent.
+        if let Some(active) = self.files.segments.last().filter(|_| !is_stopped_cleanly) {
+            self.replayed_from = self.replayed_from.min(active.offset.cast_signed());
+        }
+    }
+
+    fn entry(&mut self, entry: &ProducerEntry, is_packed: bool) {
+        let (time_ms, odd) = interpret(entry.timestamp_ms, self.now_ms);
+        self.newest_in_snapshot_ms = self.newest_in_snapshot_ms.max(time_ms);
+        let mut is_used = false;
+        self.producers.update(entry.producer_id, self.topic, |producer| {
+            is_used = !is_packed || producer.entry.is_none();
+            if is_used {
+                producer.entry = Some(Entry::of_snapshot(entry));
+                producer.is_packed = is_packed;
+            }
         });
-        read.unwrap_or_else(|finding| {
-            self.findings.add(finding);
-            false
-        })
+        let first_offset = self.files.segments.first().map_or(i64::MAX, |file| file.offset.cast_signed());
+        // Only the IDs in the table show whether the snapshot had them, too.
+        let times = if is_packed { u64::from(is_used) * self.producers.one_in() } else { 1 };
+        // Otherwise its batch is counted.
+        self.count(odd.filter(|_| entry.last_offset < first_offset && times > 0), times);
     }
 
     fn segment(&mut self, file: &File, previous: Option<&File>) {
@@ -137,18 +192,19 @@ impl<'a> Reading<'a> {
         let time_ms = given_ms.unwrap_or_else(|| arrivals.estimate(position));
         self.batches.cover(time_ms);
         let is_late = self.batches.newest_given_ms > Some(time_ms + HOUR_MS);
-        self.count(odd.or(is_late.then_some(OddTime::EventTime)));
+        self.count(odd.or(is_late.then_some(OddTime::EventTime)), 1);
         self.producers.update(header.producer_id, self.topic, |producer| {
             producer.batch(header, seconds(time_ms), self.files.topic != OFFSETS);
-            if Some(header.base_offset) >= self.snapshot_offset {
+            if header.base_offset >= self.replayed_from {
                 producer.entry = Some(Entry::of_batch(header));
+                producer.is_packed = false;
             }
         });
     }
 
-    fn count(&mut self, odd: Option<OddTime>) {
+    fn count(&mut self, odd: Option<OddTime>, times: u64) {
         if let Some(kind) = odd {
-            *self.odd_times.entry(kind).or_default() += 1;
+            *self.odd_times.entry(kind).or_default() += times;
         }
     }
 

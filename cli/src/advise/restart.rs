@@ -1,7 +1,8 @@
 //! The heap that a broker needs for producer IDs when it starts, and the setting that makes it fit.
 //!
-//! A starting broker keeps the entries that have not expired by its clock. With the agent, it keeps
-//! no more than its heap bears.
+//! A starting broker keeps the entries that have not expired by its clock. With the agent, it also
+//! loads the agent's files, and keeps no more than its heap bears. All figures are for a start
+//! without the agent, except for [`WithAgent`] and the packed entries.
 
 use serde::Serialize;
 
@@ -41,6 +42,10 @@ struct EntryCounts {
     /// Entries with an open transaction or with a time in the future.
     entries_not_expiring: u64,
     entries_in_transaction: u64,
+    /// Entries that only the agent's files have. No other count includes them.
+    packed_entries_on_disk: u64,
+    /// Those of them that have not expired.
+    packed_entries: u64,
     /// The broker's own expiration, then shorter and shorter ones.
     choices: Vec<Choice>,
 }
@@ -60,6 +65,8 @@ impl EntryCounts {
             entries_read_at_once: on_disk.at_once(threads, |it| it.all),
             entries_not_expiring: on_disk.sum(|it| it.not_expiring),
             entries_in_transaction: on_disk.sum(|it| it.in_transaction),
+            packed_entries_on_disk: on_disk.sum(|it| it.packed),
+            packed_entries: on_disk.sum(|it| it.packed_kept),
             choices: on_disk.expirations_ms.iter().enumerate().map(choice).collect(),
         }
     }
@@ -86,25 +93,41 @@ struct WithAgent {
     most_entries: u64,
     /// Only entries with an open transaction can be too many: the agent never forgets them.
     fits: bool,
+    /// What it would keep in an endless heap.
+    #[serde(skip)]
+    wanted_entries: u64,
+    #[serde(skip)]
+    open_entries: u64,
 }
 
 impl WithAgent {
-    fn new(on_disk: &EntryCounts, broker_heap_bytes: u64) -> Self {
-        let (least, most) = Budget::new(broker_heap_bytes).kept_at_start(on_disk.choices[0].entries);
+    fn new(on_disk: &EntryCounts, budget: &Budget) -> Self {
+        let wanted_entries = on_disk.choices[0].entries + on_disk.packed_entries;
         let open = on_disk.entries_in_transaction;
-        Self { least_entries: least.max(open), most_entries: most.max(open), fits: open <= most }
+        let (least, most) = budget.kept_at_start(wanted_entries - open, open);
+        Self {
+            least_entries: least + open,
+            most_entries: most + open,
+            fits: budget.bears_open(open),
+            wanted_entries,
+            open_entries: open,
+        }
     }
 
-    fn text(self, entries: u64) -> String {
+    fn text(self) -> String {
         let (least, most) = (thousands(self.least_entries), thousands(self.most_entries));
+        let wanted = thousands(self.wanted_entries);
         if !self.fits {
-            format!("The agent can't make them fit: {most} have an open transaction, and it forgets none of those.")
-        } else if self.least_entries == entries {
-            "With the agent, the broker starts and keeps all of them.".to_owned()
+            format!(
+                "The agent can't make them fit: {} have an open transaction, and it neither packs nor forgets those.",
+                thousands(self.open_entries)
+            )
+        } else if self.least_entries == self.wanted_entries {
+            format!("With the agent, the broker starts and keeps all {wanted}.")
         } else {
             format!(
-                "With the agent, the broker starts with no other change. It keeps {least} to {most} of them, and \
-                 forgets the oldest of its fullest partitions."
+                "With the agent, the broker starts with no other change. It keeps {least} to {most} of {wanted}, or \
+                 more if they pack well. It forgets the oldest of its fullest topics."
             )
         }
     }
@@ -121,6 +144,9 @@ pub struct Restart {
     least_broker_heap_bytes: f64,
     #[serde(skip)]
     cleaner_bytes: f64,
+    /// The most that a clean stop with the agent would leave. `None` if that changes nothing.
+    #[serde(skip)]
+    entries_after_clean_stop: Option<u64>,
     /// The value of `--heap`. Without it, the next three fields are `None`.
     broker_heap_bytes: Option<u64>,
     with_agent: Option<WithAgent>,
@@ -133,24 +159,31 @@ pub struct Restart {
 }
 
 impl Restart {
-    pub fn new(found: &OnDisk, broker: &Broker, broker_heap_bytes: Option<u64>) -> Self {
+    pub fn new(found: &OnDisk, broker: &Broker, budget: Option<Budget>) -> Self {
+        let broker_heap_bytes = budget.map(|budget| budget.broker_heap_bytes);
+        let cleaner_bytes = broker.budget_settings.cleaner_bytes as f64;
         let on_disk = EntryCounts::new(found, broker.recovery_threads);
         let (unchanged, shortest) = (on_disk.choices[0], on_disk.choices[on_disk.choices.len() - 1]);
         let least_peak_bytes = found.peak_bytes(broker.recovery_threads, |it| it.not_expiring);
-        let room = broker_heap_bytes.map(|heap| room(heap as f64, broker.cleaner_bytes));
+        let room = broker_heap_bytes.map(|heap| room(heap as f64, cleaner_bytes));
         let setting = room.filter(|room| *room >= least_peak_bytes).map(|room| {
             match on_disk.choices.iter().find(|choice| choice.peak_heap_bytes <= room) {
                 Some(choice) => (choice.expiration_ms, 0),
                 None => (shortest.expiration_ms, shortest.expiration_ms),
             }
         });
+        let is_stopped_cleanly = broker.directories.iter().all(|it| it.is_stopped_cleanly);
+        let entries_after_clean_stop = budget
+            .map(|budget| budget.snapshot_entries + on_disk.entries_in_transaction)
+            .filter(|entries| !is_stopped_cleanly && *entries < on_disk.entries_on_disk);
         Self {
             entries: unchanged.entries,
             heap_bytes: unchanged.heap_bytes,
-            with_agent: broker_heap_bytes.map(|heap| WithAgent::new(&on_disk, heap)),
+            with_agent: budget.map(|budget| WithAgent::new(&on_disk, &budget)),
             on_disk,
-            least_broker_heap_bytes: heap_with_room(least_peak_bytes, broker.cleaner_bytes),
-            cleaner_bytes: broker.cleaner_bytes,
+            least_broker_heap_bytes: heap_with_room(least_peak_bytes, cleaner_bytes),
+            cleaner_bytes,
+            entries_after_clean_stop,
             broker_heap_bytes,
             fits: broker_heap_bytes.map(|_| setting == Some((unchanged.expiration_ms, 0))),
             producer_id_expiration_ms: setting.map(|(expiration_ms, _)| expiration_ms),
@@ -159,19 +192,27 @@ impl Restart {
     }
 
     pub fn report(&self, report: &mut Report) {
-        if self.on_disk.entries_on_disk == 0 && self.broker_heap_bytes.is_none() {
+        if self.on_disk.entries_on_disk + self.on_disk.packed_entries_on_disk == 0
+            && self.broker_heap_bytes.is_none()
+        {
             return;
         }
         report.heading("What a restart needs");
         report.paragraph(format!(
-            "A start at {} UTC keeps {} of {} entries on disk: {} of heap.",
+            "A start at {} UTC without the agent keeps {} of {} entries on disk: {} of heap.",
             time(self.on_disk.at_ms),
             thousands(self.entries),
             thousands(self.on_disk.entries_on_disk),
             bytes(self.heap_bytes)
         ));
+        if self.on_disk.packed_entries > 0 {
+            report.paragraph(format!(
+                "It forgets {} more, which are packed. Only a start with the agent in mode enforce loads them.",
+                thousands(self.on_disk.packed_entries)
+            ));
+        }
         if let Some(with_agent) = self.with_agent {
-            report.paragraph(with_agent.text(self.entries));
+            report.paragraph(with_agent.text());
             report.heading("A restart without the agent");
         }
         if self.entries > 0 && self.fits != Some(true) {
@@ -196,6 +237,13 @@ impl Restart {
             (Some(true), _) => report.paragraph("They fit into the heap. No setting has to change."),
             (Some(false), Some(expiration_ms)) => self.shorter_expiration(report, expiration_ms),
             (Some(false), None) => self.larger_heap(report),
+        }
+        if let Some(entries) = self.entries_after_clean_stop.filter(|_| self.fits == Some(false)) {
+            report.paragraph(format!(
+                "The broker is running, or has crashed. If it has the agent, stop it cleanly before you remove the \
+                 agent. Kafka's snapshots then hold at most {} entries.",
+                thousands(entries)
+            ));
         }
         if self.broker_heap_bytes.is_some() {
             report.paragraph(format!(

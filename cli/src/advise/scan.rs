@@ -28,6 +28,7 @@ pub struct Scan {
     pub findings: Findings,
     pub segments: u64,
     pub snapshots: u64,
+    pub packed_files: u64,
     /// The length of all segments.
     pub bytes: u64,
 }
@@ -70,6 +71,7 @@ impl Scan {
             findings: Findings::default(),
             segments: 0,
             snapshots: 0,
+            packed_files: 0,
             bytes: 0,
         };
         let listed = directories.iter().flat_map(|directory| &directory.findings);
@@ -83,8 +85,14 @@ impl Scan {
             for _ in 0..options.threads {
                 scope.spawn(|| {
                     while let Some(task) = tasks.get(next.fetch_add(1, Ordering::Relaxed)) {
-                        let reading =
-                            Reading::new(task.files, task.topic.unwrap_or(0), memory.clone(), options);
+                        let is_stopped_cleanly = directories[task.directory].is_stopped_cleanly;
+                        let reading = Reading::new(
+                            task.files,
+                            is_stopped_cleanly,
+                            task.topic.unwrap_or(0),
+                            memory.clone(),
+                            options,
+                        );
                         let partition = task.topic.map(|_| reading.partition());
                         scan.lock().expect("no thread panicked").add(task.directory, partition, reading);
                     }
@@ -111,7 +119,8 @@ impl Scan {
         self.producers.merge(reading.producers);
         self.findings.merge(reading.findings);
         self.segments += reading.segments;
-        self.snapshots += u64::from(reading.snapshot_offset.is_some());
+        self.snapshots += u64::from(reading.has_snapshot);
+        self.packed_files += u64::from(reading.has_packed_file);
         self.bytes += reading.bytes;
     }
 

@@ -10,6 +10,7 @@ use crate::table::value::quoted;
 
 const MOST_INT: u64 = i32::MAX as u64;
 const MOST_LONG: u64 = i64::MAX as u64;
+const MOST_HEAP_SHARE: f64 = 0.9;
 
 /// A number is `None` if the file does not set it.
 #[derive(Default)]
@@ -18,6 +19,8 @@ pub struct ServerProperties {
     pub expiration_ms: Option<u64>,
     pub recovery_threads: Option<u64>,
     pub cleaner_bytes: Option<u64>,
+    /// Also `None` if it switches the budget off, or the agent would refuse it.
+    pub heap_share: Option<f64>,
 }
 
 impl ServerProperties {
@@ -43,11 +46,16 @@ impl ServerProperties {
             }
         };
         let list = by_key.get("log.dirs").or(by_key.get("log.dir")).map_or("", |property| &property.value);
+        let text = |key: &str| by_key.get(key).map_or("", |property| property.value.trim());
+        let cleaner_bytes = number("log.cleaner.dedupe.buffer.size", 0..=MOST_LONG)?;
+        let has_cleaner = !text("log.cleaner.enable").eq_ignore_ascii_case("false");
+        let heap_share = text("producer.id.quota.heap.share").parse().ok();
         Ok(Self {
             directories: split_list(list).map(directory).collect(),
             expiration_ms: number("producer.id.expiration.ms", 1..=MOST_INT)?,
             recovery_threads: number("num.recovery.threads.per.data.dir", 1..=MOST_INT)?,
-            cleaner_bytes: number("log.cleaner.dedupe.buffer.size", 0..=MOST_LONG)?,
+            cleaner_bytes: if has_cleaner { cleaner_bytes } else { Some(0) },
+            heap_share: heap_share.filter(|share| *share > 0.0 && *share <= MOST_HEAP_SHARE),
         })
     }
 }

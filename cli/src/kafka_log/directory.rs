@@ -1,18 +1,22 @@
 //! Lists the partitions in a log directory (`log.dirs`) and their files.
 
-use super::{swap, Finding, FindingKind};
-use std::collections::HashMap;
+use super::{packed, swap, Finding, FindingKind};
+use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 /// A broker with tiered storage (KIP-405) has this directory in the first of its `log.dirs`.
 const REMOTE_INDEX_CACHE: &str = "remote-log-index-cache";
+/// A broker writes this file when it stops, and deletes it when it starts.
+const CLEAN_SHUTDOWN: &str = ".kafka_cleanshutdown";
 
 #[derive(Debug, PartialEq, Eq)]
 pub struct LogDirectory {
     pub path: PathBuf,
     /// Cluster ID and node ID, from `meta.properties`.
     pub broker: Option<(String, i32)>,
+    /// Otherwise the broker is running, or has crashed.
+    pub is_stopped_cleanly: bool,
     /// Sorted by topic and number.
     pub partitions: Vec<PartitionFiles>,
     /// Partitions that serve no clients, such as `*-stray`. The broker still loads them at a start.
@@ -30,6 +34,8 @@ pub struct PartitionFiles {
     pub segments: Vec<File>,
     /// `*.snapshot`, sorted by offset.
     pub snapshots: Vec<File>,
+    /// The agent's `*.tollgate`, by offset.
+    pub packed: BTreeMap<u64, PathBuf>,
 }
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -76,7 +82,15 @@ impl LogDirectory {
         partitions.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
         findings.sort_by(|a, b| a.path.cmp(&b.path));
         let broker = broker(&small_text(&path.join("meta.properties")));
-        Ok(LogDirectory { path: path.to_owned(), broker, partitions, leftovers, findings })
+        let is_stopped_cleanly = path.join(CLEAN_SHUTDOWN).exists();
+        Ok(LogDirectory {
+            path: path.to_owned(),
+            broker,
+            is_stopped_cleanly,
+            partitions,
+            leftovers,
+            findings,
+        })
     }
 }
 
@@ -109,7 +123,12 @@ fn list(topic: &str, partition: u32, path: &Path, findings: &mut Vec<Finding>) -
     let cleaned = files.iter().filter_map(|(name, _)| offset(name.strip_suffix(".cleaned")?.get(..20)?, ""));
     let cleaned_from = cleaned.min().unwrap_or(u64::MAX);
     let (mut segments, mut swaps, mut snapshots) = (Vec::new(), Vec::new(), Vec::new());
+    let mut packed = BTreeMap::new();
     for (name, path) in files {
+        if let Some(offset) = name.strip_suffix(packed::EXTENSION).and_then(|name| offset(name, ".")) {
+            packed.insert(offset, path);
+            continue;
+        }
         let (files, offset) = match [".log", ".log.swap", ".snapshot"].map(|suffix| offset(&name, suffix)) {
             [Some(offset), ..] => (&mut segments, offset),
             [_, Some(offset), _] => (&mut swaps, offset),
@@ -132,7 +151,14 @@ fn list(topic: &str, partition: u32, path: &Path, findings: &mut Vec<Finding>) -
     swap::complete(&mut segments, swaps, cleaned_from, findings);
     segments.sort();
     snapshots.sort();
-    Some(PartitionFiles { topic: topic.to_owned(), partition, path: path.to_owned(), segments, snapshots })
+    Some(PartitionFiles {
+        topic: topic.to_owned(),
+        partition,
+        path: path.to_owned(),
+        segments,
+        snapshots,
+        packed,
+    })
 }
 
 /// Names the partitions whose first offsets are only in remote storage.

@@ -1,6 +1,6 @@
 //! Reads what a Kafka broker keeps in its log directories: the headers of record batches, and
 //! producer snapshots. [`LogDirectory`] lists the files, [`Segment`] reads a `*.log`,
-//! [`producer_snapshot`] a `*.snapshot`.
+//! [`producer_snapshot`] a `*.snapshot`, and [`packed`] the agent's `*.tollgate` beside it.
 //!
 //! Files are only read, and the broker may run meanwhile. Damage never ends the reading: it is
 //! reported as a [`Finding`], and reading goes on at the next good batch.
@@ -11,6 +11,8 @@
 mod batch;
 mod directory;
 mod old_format;
+pub mod packed;
+mod packed_block;
 pub mod producer_snapshot;
 mod segment;
 mod source;
@@ -41,6 +43,12 @@ pub enum FindingKind {
     Compacted,
     DamagedSnapshot,
     UnknownSnapshotVersion,
+    /// A snapshot names a file of the agent that is not there.
+    MissingPackedFile,
+    DamagedPackedFile,
+    /// The agent's file is whole, but belongs to another snapshot.
+    StalePackedFile,
+    UnknownPackedFileVersion,
     /// Older segments are in remote storage (KIP-405).
     TieredStorage,
     /// Files that serve no clients, because the broker will delete them or does not use them yet.

@@ -1,7 +1,7 @@
 //! A producer snapshot (`*.snapshot`): which producer IDs a partition knew as of an offset.
 //!
 //! Big-endian: version (2 bytes), CRC32C of what follows it (4), count (4), and 46 bytes for each
-//! ID.
+//! ID. The first entry may be the agent's [`Marker`].
 
 use super::batch::field;
 use super::source::{Buffered, Source};
@@ -13,6 +13,7 @@ const HEAD_BYTES: usize = 10;
 const CHECKED_FROM: u64 = 6;
 const ENTRY_BYTES: usize = 46;
 const VERSION: i16 = 1;
+const NO_PRODUCER_ID: i64 = -1;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ProducerEntry {
@@ -23,8 +24,24 @@ pub struct ProducerEntry {
     pub is_in_transaction: bool,
 }
 
-/// What is wrong with a snapshot, and where.
-type Fault = (FindingKind, u64, String);
+/// An entry without a producer, which every Kafka drops as expired. With it, the agent says that
+/// further entries are [packed](super::packed).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Marker {
+    /// That of the agent's file.
+    pub checksum: u32,
+    /// Those that only the agent's file has.
+    pub entries: u32,
+}
+
+/// A snapshot that was read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Snapshot {
+    pub marker: Option<Marker>,
+}
+
+/// What is wrong with a file, and where.
+pub(super) type Fault = (FindingKind, u64, String);
 
 fn unreadable(error: &io::Error) -> Fault {
     (FindingKind::Unreadable, 0, format!("The snapshot can't be read: {error}."))
@@ -39,7 +56,7 @@ pub fn parse(bytes: &[u8]) -> Result<Vec<ProducerEntry>, Fault> {
 
 /// Checks the whole snapshot, and then reads it again for its entries. After a flood it may have
 /// hundreds of megabytes.
-fn walk(source: impl Source, mut each: impl FnMut(ProducerEntry)) -> Result<(), Fault> {
+fn walk(source: impl Source, mut each: impl FnMut(ProducerEntry)) -> Result<Snapshot, Fault> {
     let damaged = |at, text| Err((FindingKind::DamagedSnapshot, at, text));
     let mut file = Buffered::new(source).map_err(|e| unreadable(&e))?;
     let head: &[u8; HEAD_BYTES] = &field(file.at(0, HEAD_BYTES).map_err(|e| unreadable(&e))?, 0);
@@ -62,26 +79,36 @@ fn walk(source: impl Source, mut each: impl FnMut(ProducerEntry)) -> Result<(), 
     if crc != Some(u32::from_be_bytes(field(head, 2))) {
         return damaged(2, "The checksum of the snapshot is wrong.".to_owned());
     }
+    let mut marker = None;
     for position in (HEAD_BYTES as u64..end).step_by(ENTRY_BYTES) {
         let entry = file.at(position, ENTRY_BYTES).map_err(|e| unreadable(&e))?;
         if entry.len() < ENTRY_BYTES {
             return damaged(position, "The snapshot was cut while it was read.".to_owned());
         }
+        let producer_id = i64::from_be_bytes(field(entry, 0));
+        if producer_id == NO_PRODUCER_ID {
+            if position == HEAD_BYTES as u64 {
+                // They stand in place of the last sequence and the offset delta.
+                let [checksum, entries] = [10, 22].map(|at| u32::from_be_bytes(field(entry, at)));
+                marker = Some(Marker { checksum, entries });
+            }
+            continue;
+        }
         each(ProducerEntry {
-            producer_id: i64::from_be_bytes(field(entry, 0)),
+            producer_id,
             last_offset: i64::from_be_bytes(field(entry, 14)),
             timestamp_ms: i64::from_be_bytes(field(entry, 26)),
             is_in_transaction: i64::from_be_bytes(field(entry, 38)) >= 0,
         });
     }
-    Ok(())
+    Ok(Snapshot { marker })
 }
 
-/// Calls `each` for the entries of a snapshot. Returns `false` if the broker has deleted it.
-pub fn read(path: &Path, each: impl FnMut(ProducerEntry)) -> Result<bool, Finding> {
+/// Calls `each` for the entries of a snapshot. Returns `None` if the broker has deleted it.
+pub fn read(path: &Path, each: impl FnMut(ProducerEntry)) -> Result<Option<Snapshot>, Finding> {
     let read = match fs::File::open(path) {
-        Ok(file) => walk(file, each).map(|()| true),
-        Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(false),
+        Ok(file) => walk(file, each).map(Some),
+        Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(e) => Err(unreadable(&e)),
     };
     read.map_err(|(kind, at, text)| Finding {

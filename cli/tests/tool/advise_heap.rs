@@ -10,7 +10,9 @@ use serde_json::{json, Value};
 const AT: &str = "2023-11-14T22:13:20Z";
 const AT_MS: i64 = 1_700_000_000_000;
 const MINUTE_MS: i64 = 60_000;
-/// The budget has 2,383 entries, and the last resort begins at 2,978.
+/// With this share of the heap, as many packed entries fit as unpacked ones with the default.
+const SHARE: f64 = 0.25 * 16.0 / 440.0;
+/// With that share, the budget has 2,383 packed entries, and the last resort begins at 2,978.
 const SMALL: &str = "4m";
 
 /// The JSON and the text.
@@ -22,6 +24,13 @@ fn advise(log: &LogDir, arguments: &[&str]) -> (Value, String) {
         String::from_utf8(output.stdout).unwrap()
     };
     (serde_json::from_str(&run(&["--json"])).unwrap(), run(&[]).replace('\n', " "))
+}
+
+/// With the share [`SHARE`].
+fn advise_with_small_share(log: &LogDir, arguments: &[&str]) -> (Value, String) {
+    let file = log.0.join("server.properties");
+    fs::write(&file, format!("producer.id.quota.heap.share={SHARE}")).unwrap();
+    advise(log, &[&[file.to_str().unwrap()], arguments].concat())
 }
 
 /// 1,000 producer IDs, each in ten partitions.
@@ -52,11 +61,12 @@ fn within_the_budget_nothing_changes() {
         json!({"least_entries": 10_000, "most_entries": 10_000, "fits": true})
     );
     for said in [
-        "1.61 GB: 3,660,483 entries",
-        "14,641,932 new entries per hour: 1,464,193 IDs in 10 partitions each",
+        "3,660,483 entries of 440 bytes",
+        "100,663,296 entries of 16 bytes",
+        "402,653,184 new entries per hour: 40,265,318 IDs in 10 partitions each",
         "the agent changes nothing",
         "producer.id.quota.heap.share=0.25",
-        "the broker starts and keeps all of them",
+        "the broker starts and keeps all 10,000",
     ] {
         assert!(text.contains(said), "{said}: {text}");
     }
@@ -70,10 +80,18 @@ fn within_the_budget_nothing_changes() {
 }
 
 #[test]
-fn over_the_budget_idle_producers_stay_as_long_as_they_fit() {
+fn over_the_budget_all_producers_stay_packed() {
+    let (answer, text) = advise(&log("heap_packs", one_id_a_minute), &["--heap", SMALL]);
+    assert_eq!((verdict(&answer), &answer["agent"]["packs"]), (json!(["none", null, 600]), &json!(true)));
+    assert_eq!(answer["restart"]["with_agent"]["least_entries"], 10_000);
+    assert!(text.contains("the agent packs producers. It forgets none"), "{text}");
+}
+
+#[test]
+fn over_the_budget_when_packed_idle_producers_stay_as_long_as_they_fit() {
     let log = log("heap_over", one_id_a_minute);
     let page = directory("heap_over_page").join("report.html");
-    let (answer, text) = advise(&log, &["--heap", SMALL, "--html", page.to_str().unwrap()]);
+    let (answer, text) = advise_with_small_share(&log, &["--heap", SMALL, "--html", page.to_str().unwrap()]);
     assert_eq!(verdict(&answer), json!(["forget_idle", 238 * MINUTE_MS, 600]));
     assert_eq!(
         answer["restart"]["with_agent"],
@@ -81,7 +99,7 @@ fn over_the_budget_idle_producers_stay_as_long_as_they_fit() {
     );
     let page = fs::read_to_string(page).unwrap();
     for said in
-        ["keeps idle producers for about 3h 58m. It refuses nobody.", "It keeps 2,680 to 2,978 of them"]
+        ["keeps idle producers for about 3h 58m. It refuses nobody.", "It keeps 2,680 to 2,978 of 10,000"]
     {
         assert!(text.contains(said) && page.contains(said), "{said}: {text}");
     }
@@ -91,15 +109,19 @@ fn over_the_budget_idle_producers_stay_as_long_as_they_fit() {
 #[test]
 fn a_flood_of_a_few_minutes_is_refused_also_if_it_is_over() {
     let log = log("heap_flood", |id| batch(id, 0, AT_MS - 60 * MINUTE_MS + id * 100));
-    let (answer, text) = advise(&log, &["--heap", "8m"]);
+    let (answer, text) = advise_with_small_share(&log, &["--heap", "8m"]);
     assert_eq!(verdict(&answer), json!(["refuse", 15 * MINUTE_MS, 40_000]));
     assert!(text.contains("the agent refuses new producers"), "{text}");
-    assert_eq!(verdict(&advise(&log, &["--heap", "8m", "--expiration", "30m"]).0), json!(["none", null, 0]));
+    assert_eq!(
+        verdict(&advise_with_small_share(&log, &["--heap", "8m", "--expiration", "30m"]).0),
+        json!(["none", null, 0])
+    );
 }
 
 #[test]
 fn too_many_long_lived_producers_need_more_heap() {
-    let (answer, text) = advise(&log("heap_active", |id| batch(id, 7, AT_MS)), &["--heap", SMALL]);
+    let (answer, text) =
+        advise_with_small_share(&log("heap_active", |id| batch(id, 7, AT_MS)), &["--heap", SMALL]);
     assert_eq!(verdict(&answer), json!(["last_resort", null, 0]));
     assert!(text.contains("Give the broker more heap"), "{text}");
 }
@@ -107,7 +129,10 @@ fn too_many_long_lived_producers_need_more_heap() {
 #[test]
 fn at_a_start_the_agent_forgets_entries_with_future_times_but_no_open_transactions() {
     let future = log("heap_future", |id| batch(id, 0, AT_MS * 1_000));
-    assert_eq!(advise(&future, &["--heap", SMALL]).0["restart"]["with_agent"]["most_entries"], 2_978);
+    assert_eq!(
+        advise_with_small_share(&future, &["--heap", SMALL]).0["restart"]["with_agent"]["most_entries"],
+        2_978
+    );
     let open = log("heap_open", |id| Batch { attributes: TRANSACTIONAL, ..batch(id, 0, AT_MS) });
     let (answer, text) = advise(&open, &["--heap", SMALL]);
     assert_eq!(

@@ -81,8 +81,15 @@ fn a_heap_needs_no_quota() {
         serde_json::from_str(&stdout(run(&["--heap", "-Xmx6g", "--partitions", "50", "--json"]))).unwrap();
     let agent = &answer["agent"];
     assert_eq!(agent["budget_bytes"], 1_536 << 20);
-    assert_eq!([&agent["absorbed_entries_per_hour"], &agent["absorbed_ids_per_hour"]], [14_641_932, 292_838]);
-    assert!(agent["step"].is_null() && answer.get("rate_per_hour").is_none(), "{answer}");
+    assert_eq!(
+        [&agent["absorbed_entries_per_hour"], &agent["absorbed_ids_per_hour"]],
+        [402_653_184, 8_053_063]
+    );
+    assert_eq!([&agent["packing_entries"], &agent["budget_entries"]], [3_660_483, 100_663_296]);
+    assert!(
+        agent["packs"].is_null() && agent["step"].is_null() && answer.get("rate_per_hour").is_none(),
+        "{answer}"
+    );
     for needs_a_rate in [&[][..], &["--heap", "6G", "--principals", "5"]] {
         let output = run(needs_a_rate);
         assert_eq!(output.status.code(), Some(1));
@@ -94,17 +101,18 @@ fn a_heap_needs_no_quota() {
 fn the_worst_case_of_a_quota_is_compared_with_the_budget() {
     for (arguments, step, said) in [
         ("--rate 1000", "none", "the agent changes nothing"),
-        ("--rate 10000", "forget_idle", "for about 7h 19m. It refuses nobody."),
-        ("--rate 10000 --active 36600", "forget_idle", "for about 3h 39m. It refuses nobody."),
-        ("--rate 10000 --leaders 3", "forget_idle", "for about 2h 26m. It refuses nobody."),
+        ("--rate 10000", "none", "the agent packs producers. It forgets none, and refuses nobody."),
+        ("--rate 275000", "forget_idle", "for about 7h 19m. It refuses nobody."),
+        ("--rate 275000 --active 1006500", "forget_idle", "for about 3h 39m. It refuses nobody."),
+        ("--rate 275000 --leaders 3", "forget_idle", "for about 2h 26m. It refuses nobody."),
         (
-            "--rate 200000",
+            "--rate 5500000",
             "forget_idle",
             "about 21m. It refuses new ones only if many principals use their burst",
         ),
-        ("--rate 400000", "forget_idle", "about 15m. It refuses new ones only if the heap is nearly full"),
-        ("--rate 600000", "refuse", "the agent refuses new producers"),
-        ("--rate 1 --active 200000", "last_resort", "Give the broker more heap"),
+        ("--rate 11000000", "forget_idle", "about 15m. It refuses new ones only if the heap is nearly full"),
+        ("--rate 16500000", "refuse", "the agent refuses new producers"),
+        ("--rate 1 --active 5500000", "last_resort", "Give the broker more heap"),
         ("--rate 1e30 --principals 1000000", "refuse", "the agent refuses new producers"),
     ] {
         let mut arguments: Vec<&str> =
@@ -114,5 +122,6 @@ fn the_worst_case_of_a_quota_is_compared_with_the_budget() {
         arguments.push("--json");
         let answer: serde_json::Value = serde_json::from_str(&stdout(run(&arguments))).unwrap();
         assert_eq!(answer["agent"]["step"], step, "{arguments:?}");
+        assert_eq!(answer["agent"]["packs"], !said.contains("changes nothing"), "{arguments:?}");
     }
 }

@@ -66,6 +66,8 @@ struct Read {
     directories: Vec<String>,
     segments: u64,
     snapshots: u64,
+    /// The agent's files beside those snapshots.
+    packed_files: u64,
     bytes: u64,
     seconds: f64,
 }
@@ -153,6 +155,7 @@ impl Answer {
                 directories: directories.iter().map(|it| it.path.display().to_string()).collect(),
                 segments: scan.segments,
                 snapshots: scan.snapshots,
+                packed_files: scan.packed_files,
                 bytes: scan.bytes,
                 seconds: took.as_secs_f64(),
             },

@@ -98,6 +98,13 @@ impl Answer {
                 ),
             ),
         ]));
+        if self.read.packed_files > 0 {
+            report.paragraph(format!(
+                "The agent has packed producers in {}. They count as kept. Each heap in this report is that of \
+                 unpacked entries, so the broker needs less with the agent.",
+                count(self.read.packed_files, "partition")
+            ));
+        }
         for chart in &self.charts {
             report.chart(chart.clone());
         }

@@ -6,6 +6,7 @@ pub mod batch;
 pub mod broker;
 mod directory;
 pub mod form;
+pub mod packed;
 pub mod seen;
 
 use std::process::Command;

@@ -1,0 +1,150 @@
+//! `tollgate advise` on a broker whose agent has packed producers.
+
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use serde_json::{json, Value};
+
+use crate::common::broker::{batch, snapshot, LogDir};
+use crate::common::packed::{self, one_shot, Row};
+use crate::common::{advice, directory, tollgate};
+
+const AT: [&str; 2] = ["--at", "2023-11-14T22:13:20Z"];
+const AT_MS: i64 = 1_700_000_000_000;
+const EXPIRED_MS: i64 = AT_MS - 100_000_000;
+
+fn one_shots(ids: impl Iterator<Item = i64>) -> Vec<Row> {
+    ids.map(|id| one_shot(id, AT_MS)).collect()
+}
+
+/// The snapshot has 10 entries, and the agent's file 1,000 more. Their batches are gone.
+fn flooded(test: &str) -> (LogDir, PathBuf) {
+    let log = LogDir::new(directory(test), 1);
+    let newest: Vec<_> = (1_000..1_010).map(|id| (id, AT_MS)).collect();
+    let file = packed::write(&log, "flood-0", 1_010, &newest, &one_shots(0..1_000));
+    log.segment("flood-0", 1_010, &[]);
+    (log, file)
+}
+
+/// What the broker keeps, what Kafka's files have, and what only the agent's files have.
+fn entries(answer: &Value) -> Value {
+    let restart = &answer["restart"];
+    json!([answer["total"]["entries"], restart["entries_on_disk"], restart["packed_entries_on_disk"]])
+}
+
+#[test]
+fn packed_entries_are_kept_but_only_a_start_with_the_agent_loads_them() {
+    let (log, _) = flooded("packed_kept");
+    let arguments = [&AT[..], &["--heap", "1m"]].concat();
+    let answer = advice::json(&log, &arguments);
+    assert_eq!(entries(&answer), json!([1_010, 10, 1_000]));
+    assert_eq!([&answer["read"]["packed_files"], &answer["total"]["alive"]], [1, 1_010]);
+    assert_eq!([&answer["findings"], &answer["odd_times"]], [&json!([]), &json!({})]);
+    assert_eq!([&answer["agent"]["entries"], &answer["agent"]["packs"]], [&json!(1_010), &json!(true)]);
+    let restart = &answer["restart"];
+    assert_eq!(["entries", "packed_entries", "entries_read_at_once"].map(|it| &restart[it]), [10, 1_000, 10]);
+    assert_eq!(restart["with_agent"], json!({"least_entries": 1_010, "most_entries": 1_010, "fits": true}));
+    let text = advice::text(&log, &arguments);
+    for said in [
+        "The agent has packed producers in 1 partition.",
+        "without the agent keeps 10 of 10 entries on disk: 2.76 kB of heap. It forgets 1,000 more",
+        "With the agent, the broker starts and keeps all 1,010.",
+    ] {
+        assert!(text.contains(said), "{said}: {text}");
+    }
+}
+
+#[test]
+fn the_snapshot_and_later_batches_win_over_the_file() {
+    let log = LogDir::new(directory("packed_wins"), 1);
+    let rows = [one_shot(1, AT_MS), one_shot(2, EXPIRED_MS), one_shot(3, EXPIRED_MS), one_shot(4, AT_MS)];
+    packed::write(&log, "orders-0", 9, &[(1, EXPIRED_MS)], &rows);
+    log.segment("orders-0", 9, &[batch(2, 1, AT_MS)]);
+    let answer = advice::json(&log, &AT);
+    assert_eq!(entries(&answer), json!([2, 2, 2]));
+    assert_eq!([&answer["restart"]["entries"], &answer["restart"]["packed_entries"]], [1, 1]);
+}
+
+#[test]
+fn an_odd_time_in_both_files_is_counted_once() {
+    let log = LogDir::new(directory("packed_odd"), 1);
+    let micros = AT_MS * 1_000;
+    packed::write(&log, "orders-0", 9, &[(1, micros)], &[one_shot(1, micros), one_shot(2, micros)]);
+    let answer = advice::json(&log, &AT);
+    assert_eq!(answer["odd_times"]["microseconds"]["count"], 2, "{}", answer["odd_times"]);
+}
+
+#[test]
+fn after_a_crash_a_broker_without_the_agent_replays_the_active_segment() {
+    let log = LogDir::new(directory("packed_crash"), 1);
+    let batches: Vec<_> = (0..5_000).map(|id| batch(id, 0, AT_MS)).collect();
+    log.segment("flood-0", 0, &batches[..1_000]);
+    log.segment("flood-0", 1_000, &batches[1_000..]);
+    packed::write(&log, "flood-0", 5_000, &[(4_999, AT_MS)], &one_shots(0..4_999));
+    let arguments = [&AT[..], &["--heap", "1m"]].concat();
+    assert_eq!(entries(&advice::json(&log, &arguments)), json!([5_000, 4_000, 1_000]));
+    assert!(advice::text(&log, &arguments)
+        .contains("remove the agent. Kafka's snapshots then hold at most 595 entries."));
+
+    fs::write(log.0.join(".kafka_cleanshutdown"), "").unwrap();
+    let answer = advice::json(&log, &arguments);
+    assert_eq!((entries(&answer), &answer["restart"]["fits"]), (json!([5_000, 1, 4_999]), &json!(true)));
+}
+
+#[test]
+fn a_file_that_cannot_be_used_is_named_and_the_snapshot_still_counts() {
+    type Spoil = fn(&Path) -> io::Result<()>;
+    fn change(file: &Path, at: usize) -> io::Result<()> {
+        let mut bytes = fs::read(file)?;
+        bytes[at] ^= 3;
+        fs::write(file, bytes)
+    }
+    let cases: [(&str, &str, Spoil); 5] = [
+        ("missing-packed-file", "is missing", |file| fs::remove_file(file)),
+        ("damaged-packed-file", "its checksum is wrong", |file| change(file, 900)),
+        ("unknown-packed-file-version", "of version 2", |file| change(file, 5)),
+        ("stale-packed-file", "for another snapshot", |file| fs::write(file, packed::file(1_010, &[]).0)),
+        ("unreadable", "not a regular file", |file| {
+            fs::remove_file(file).and_then(|()| fs::create_dir(file))
+        }),
+    ];
+    for (kind, said, spoil) in cases {
+        let (log, file) = flooded(kind);
+        spoil(&file).unwrap();
+        let output = tollgate("advise").arg(&log.0).args(AT).arg("--json").output().unwrap();
+        let answer: Value = serde_json::from_slice(&output.stdout).unwrap();
+        assert_eq!((output.status.code(), entries(&answer)), (Some(2), json!([10, 10, 0])), "{kind}");
+        assert_eq!(answer["findings_by_kind"], json!({kind: 1}));
+        assert_eq!(answer["findings"][0]["file"], file.to_str().unwrap());
+        let text = answer["findings"][0]["text"].as_str().unwrap();
+        assert!(text.contains(said) && text.contains("(1,000) are not counted"), "{text}");
+    }
+}
+
+/// A broker without the agent has written the snapshot again, and has deleted an older one.
+#[test]
+fn a_file_that_no_snapshot_names_is_a_leftover() {
+    let (log, file) = flooded("packed_leftover");
+    log.write("flood-0", "00000000000000001010.snapshot", &snapshot(1, &[(1_009, AT_MS)]));
+    log.write("flood-0", "00000000000000000500.tollgate", &fs::read(file).unwrap());
+    let answer = advice::json(&log, &AT);
+    assert_eq!((entries(&answer), &answer["findings_by_kind"]), (json!([1, 1, 0]), &json!({"leftover": 2})));
+}
+
+#[test]
+fn after_a_damaged_snapshot_the_older_one_and_its_file_are_read() {
+    let (log, _) = flooded("packed_older");
+    log.write("flood-0", "00000000000000002000.snapshot", b"cut");
+    let output = tollgate("advise").arg(&log.0).args(AT).arg("--json").output().unwrap();
+    assert_eq!(entries(&serde_json::from_slice(&output.stdout).unwrap()), json!([1_010, 10, 1_000]));
+}
+
+#[test]
+fn more_packed_entries_than_the_memory_holds_are_estimated() {
+    let log = LogDir::new(directory("packed_many"), 1);
+    packed::write(&log, "flood-0", 100_000, &[], &one_shots(0..100_000));
+    let answer = advice::json(&log, &[&AT[..], &["--memory", "1"]].concat());
+    assert!(answer["sampled_one_in"].as_u64().unwrap() >= 32, "{}", answer["sampled_one_in"]);
+    let entries = answer["restart"]["packed_entries"].as_u64().unwrap();
+    assert!((95_000..105_000).contains(&entries), "{entries}");
+}
