@@ -1,0 +1,244 @@
+package io.tollgate.kafka.pack;
+
+import static io.tollgate.kafka.pack.PackedEntry.FIELDS;
+import static io.tollgate.kafka.pack.PackedEntry.LAST_OFFSET;
+import static io.tollgate.kafka.pack.PackedEntry.LAST_SEQUENCE;
+import static io.tollgate.kafka.pack.PackedEntry.NONE;
+import static io.tollgate.kafka.pack.PackedEntry.OFFSET_DELTA;
+import static io.tollgate.kafka.pack.PackedEntry.TIME;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The bytes of a block, in the heap and on disk. docs/packed-format.md specifies them, and they are
+ * stored data: a change needs a new version of {@link PackedFile}.
+ *
+ * <p>Each number is the difference from what the numbers before it suggest, in as few bytes as that
+ * takes. The differences wrap around, so every value comes back, whatever a client chose.
+ */
+final class BlockFormat {
+    static final int MOST_ENTRIES = 128;
+
+    private static final int MOST_NUMBER_BYTES = 10;
+
+    // The first byte of an entry: its number of batches, and which unusual fields follow.
+    private static final int BATCH_COUNT = 0x07;
+    private static final int HAS_EPOCH = 0x08;
+    private static final int HAS_COORDINATOR = 0x10;
+    private static final int HAS_OWN_TIME = 0x20;
+    private static final int HAS_SEQUENCES = 0x40;
+    private static final int HAS_DELTAS = 0x80;
+
+    private BlockFormat() {}
+
+    /** @param entries sorted by their IDs */
+    static byte[] encode(List<PackedEntry> entries) {
+        Writer out = new Writer(entries.size());
+        out.unsigned(entries.size());
+        long previousId = 0;
+        for (PackedEntry entry : entries) {
+            out.unsigned(entry.producerId() - previousId);
+            previousId = entry.producerId();
+        }
+        for (PackedEntry entry : entries) {
+            out.entry(entry);
+        }
+        return Arrays.copyOf(out.bytes, out.length);
+    }
+
+    /** @throws DamagedException if the bytes are no block */
+    static List<PackedEntry> decode(byte[] bytes) {
+        Reader in = new Reader(bytes);
+        long[] ids = new long[in.count()];
+        for (int i = 0; i < ids.length; i++) {
+            ids[i] = (i == 0 ? 0 : ids[i - 1]) + in.unsigned();
+            if (i > 0 && ids[i] <= ids[i - 1]) {
+                throw new DamagedException("the producer IDs of a block do not rise");
+            }
+        }
+        List<PackedEntry> entries = new ArrayList<>(ids.length);
+        for (long id : ids) {
+            entries.add(in.entry(id));
+        }
+        if (in.position != bytes.length) {
+            throw new DamagedException("a block has bytes after its last entry");
+        }
+        return entries;
+    }
+
+    /** Reads only the IDs. Returns -1 if the block does not have this one. */
+    static int indexOf(byte[] bytes, long producerId) {
+        Reader in = new Reader(bytes);
+        int count = in.count();
+        long id = 0;
+        for (int i = 0; i < count; i++) {
+            id += in.unsigned();
+            if (id >= producerId) {
+                return id == producerId ? i : -1;
+            }
+        }
+        return -1;
+    }
+
+    private static final class Writer {
+        private byte[] bytes;
+        private int length;
+        // Of the batch before, which may belong to another entry.
+        private long offset;
+        private long timeMs;
+
+        Writer(int entries) {
+            bytes = new byte[32 + 8 * entries];
+        }
+
+        void entry(PackedEntry entry) {
+            int head = headOf(entry);
+            put(head);
+            if ((head & HAS_EPOCH) != 0) {
+                signed(entry.epoch());
+            }
+            if ((head & HAS_COORDINATOR) != 0) {
+                signed(entry.coordinatorEpoch());
+            }
+            long[] batches = entry.batches();
+            for (int at = 0; at < batches.length; at += FIELDS) {
+                long delta = batches[at + OFFSET_DELTA];
+                if ((head & HAS_DELTAS) != 0) {
+                    signed(delta);
+                }
+                if ((head & HAS_SEQUENCES) != 0) {
+                    signed(sequenceGap(batches, at));
+                }
+                signed(batches[at + LAST_OFFSET] - offset - delta);
+                signed(batches[at + TIME] - timeMs);
+                offset = batches[at + LAST_OFFSET];
+                timeMs = batches[at + TIME];
+            }
+            if ((head & HAS_OWN_TIME) != 0) {
+                signed(entry.lastTimeMs() - timeMs);
+            }
+        }
+
+        private int headOf(PackedEntry entry) {
+            int head = entry.batchCount();
+            head |= entry.epoch() != 0 ? HAS_EPOCH : 0;
+            head |= entry.coordinatorEpoch() != NONE ? HAS_COORDINATOR : 0;
+            head |= entry.lastTimeMs() != entry.ofLastBatch(TIME, timeMs) ? HAS_OWN_TIME : 0;
+            long[] batches = entry.batches();
+            for (int at = 0; at < batches.length; at += FIELDS) {
+                head |= batches[at + OFFSET_DELTA] != 0 ? HAS_DELTAS : 0;
+                head |= sequenceGap(batches, at) != 0 ? HAS_SEQUENCES : 0;
+            }
+            return head;
+        }
+
+        /** 0 for a batch that follows the one before it, or that begins with sequence 0. */
+        private static long sequenceGap(long[] batches, int at) {
+            long before = at == 0 ? -1 : batches[at - FIELDS + LAST_SEQUENCE];
+            return batches[at + LAST_SEQUENCE] - before - 1 - batches[at + OFFSET_DELTA];
+        }
+
+        void signed(long value) {
+            unsigned((value << 1) ^ (value >> 63));
+        }
+
+        void unsigned(long value) {
+            byte[] out = withRoom();
+            int at = length;
+            long rest = value;
+            while ((rest & ~0x7fL) != 0) {
+                out[at++] = (byte) (rest | 0x80);
+                rest >>>= 7;
+            }
+            out[at] = (byte) rest;
+            length = at + 1;
+        }
+
+        private void put(int head) {
+            withRoom()[length++] = (byte) head;
+        }
+
+        private byte[] withRoom() {
+            if (length + MOST_NUMBER_BYTES > bytes.length) {
+                bytes = Arrays.copyOf(bytes, 2 * bytes.length);
+            }
+            return bytes;
+        }
+    }
+
+    private static final class Reader {
+        private final byte[] bytes;
+        private int position;
+        // Of the batch before, which may belong to another entry.
+        private long offset;
+        private long timeMs;
+
+        Reader(byte[] bytes) {
+            this.bytes = bytes;
+        }
+
+        int count() {
+            return (int) within(unsigned(), 1, MOST_ENTRIES, "number of entries");
+        }
+
+        PackedEntry entry(long producerId) {
+            int head = next();
+            int batchCount = (int) within(head & BATCH_COUNT, 0, PackedEntry.MOST_BATCHES, "number of batches");
+            long epoch = (head & HAS_EPOCH) != 0 ? within(signed(), Short.MIN_VALUE, Short.MAX_VALUE, "epoch") : 0;
+            int coordinatorEpoch = (head & HAS_COORDINATOR) != 0 ? asInt(signed(), "coordinator epoch") : NONE;
+            long[] batches = new long[batchCount * FIELDS];
+            long sequence = -1;
+            for (int at = 0; at < batches.length; at += FIELDS) {
+                long delta = (head & HAS_DELTAS) != 0 ? asInt(signed(), "offset delta") : 0;
+                long gap = (head & HAS_SEQUENCES) != 0 ? signed() : 0;
+                sequence = asInt(sequence + 1 + delta + gap, "sequence");
+                offset += delta + signed();
+                timeMs += signed();
+                batches[at + LAST_SEQUENCE] = sequence;
+                batches[at + LAST_OFFSET] = offset;
+                batches[at + OFFSET_DELTA] = delta;
+                batches[at + TIME] = timeMs;
+            }
+            long lastTimeMs = timeMs + ((head & HAS_OWN_TIME) != 0 ? signed() : 0);
+            return new PackedEntry(producerId, (short) epoch, coordinatorEpoch, lastTimeMs, NONE, batches);
+        }
+
+        private static int asInt(long value, String name) {
+            return (int) within(value, Integer.MIN_VALUE, Integer.MAX_VALUE, name);
+        }
+
+        private static long within(long value, long least, long most, String name) {
+            if (value < least || value > most) {
+                throw new DamagedException("a block's " + name + " is " + value + ", and not " + least + " to " + most);
+            }
+            return value;
+        }
+
+        private long signed() {
+            long value = unsigned();
+            return (value >>> 1) ^ -(value & 1);
+        }
+
+        long unsigned() {
+            long value = 0;
+            int end = Math.min(bytes.length, position + MOST_NUMBER_BYTES);
+            for (int at = position, shift = 0; at < end; at++, shift += 7) {
+                value |= (bytes[at] & 0x7fL) << shift;
+                if (bytes[at] >= 0) {
+                    position = at + 1;
+                    return value;
+                }
+            }
+            throw new DamagedException("a number in a block does not end");
+        }
+
+        private int next() {
+            if (position == bytes.length) {
+                throw new DamagedException("a block ends too early");
+            }
+            return bytes[position++] & 0xff;
+        }
+    }
+}

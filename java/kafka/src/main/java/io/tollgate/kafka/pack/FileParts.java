@@ -1,0 +1,37 @@
+package io.tollgate.kafka.pack;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.util.zip.CRC32C;
+
+/** Reads parts of a file, with little memory. */
+final class FileParts {
+    static final int BUFFER_BYTES = 1 << 16;
+
+    private FileParts() {}
+
+    /** The CRC-32C of the bytes from one position up to, and without, another. */
+    static int checksum(FileChannel file, long from, long to) throws IOException {
+        CRC32C checksum = new CRC32C();
+        ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+        for (long position = from; position < to; position += BUFFER_BYTES) {
+            buffer.clear().limit((int) Math.min(BUFFER_BYTES, to - position));
+            checksum.update(fill(buffer, file, position));
+        }
+        return (int) checksum.getValue();
+    }
+
+    static ByteBuffer read(FileChannel file, long position, int bytes) throws IOException {
+        return fill(ByteBuffer.allocate(bytes), file, position);
+    }
+
+    private static ByteBuffer fill(ByteBuffer buffer, FileChannel file, long position) throws IOException {
+        while (buffer.hasRemaining()) {
+            if (file.read(buffer, position + buffer.position()) < 0) {
+                throw new DamagedException("it ends too early");
+            }
+        }
+        return buffer.flip();
+    }
+}

@@ -1,0 +1,151 @@
+package io.tollgate.kafka.pack;
+
+import static io.tollgate.kafka.pack.PackedEntry.NONE;
+
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.zip.CRC32C;
+
+/**
+ * A producer snapshot in Kafka's own format. Kafka's reader and writer hold the whole file in the
+ * heap, and these do not.
+ *
+ * @param count its entries, with the link
+ * @param link null if the snapshot has all entries of its log
+ */
+record KafkaSnapshot(Path path, int count, Link link) {
+    // The file: a version, a checksum of the rest, the number of entries, and the entries.
+    private static final short VERSION = 1;
+    private static final int CHECKSUM_AT = 2;
+    private static final int COUNT_AT = 6;
+    private static final int ENTRIES_AT = 10;
+    private static final int ENTRY_BYTES = 46;
+    private static final int ENTRIES_IN_BUFFER = FileParts.BUFFER_BYTES / ENTRY_BYTES;
+
+    /**
+     * Says that a {@link PackedFile} has further entries. It is the snapshot's first entry, with the
+     * producer ID -1, which no producer has, and the time 0. So Kafka drops it as expired.
+     *
+     * @param checksum of that file
+     * @param entries those that only that file has
+     */
+    record Link(int checksum, int entries) {
+        private static final int CHECKSUM_IN_ENTRY = 10;
+        private static final int ENTRIES_IN_ENTRY = 22;
+
+        private PackedEntry asEntry() {
+            return new PackedEntry(NONE, (short) NONE, NONE, 0, NONE, new long[] {checksum, NONE, entries, 0});
+        }
+
+        /** @return null if it is an ordinary entry */
+        private static Link of(ByteBuffer entry) {
+            return entry.getLong(0) == NONE
+                    ? new Link(entry.getInt(CHECKSUM_IN_ENTRY), entry.getInt(ENTRIES_IN_ENTRY))
+                    : null;
+        }
+    }
+
+    /** Reads only the beginning. Returns null if the file has a format that only Kafka knows. */
+    static KafkaSnapshot open(Path path) throws IOException {
+        try (FileChannel file = FileChannel.open(path)) {
+            if (file.size() < ENTRIES_AT) {
+                return null;
+            }
+            ByteBuffer header = FileParts.read(file, 0, ENTRIES_AT);
+            if (header.getShort() != VERSION) {
+                return null;
+            }
+            boolean hasEntry = file.size() >= ENTRIES_AT + ENTRY_BYTES;
+            Link link = hasEntry ? Link.of(FileParts.read(file, ENTRIES_AT, ENTRY_BYTES)) : null;
+            return new KafkaSnapshot(path, header.getInt(COUNT_AT), link);
+        }
+    }
+
+    /** @throws DamagedException if Kafka would call the file corrupt */
+    void check() throws IOException {
+        try (FileChannel file = FileChannel.open(path)) {
+            long size = file.size();
+            if (count < 0 || ENTRIES_AT + (long) count * ENTRY_BYTES > size) {
+                throw new DamagedException(size + " bytes cannot have " + count + " entries");
+            }
+            int stored = FileParts.read(file, CHECKSUM_AT, Integer.BYTES).getInt();
+            if (stored != FileParts.checksum(file, COUNT_AT, size)) {
+                throw new DamagedException("its CRC is wrong");
+            }
+        }
+    }
+
+    /** Leaves out the link. */
+    void forEach(Consumer<PackedEntry> entries) throws IOException {
+        try (FileChannel file = FileChannel.open(path)) {
+            for (long next = link == null ? 0 : 1; next < count; next += ENTRIES_IN_BUFFER) {
+                int bytes = (int) Math.min(ENTRIES_IN_BUFFER, count - next) * ENTRY_BYTES;
+                ByteBuffer buffer = FileParts.read(file, ENTRIES_AT + next * ENTRY_BYTES, bytes);
+                while (buffer.hasRemaining()) {
+                    entries.accept(get(buffer));
+                }
+            }
+        }
+    }
+
+    private static PackedEntry get(ByteBuffer buffer) {
+        long producerId = buffer.getLong();
+        short epoch = buffer.getShort();
+        int lastSequence = buffer.getInt();
+        long lastOffset = buffer.getLong();
+        int offsetDelta = buffer.getInt();
+        long timeMs = buffer.getLong();
+        int coordinatorEpoch = buffer.getInt();
+        long transactionOffset = Math.max(NONE, buffer.getLong());
+        long[] batches = lastOffset < 0 ? new long[0] : new long[] {lastSequence, lastOffset, offsetDelta, timeMs};
+        return new PackedEntry(producerId, epoch, coordinatorEpoch, timeMs, transactionOffset, batches);
+    }
+
+    /** @param link null if these are all entries of the log */
+    static void write(Path path, Link link, List<PackedEntry> entries, boolean sync) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+            file.setLength(0);
+            file.write(ByteBuffer.allocate(COUNT_AT).putShort(VERSION).array());
+            CRC32C checksum = new CRC32C();
+            ByteBuffer buffer = ByteBuffer.allocate(FileParts.BUFFER_BYTES);
+            buffer.putInt(entries.size() + (link == null ? 0 : 1));
+            if (link != null) {
+                put(link.asEntry(), buffer);
+            }
+            for (PackedEntry entry : entries) {
+                if (buffer.remaining() < ENTRY_BYTES) {
+                    flush(buffer, checksum, file);
+                }
+                put(entry, buffer);
+            }
+            flush(buffer, checksum, file);
+            file.seek(CHECKSUM_AT);
+            file.writeInt((int) checksum.getValue());
+            if (sync) {
+                file.getFD().sync();
+            }
+        }
+    }
+
+    private static void put(PackedEntry entry, ByteBuffer buffer) {
+        buffer.putLong(entry.producerId());
+        buffer.putShort(entry.epoch());
+        buffer.putInt((int) entry.ofLastBatch(PackedEntry.LAST_SEQUENCE, NONE));
+        buffer.putLong(entry.lastOffset());
+        buffer.putInt((int) entry.ofLastBatch(PackedEntry.OFFSET_DELTA, 0));
+        buffer.putLong(entry.lastTimeMs());
+        buffer.putInt(entry.coordinatorEpoch());
+        buffer.putLong(entry.transactionOffset());
+    }
+
+    private static void flush(ByteBuffer buffer, CRC32C checksum, RandomAccessFile file) throws IOException {
+        checksum.update(buffer.array(), 0, buffer.position());
+        file.write(buffer.array(), 0, buffer.position());
+        buffer.clear();
+    }
+}

@@ -1,0 +1,268 @@
+package io.tollgate.kafka.pack;
+
+import io.tollgate.kafka.pack.PackedEntries.Range;
+import java.util.AbstractMap;
+import java.util.AbstractSet;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Takes the place of the map in which a log of Kafka keeps its entries. An entry is either Kafka's
+ * own object or packed, and a look-up unpacks it. So Kafka finds each entry as it left it.
+ *
+ * <p>Kafka changes an entry in place just after it has looked it up. So only a thread that holds
+ * the log's lock may {@link #pack}. The map has a monitor, too, because tiered storage clears it
+ * without that lock.
+ *
+ * <p>An iteration does not show all packed entries, because its caller would hold them all at once.
+ * Whoever needs all of them calls {@link #freeze}.
+ *
+ * @param <E> Kafka's entry
+ */
+public final class ProducerMap<E> extends AbstractMap<Long, E> {
+    /** A hash map keeps its largest table. This one is rebuilt at a quarter of its largest size. */
+    private static final int SHRINK_DIVISOR = 4;
+
+    /** Copies an entry, with all that it has. */
+    public interface Codec<E> {
+        PackedEntry toPacked(E entry);
+
+        E fromPacked(PackedEntry entry);
+    }
+
+    /** Decides how much is unpacked. It is called without the map's monitor, and must not throw. */
+    public interface Owner {
+        /** A look-up is about to unpack an entry. The owner may pack others now. */
+        void willUnpack();
+
+        /** How many packed entries an iteration shows. */
+        int mostListed();
+    }
+
+    private final Codec<E> codec;
+    private final Owner owner;
+
+    /** The least recently used first. */
+    private Map<Long, E> unpacked = inOrderOfUse();
+
+    private int largestSize;
+    /** Volatile for {@link #packed()}. It changes only under the monitor. */
+    private volatile PackedEntries packed = PackedEntries.EMPTY;
+    /** Guarded by the log's lock. */
+    private boolean isExpiring;
+
+    public ProducerMap(Codec<E> codec, Owner owner) {
+        this.codec = codec;
+        this.owner = owner;
+    }
+
+    public Owner owner() {
+        return owner;
+    }
+
+    private static <E> Map<Long, E> inOrderOfUse() {
+        return new LinkedHashMap<>(16, 0.75f, true);
+    }
+
+    @Override
+    public E get(Object key) {
+        synchronized (this) {
+            E entry = unpacked.get(key);
+            if (entry != null || !isPacked(key)) {
+                return entry;
+            }
+        }
+        // Before the entry is unpacked, so that the owner cannot pack what Kafka is about to change.
+        owner.willUnpack();
+        return unpack((Long) key);
+    }
+
+    private synchronized E unpack(Long producerId) {
+        List<PackedEntry> found = new ArrayList<>(1);
+        PackedEntries rest = packed.without(new Range(producerId, producerId), found::add);
+        if (found.isEmpty()) {
+            return unpacked.get(producerId);
+        }
+        E entry = codec.fromPacked(found.get(0));
+        unpacked.put(producerId, entry);
+        packed = rest;
+        return entry;
+    }
+
+    private boolean isPacked(Object key) {
+        return !packed.isEmpty() && key instanceof Long producerId && packed.contains(producerId);
+    }
+
+    @Override
+    public synchronized E put(Long producerId, E entry) {
+        if (isPacked(producerId)) {
+            unpack(producerId);
+        }
+        return unpacked.put(producerId, entry);
+    }
+
+    @Override
+    public synchronized E remove(Object key) {
+        if (isPacked(key)) {
+            unpack((Long) key);
+        }
+        return unpacked.remove(key);
+    }
+
+    /** Unpacks nothing, so any thread may call it. */
+    @Override
+    public synchronized boolean containsKey(Object key) {
+        return unpacked.containsKey(key) || isPacked(key);
+    }
+
+    @Override
+    public synchronized int size() {
+        return (int) Math.min(Integer.MAX_VALUE, unpacked.size() + packed.count());
+    }
+
+    @Override
+    public synchronized void clear() {
+        unpacked = inOrderOfUse();
+        largestSize = 0;
+        packed = PackedEntries.EMPTY;
+    }
+
+    public synchronized int unpackedCount() {
+        return unpacked.size();
+    }
+
+    /** Takes no lock. */
+    public PackedEntries packed() {
+        return packed;
+    }
+
+    /**
+     * Packs the least recently used entries. Those that cannot be packed count as used now, so the
+     * next call gets past them. If it throws, each entry is still there.
+     *
+     * @param most how many entries it looks at
+     * @return how many it packed
+     */
+    public synchronized int pack(int most) {
+        List<PackedEntry> oldest = new ArrayList<>();
+        Iterator<E> reading = unpacked.values().iterator();
+        while (oldest.size() < most && reading.hasNext()) {
+            oldest.add(codec.toPacked(reading.next()));
+        }
+        List<PackedEntry> packable =
+                oldest.stream().filter(PackedEntry::canBePacked).toList();
+        Iterator<E> removing = unpacked.values().iterator();
+        largestSize = Math.max(largestSize, unpacked.size());
+
+        packed = packed.with(packable);
+        // This loop allocates nothing, so a full heap cannot leave an entry in both parts.
+        for (int i = 0; i < oldest.size(); i++) {
+            removing.next();
+            if (oldest.get(i).canBePacked()) {
+                removing.remove();
+            }
+        }
+
+        for (PackedEntry entry : oldest) {
+            if (!entry.canBePacked()) {
+                unpacked.get(entry.producerId());
+            }
+        }
+        shrink();
+        return packable.size();
+    }
+
+    private void shrink() {
+        if (unpacked.size() < largestSize / SHRINK_DIVISOR) {
+            Map<Long, E> smaller = inOrderOfUse();
+            smaller.putAll(unpacked);
+            unpacked = smaller;
+            largestSize = smaller.size();
+        }
+    }
+
+    /** For a load: none of these IDs may be unpacked. Each replaces a packed entry with its ID. */
+    public synchronized void addPacked(List<PackedEntry> entries) {
+        packed = packed.with(entries);
+    }
+
+    /** @param goes is asked once for each packed entry in the range */
+    public synchronized void removePacked(Range range, Predicate<PackedEntry> goes) {
+        packed = packed.without(range, goes);
+    }
+
+    /**
+     * Removes the packed entries that have expired. Until {@link #endExpiry}, an iteration shows
+     * only the unpacked ones, so that Kafka's own code expires those.
+     */
+    public void beginExpiry(long nowMs, long expirationMs) {
+        isExpiring = true;
+        for (Range range : packed.ranges(block -> block.oldestTimeMs() <= nowMs - expirationMs)) {
+            removePacked(range, entry -> entry.isExpired(nowMs, expirationMs));
+        }
+    }
+
+    public void endExpiry() {
+        isExpiring = false;
+    }
+
+    /** Needs the log's lock. It copies only the unpacked entries. */
+    public synchronized Frozen freeze() {
+        List<PackedEntry> copies = new ArrayList<>(unpacked.size());
+        unpacked.values().forEach(entry -> copies.add(codec.toPacked(entry)));
+        return new Frozen(copies, packed);
+    }
+
+    /** All unpacked entries, and the packed ones with the highest IDs. Needs the log's lock. */
+    @Override
+    public Set<Entry<Long, E>> entrySet() {
+        Set<Entry<Long, E>> ofUnpacked = unpackedEntries();
+        if (isExpiring || packed.isEmpty()) {
+            return ofUnpacked;
+        }
+        List<Entry<Long, E>> listed = new ArrayList<>(ofUnpacked);
+        int most = listed.size() + owner.mostListed();
+        List<Block> blocks = packed.blocks();
+        for (int block = blocks.size() - 1; block >= 0 && listed.size() < most; block--) {
+            List<PackedEntry> entries = blocks.get(block).entries();
+            for (int i = entries.size() - 1; i >= 0 && listed.size() < most; i--) {
+                listed.add(Map.entry(entries.get(i).producerId(), codec.fromPacked(entries.get(i))));
+            }
+        }
+        return readOnlySet(List.copyOf(listed));
+    }
+
+    private synchronized Set<Entry<Long, E>> unpackedEntries() {
+        return unpacked.entrySet();
+    }
+
+    /** As {@link #entrySet}. Up to version 3.7, Kafka's expiry removes entries through this set. */
+    @Override
+    public Set<Long> keySet() {
+        synchronized (this) {
+            if (isExpiring || packed.isEmpty()) {
+                return unpacked.keySet();
+            }
+        }
+        return readOnlySet(entrySet().stream().map(Entry::getKey).toList());
+    }
+
+    private static <T> Set<T> readOnlySet(List<T> distinct) {
+        return new AbstractSet<>() {
+            @Override
+            public Iterator<T> iterator() {
+                return distinct.iterator();
+            }
+
+            @Override
+            public int size() {
+                return distinct.size();
+            }
+        };
+    }
+}

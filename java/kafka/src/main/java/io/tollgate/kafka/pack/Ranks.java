@@ -1,0 +1,49 @@
+package io.tollgate.kafka.pack;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+
+/**
+ * The {@linkplain PackedEntry#rank ranks} of some entries of a log, by kind. Above {@value
+ * #MOST_BLOCKS} blocks it is a sample, so it takes little time and memory however many there are.
+ *
+ * @param plain of entries without transactions, in rising order
+ * @param transactional of the others, in rising order
+ * @param stride for how many entries each rank stands
+ */
+public record Ranks(long[] plain, long[] transactional, int stride) {
+    private static final int MOST_BLOCKS = 512;
+
+    public static Ranks of(List<Block> blocks, List<PackedEntry> unpacked, Predicate<PackedEntry> counts) {
+        int stride = 1 + (blocks.size() + unpacked.size() / BlockFormat.MOST_ENTRIES) / MOST_BLOCKS;
+        LongStream.Builder plain = LongStream.builder();
+        LongStream.Builder transactional = LongStream.builder();
+        for (int i = stride / 2; i < blocks.size(); i += stride) {
+            for (PackedEntry entry : blocks.get(i).entries()) {
+                add(entry, counts, plain, transactional);
+            }
+        }
+        for (int i = stride / 2; i < unpacked.size(); i += stride) {
+            add(unpacked.get(i), counts, plain, transactional);
+        }
+        return new Ranks(sorted(plain), sorted(transactional), stride);
+    }
+
+    private static void add(
+            PackedEntry entry,
+            Predicate<PackedEntry> counts,
+            LongStream.Builder plain,
+            LongStream.Builder transactional) {
+        if (counts.test(entry)) {
+            (entry.isTransactional() ? transactional : plain).add(entry.rank());
+        }
+    }
+
+    private static long[] sorted(LongStream.Builder ranks) {
+        long[] sorted = ranks.build().toArray();
+        Arrays.sort(sorted);
+        return sorted;
+    }
+}

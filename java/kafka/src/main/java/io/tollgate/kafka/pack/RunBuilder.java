@@ -1,0 +1,86 @@
+package io.tollgate.kafka.pack;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Puts a new run together, in the order of the IDs. It takes unchanged pages and blocks as they
+ * are. A block or page that has become small joins the next one, so removals leave no crumbs.
+ */
+final class RunBuilder {
+    private static final int LEAST_ENTRIES = BlockFormat.MOST_ENTRIES / 4;
+    private static final int LEAST_BLOCKS = Page.MOST_BLOCKS / 4;
+
+    private final List<Page> pages = new ArrayList<>();
+    /** Not yet in a page. */
+    private final List<Block> blocks = new ArrayList<>();
+    /** Not yet in a block. */
+    private final List<PackedEntry> entries = new ArrayList<>();
+
+    void add(Page page) {
+        if (entries.size() >= LEAST_ENTRIES) {
+            closeBlocks();
+        }
+        if (entries.isEmpty() && (blocks.isEmpty() || blocks.size() >= LEAST_BLOCKS)) {
+            closePages();
+            pages.add(page);
+        } else {
+            page.blocks().forEach(this::add);
+        }
+    }
+
+    void add(Block block) {
+        if (entries.isEmpty() || entries.size() >= LEAST_ENTRIES) {
+            closeBlocks();
+            blocks.add(block);
+        } else {
+            block.entries().forEach(this::add);
+        }
+    }
+
+    void add(PackedEntry entry) {
+        entries.add(entry);
+        if (entries.size() == 2 * BlockFormat.MOST_ENTRIES) {
+            closeFullBlock();
+        }
+    }
+
+    List<Page> build() {
+        // IDs mostly rise. So the last block will grow, and the one before it will not.
+        if (entries.size() > BlockFormat.MOST_ENTRIES) {
+            closeFullBlock();
+        }
+        closeBlocks();
+        closePages();
+        return List.copyOf(pages);
+    }
+
+    private void closeFullBlock() {
+        List<PackedEntry> full = entries.subList(0, BlockFormat.MOST_ENTRIES);
+        blocks.add(new Block(full));
+        full.clear();
+    }
+
+    private void closeBlocks() {
+        if (!entries.isEmpty()) {
+            splitEvenly(entries, BlockFormat.MOST_ENTRIES, part -> blocks.add(new Block(part)));
+        }
+    }
+
+    private void closePages() {
+        if (!blocks.isEmpty()) {
+            splitEvenly(blocks, Page.MOST_BLOCKS, part -> pages.add(Page.of(part)));
+        }
+    }
+
+    /** Empties the list. */
+    private static <T> void splitEvenly(List<T> items, int most, Consumer<List<T>> parts) {
+        long size = items.size();
+        long count = (size + most - 1) / most;
+        for (long part = 0; part < count; part++) {
+            parts.accept(items.subList((int) (size * part / count), (int) (size * (part + 1) / count)));
+        }
+        items.clear();
+    }
+}

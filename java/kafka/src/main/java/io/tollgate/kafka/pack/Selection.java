@@ -1,0 +1,85 @@
+package io.tollgate.kafka.pack;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Chooses the entries for Kafka's own snapshot, which is all that a broker without the agent
+ * loads: first open transactions, then entries of transactional producers, then the newest.
+ */
+final class Selection {
+    /** A sample may show too few entries above a rank. This margin keeps the newest within the limit. */
+    private static final double SAMPLE_MARGIN = 0.9;
+
+    /** The newest entries of one kind. */
+    private static final class Newest {
+        private final long fromRank;
+        private long left;
+
+        Newest(long most, long count, long[] ranks, int stride) {
+            left = Math.min(most, count);
+            long inSample = stride == 1 ? most : (long) Math.ceil(SAMPLE_MARGIN * most / stride);
+            boolean takesAll = most >= count || inSample >= ranks.length;
+            fromRank = takesAll || left == 0 ? Long.MIN_VALUE : ranks[ranks.length - (int) inSample];
+        }
+
+        boolean tryTake(PackedEntry entry) {
+            if (left == 0 || entry.rank() < fromRank) {
+                return false;
+            }
+            left--;
+            return true;
+        }
+    }
+
+    private final List<PackedEntry> chosen = new ArrayList<>();
+    private final List<PackedEntry> otherUnpacked = new ArrayList<>();
+
+    /** @param most entries that cannot be packed are chosen even if they are more */
+    Selection(Frozen entries, long most) {
+        List<PackedEntry> packable = new ArrayList<>();
+        for (PackedEntry entry : entries.unpacked()) {
+            (entry.canBePacked() ? packable : chosen).add(entry);
+        }
+        List<Block> blocks = entries.packed().blocks();
+        long transactionalCount =
+                blocks.stream().mapToLong(Block::transactionalCount).sum()
+                        + packable.stream().filter(PackedEntry::isTransactional).count();
+        long plainCount = entries.count() - chosen.size() - transactionalCount;
+
+        long room = Math.max(0, most - chosen.size());
+        Ranks ranks = Ranks.of(blocks, packable, entry -> true);
+        Newest transactional = new Newest(room, transactionalCount, ranks.transactional(), ranks.stride());
+        Newest plain = new Newest(room - transactional.left, plainCount, ranks.plain(), ranks.stride());
+
+        for (int i = packable.size() - 1; i >= 0; i--) {
+            PackedEntry entry = packable.get(i);
+            boolean isTaken = (entry.isTransactional() ? transactional : plain).tryTake(entry);
+            (isTaken ? chosen : otherUnpacked).add(entry);
+        }
+        for (int i = blocks.size() - 1; i >= 0; i--) {
+            choose(blocks.get(i), plain, transactional);
+        }
+    }
+
+    private void choose(Block block, Newest plain, Newest transactional) {
+        boolean mayHavePlain = plain.left > 0 && block.hasPlainFrom(plain.fromRank);
+        boolean mayHaveTransactional = transactional.left > 0 && block.transactionalCount() > 0;
+        if (mayHavePlain || mayHaveTransactional) {
+            for (PackedEntry entry : block.entries()) {
+                if ((entry.isTransactional() ? transactional : plain).tryTake(entry)) {
+                    chosen.add(entry);
+                }
+            }
+        }
+    }
+
+    List<PackedEntry> chosen() {
+        return chosen;
+    }
+
+    /** The unpacked entries that were not chosen. */
+    List<PackedEntry> otherUnpacked() {
+        return otherUnpacked;
+    }
+}

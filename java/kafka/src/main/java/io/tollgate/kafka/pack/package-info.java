@@ -1,0 +1,10 @@
+/**
+ * Stores a log's producer entries in a few bytes each, and loses nothing of them. It is plain Java,
+ * uses no class of Kafka, and does not decide when to pack.
+ *
+ * <p>{@link ProducerMap} takes the place of Kafka's own map. Its packed part is {@link
+ * PackedEntries}, a sorted run of {@link Block}s that never changes: each change makes a new run,
+ * which shares most blocks with the old one. So a change that fails has changed nothing, and a
+ * reader needs no lock. {@link SplitSnapshot} writes and reads the entries on disk.
+ */
+package io.tollgate.kafka.pack;
