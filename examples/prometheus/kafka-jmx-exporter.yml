@@ -200,11 +200,23 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapUsedBytes:'
     name: tollgate_heap_used_bytes
     type: GAUGE
-    help: "Producer state as the budget counts it: entries, verifications and transactional IDs."
+    help: "Producer state as the budget counts it: entries, packed or not, verifications and transactional IDs."
+  - pattern: '^kafka.server<type=ProducerIds><>PackedEntries:'
+    name: tollgate_packed_entries
+    type: GAUGE
+    help: "Entries of producers that are packed. Kafka still finds each of them."
+  - pattern: '^kafka.server<type=ProducerIds><>PackedBytes:'
+    name: tollgate_packed_bytes
+    type: GAUGE
+    help: "The heap that the packed entries take. Above the heap's budget, idle ones are forgotten."
+  - pattern: '^kafka.server<type=ProducerIds><>Unpacked:'
+    name: tollgate_unpacked_entries_total
+    type: COUNTER
+    help: "Times that Kafka looked up a packed entry. Each takes some microseconds."
   - pattern: '^kafka.server<type=ProducerIds><>HeapStep:'
     name: tollgate_heap_step
     type: GAUGE
-    help: "The highest step under way. 0: none. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. In mode observe: the step that would be."
+    help: "The highest step under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. In mode observe: the step that would be."
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER

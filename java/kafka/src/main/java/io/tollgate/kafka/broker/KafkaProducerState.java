@@ -1,32 +1,32 @@
 package io.tollgate.kafka.broker;
 
+import io.tollgate.kafka.pack.ProducerMap;
 import java.lang.reflect.Field;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Topic;
-import org.apache.kafka.storage.internals.log.ProducerStateEntry;
 import org.apache.kafka.storage.internals.log.ProducerStateManager;
+import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
 
-/**
- * A ProducerStateManager of any supported version. Kafka has no public way to remove one producer,
- * and its own expiry takes quadratic time up to 3.7. So this class changes the private map.
- */
+/** A ProducerStateManager of any supported version, whose private map the agent has replaced. */
 public final class KafkaProducerState implements ProducerState {
     private final ProducerStateManager manager;
     private final TopicPartition partition;
-    private final Map<Long, ProducerStateEntry> producers;
+    private final ProducerStateManagerConfig config;
+    private final ProducerMap<?> producers;
+    private final Map<?, ?> openTransactions;
     private final Map<Long, ?> verifications;
     /** Kafka's copy of the map's size, which the metric ProducerIdCount reads. */
     private final Field count;
 
     /** {@code ProducerStateHook} has checked that the fields are there. */
-    @SuppressWarnings("unchecked")
     public KafkaProducerState(Object manager) throws ReflectiveOperationException {
         this.manager = (ProducerStateManager) manager;
         this.partition = (TopicPartition) field("topicPartition").get(manager);
-        this.producers = (Map<Long, ProducerStateEntry>) field("producers").get(manager);
+        this.config =
+                (ProducerStateManagerConfig) field("producerStateManagerConfig").get(manager);
+        this.producers = (ProducerMap<?>) field("producers").get(manager);
+        this.openTransactions = (Map<?, ?>) field("ongoingTxns").get(manager);
         this.verifications = verificationsOf(manager);
         this.count = field("producerIdCount");
     }
@@ -46,11 +46,6 @@ public final class KafkaProducerState implements ProducerState {
         return field;
     }
 
-    /** @param entry a ProducerStateEntry */
-    public static long producerIdOf(Object entry) {
-        return ((ProducerStateEntry) entry).producerId();
-    }
-
     @Override
     public String topic() {
         return partition.topic();
@@ -67,14 +62,25 @@ public final class KafkaProducerState implements ProducerState {
     }
 
     @Override
-    public int entries() {
-        return manager.producerIdCount();
+    public ProducerMap<?> producers() {
+        return producers;
     }
 
     /** Without the lock the size may be a moment old, which is good enough for a sum. */
     @Override
+    public int openTransactions() {
+        return openTransactions.size();
+    }
+
+    /** As {@link #openTransactions}. */
+    @Override
     public int verifications() {
         return verifications.size();
+    }
+
+    @Override
+    public long expirationMs() {
+        return config.producerIdExpirationMs();
     }
 
     @Override
@@ -83,26 +89,7 @@ public final class KafkaProducerState implements ProducerState {
     }
 
     @Override
-    public List<Long> producerIds() {
-        return new ArrayList<>(producers.keySet());
-    }
-
-    @Override
-    public Entry find(Long producerId) {
-        ProducerStateEntry entry = producers.get(producerId);
-        if (entry == null) {
-            return null;
-        }
-        long lastOffset = entry.lastDataOffset();
-        boolean isOpen = entry.currentTxnFirstOffset().isPresent();
-        // Only a marker sets the coordinator's epoch, or leaves an entry without a record.
-        boolean hasMarker = entry.coordinatorEpoch() >= 0 || lastOffset < 0;
-        return new Entry(lastOffset, entry.lastTimestamp(), isOpen || hasMarker, isOpen);
-    }
-
-    @Override
-    public void remove(Long producerId) {
-        producers.remove(producerId);
+    public void publishCount() {
         try {
             count.setInt(manager, producers.size());
         } catch (IllegalAccessException e) {

@@ -1,22 +1,12 @@
 package io.tollgate.kafka.broker;
 
-import java.util.List;
+import io.tollgate.kafka.pack.ProducerMap;
 
 /**
- * What one log keeps about its producers, without a Kafka type. Only the first five methods may be
- * called without the log's lock.
+ * What one log keeps about its producers, without a Kafka type. Only the last three methods need
+ * the log's lock.
  */
 public interface ProducerState {
-    /**
-     * What a log knows of one producer ID.
-     *
-     * @param lastOffset of its last record; -1 if a transaction's marker has begun a new epoch
-     *     since
-     * @param lastTimeMs of its last record or marker. Clients choose the first, and brokers the
-     *     second
-     */
-    record Entry(long lastOffset, long lastTimeMs, boolean isTransactional, boolean hasOpenTransaction) {}
-
     String topic();
 
     /** Whether the topic is one of Kafka's own. */
@@ -24,22 +14,22 @@ public interface ProducerState {
 
     int partition();
 
-    int entries();
+    ProducerMap<?> producers();
+
+    int openTransactions();
 
     /**
      * Producer IDs for which the leader has asked a transaction coordinator, and appended nothing.
      */
     int verifications();
 
+    /** For how long Kafka keeps an entry after the time of its last record. */
+    long expirationMs();
+
     long endOffset();
 
-    /** A copy. */
-    List<Long> producerIds();
-
-    /** @return null if the log has no entry for the producer ID */
-    Entry find(Long producerId);
-
-    void remove(Long producerId);
+    /** Tells Kafka's metric ProducerIdCount that the agent has added or removed entries. */
+    void publishCount();
 
     /** Removes the verifications that began before this time of the wall clock. */
     void removeVerifications(long beforeMs);

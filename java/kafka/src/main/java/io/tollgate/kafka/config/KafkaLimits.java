@@ -8,13 +8,15 @@ import java.util.Objects;
  *
  * @param cleanerBytes the heap that the log cleaner takes at the start, whether it works or not
  * @param transactionalIdMs for how long a coordinator keeps an idle transactional ID
+ * @param transactionMs for how long a transaction can stay open
  */
-public record KafkaLimits(long cleanerBytes, long transactionalIdMs) {
+public record KafkaLimits(long cleanerBytes, long transactionalIdMs, long transactionMs) {
     static KafkaLimits read(Map<String, ?> properties) {
         boolean hasCleaner = !text(properties, "log.cleaner.enable").equalsIgnoreCase("false");
         return new KafkaLimits(
                 hasCleaner ? whole(properties, "log.cleaner.dedupe.buffer.size", 128L << 20) : 0,
-                whole(properties, "transactional.id.expiration.ms", 7 * 86_400_000L));
+                whole(properties, "transactional.id.expiration.ms", 7 * 86_400_000L),
+                whole(properties, "transaction.max.timeout.ms", 900_000));
     }
 
     /** Kafka does not start with a value that is no number. */

@@ -3,6 +3,7 @@ package io.tollgate.kafka.guard;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.TransactionAdapter;
+import io.tollgate.kafka.heap.Applicant;
 import io.tollgate.kafka.heap.HeapGuard;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -74,7 +75,7 @@ final class NewTransactionalIds {
         long producerId = transactions.producerIdOf(paid.transactionalId);
         if (producerId != BrokerAdapter.NONE) {
             quota.remember(paid.user, producerId, nowMs);
-            heap.admit(paid.user, paid.source, producerId, 0, nowMs);
+            heap.admit(new Applicant(paid.user, paid.source, true), producerId, 0, nowMs);
         }
     }
 

@@ -9,6 +9,7 @@ import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.guard.Produce.Write;
 import io.tollgate.kafka.guard.Verdict.Refuse;
+import io.tollgate.kafka.heap.Applicant;
 import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Context;
@@ -135,24 +136,24 @@ final class ProduceGuard implements AutoCloseable {
     /** Charges the user for each producer ID that is new to the engine and to this broker. */
     private Verdict charge(Produce produce, long nowMs) {
         String user = produce.user();
-        long source = quota.source(produce.client());
+        Applicant applicant = new Applicant(user, quota.source(produce.client()), produce.isTransactional());
         newTransactionalIds.rememberPaid(user, nowMs);
-        List<NewProducer> producers = rememberOldOnes(produce, source, nowMs);
+        List<NewProducer> producers = rememberOldOnes(produce, applicant, nowMs);
         for (NewProducer producer : producers) {
             // Before the quota, which knows the producer ID once it has admitted it.
-            int throttleMs = heap.waitMs(user, source, producer.entries, nowMs);
+            int throttleMs = heap.waitMs(applicant, producer.entries, nowMs);
             if (throttleMs > 0) {
                 return new Refuse(Cause.HEAP, throttleMs);
             }
             boolean mayDelay = producers.size() == 1 && !produce.isTransactional();
             if (mayDelay && delayed.add(produce.request(), user, produce.client(), producer.id, nowMs)) {
-                return admitDelayed(user, source, producer, nowMs);
+                return admitDelayed(applicant, producer, nowMs);
             }
             throttleMs = chargeQuota(produce, producer.id, nowMs);
             if (throttleMs > 0) {
                 return new Refuse(Cause.QUOTA, throttleMs);
             }
-            heap.admit(user, source, producer.id, producer.entries, nowMs);
+            heap.admit(applicant, producer.id, producer.entries, nowMs);
         }
         return Verdict.PASS;
     }
@@ -170,7 +171,7 @@ final class ProduceGuard implements AutoCloseable {
      *
      * @return the others, if they would add something here
      */
-    private List<NewProducer> rememberOldOnes(Produce produce, long source, long nowMs) {
+    private List<NewProducer> rememberOldOnes(Produce produce, Applicant applicant, long nowMs) {
         List<NewProducer> producers = new ArrayList<>();
         for (List<Write> writes : produce.byProducer()) {
             long id = writes.get(0).batch().producerId();
@@ -180,7 +181,7 @@ final class ProduceGuard implements AutoCloseable {
             }
             if (count(writes, Presence.PRESENT) > 0 || entries > 0 && wasHere(produce, writes, id)) {
                 quota.remember(produce.user(), id, nowMs);
-                heap.admit(produce.user(), source, id, 0, nowMs);
+                heap.admit(applicant, id, 0, nowMs);
             } else if (entries > 0) {
                 producers.add(new NewProducer(id, entries));
             }
@@ -199,9 +200,9 @@ final class ProduceGuard implements AutoCloseable {
     }
 
     /** The request is no longer ours, so Kafka must not get it even if something fails here. */
-    private Verdict admitDelayed(String user, long source, NewProducer producer, long nowMs) {
+    private Verdict admitDelayed(Applicant applicant, NewProducer producer, long nowMs) {
         try {
-            heap.admit(user, source, producer.id, producer.entries, nowMs);
+            heap.admit(applicant, producer.id, producer.entries, nowMs);
         } catch (Throwable e) {
             faults.add(e);
         }

@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.BrokerAdapter.Presence;
 import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.TransactionAdapter;
+import io.tollgate.kafka.heap.Applicant;
 import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.report.ThrottleLog;
 
@@ -74,9 +75,9 @@ final class TransactionGuard {
         }
         String user = broker.user(request);
         Client client = broker.client(request);
-        long source = quota.source(client);
+        Applicant applicant = new Applicant(user, quota.source(client), true);
         short errorCode = RefusalCode.COORDINATOR_LOAD_IN_PROGRESS;
-        int throttleMs = heap.waitMsForTransactionalId(user, source, transactionalId, nowMs);
+        int throttleMs = heap.waitMsForTransactionalId(applicant, transactionalId, nowMs);
         if (throttleMs > 0) {
             return refuse(request, client, errorCode, Cause.HEAP, throttleMs, nowMs);
         }
@@ -87,7 +88,7 @@ final class TransactionGuard {
         if (throttleMs > 0) {
             return refuse(request, client, errorCode, Cause.QUOTA, throttleMs, nowMs);
         }
-        heap.admitTransactionalId(user, source, transactionalId, nowMs);
+        heap.admitTransactionalId(applicant, transactionalId, nowMs);
         return false;
     }
 
@@ -113,8 +114,8 @@ final class TransactionGuard {
         }
         newIds.rememberPaid(user, nowMs);
         Client client = broker.client(request);
-        long source = quota.source(client);
-        int throttleMs = heap.waitMs(user, source, 1, nowMs);
+        Applicant applicant = new Applicant(user, quota.source(client), true);
+        int throttleMs = heap.waitMs(applicant, 1, nowMs);
         if (throttleMs > 0) {
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);
         }
@@ -122,7 +123,7 @@ final class TransactionGuard {
         if (throttleMs > 0) {
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.QUOTA, throttleMs, nowMs);
         }
-        heap.admit(user, source, producerId, 1, nowMs);
+        heap.admit(applicant, producerId, 1, nowMs);
         return false;
     }
 

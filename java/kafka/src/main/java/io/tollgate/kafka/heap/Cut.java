@@ -1,10 +1,11 @@
 package io.tollgate.kafka.heap;
 
-import io.tollgate.kafka.broker.ProducerState.Entry;
-import java.nio.LongBuffer;
+import io.tollgate.kafka.pack.Block;
+import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.Ranks;
 
 /**
- * Which entries of a log go: the oldest of each kind, up to a rank.
+ * Which packed entries of a log go: the oldest of each kind, up to a rank.
  *
  * @param plainUpTo the rank of the youngest entry without transactions that goes
  * @param transactionalUpTo the same for entries of transactional producers
@@ -12,9 +13,9 @@ import java.nio.LongBuffer;
 record Cut(long plainUpTo, long transactionalUpTo) {
     private static final long NONE = Long.MIN_VALUE;
 
-    /** Which entries may go. Those with an open transaction never do. */
+    /** Which entries may go, in the order of harm. Those with an open transaction never do. */
     enum Scope {
-        /** Idle ones, without those of transactional producers. */
+        /** Idle ones without transactions, unless their topic is compacted. */
         IDLE_PLAIN,
         /** Idle ones, those of transactional producers last. */
         IDLE,
@@ -25,37 +26,34 @@ record Cut(long plainUpTo, long transactionalUpTo) {
         ACTIVE
     }
 
-    /** Orders the entries of one kind, the longest idle first. */
-    static long rank(Entry entry) {
-        return entry.isTransactional() ? entry.lastTimeMs() : entry.lastOffset();
-    }
-
     /**
-     * @param plain the ranks of the entries that may go, in rising order
-     * @param transactional the same for the other kind
-     * @param excess how many entries have to go
+     * @param ranks of the entries that may go
+     * @param entries how many have to go
      */
-    static Cut of(Scope scope, LongBuffer plain, LongBuffer transactional, long excess) {
-        long ofPlain = Math.min(excess, plain.limit());
+    static Cut of(Scope scope, Ranks ranks, long entries) {
+        long[] plain = ranks.plain();
+        long[] transactional = ranks.transactional();
+        long excess = (entries + ranks.stride() - 1) / ranks.stride();
+        long ofPlain = Math.min(excess, plain.length);
         if (scope == Scope.ACTIVE) {
-            long[] held = {plain.limit(), transactional.limit()};
-            long level = WaterLevel.of(held, plain.limit() + transactional.limit() - excess);
-            ofPlain = Math.min(excess, Math.max(0, plain.limit() - level));
+            long[] held = {plain.length, transactional.length};
+            long level = WaterLevel.of(held, plain.length + transactional.length - excess);
+            ofPlain = Math.min(excess, Math.max(0, plain.length - level));
         }
-        long ofTransactional = scope == Scope.IDLE_PLAIN ? 0 : Math.min(excess - ofPlain, transactional.limit());
+        long ofTransactional = Math.min(excess - ofPlain, transactional.length);
         return new Cut(upTo(plain, ofPlain), upTo(transactional, ofTransactional));
     }
 
-    private static long upTo(LongBuffer ranks, long count) {
-        return count <= 0 ? NONE : ranks.get((int) count - 1);
+    private static long upTo(long[] ranks, long count) {
+        return count <= 0 ? NONE : ranks[(int) count - 1];
     }
 
-    boolean isEmpty() {
-        return plainUpTo == NONE && transactionalUpTo == NONE;
+    boolean touches(Block block) {
+        return block.hasPlainUpTo(plainUpTo) || block.hasTransactionalUpTo(transactionalUpTo);
     }
 
-    boolean takes(Entry entry) {
+    boolean takes(PackedEntry entry) {
         long upTo = entry.isTransactional() ? transactionalUpTo : plainUpTo;
-        return upTo != NONE && rank(entry) <= upTo;
+        return upTo != NONE && entry.rank() <= upTo;
     }
 }

@@ -3,80 +3,69 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.heap.Admission.Ticket;
 import io.tollgate.kafka.heap.Brokers.Broker;
 import io.tollgate.kafka.heap.StepLog.Step;
+import io.tollgate.kafka.heap.Tickets.Slot;
 import io.tollgate.kafka.heap.TrackedLog.Forgotten;
 import io.tollgate.kafka.log.Faults;
-import java.util.Collection;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
- * The budget of one JVM's heap. Kafka's logs tell it of each new entry, and it takes the steps when
- * they are due. It does nothing until it has a broker's settings, so it leaves tools alone.
+ * The budget of one JVM's heap. Kafka's logs tell it of each new entry, and it packs, forgets and
+ * refuses when that is due. It does nothing until it has a broker's settings, so it leaves tools
+ * alone.
  *
- * <p>Its own thread does nearly all forgetting, in {@link #tick}. But a log that is being loaded or
- * replicated can fill the heap faster than that. Then the thread that adds the entries forgets,
- * too.
+ * <p>Its own thread does nearly all the work, in {@link #tick}. But a log that is being loaded or
+ * replicated can fill the heap faster than that. Then the thread that adds the entries helps.
  */
 public final class HeapBudget {
     private static final long COUNT_MS = 5_000;
     private static final long COUNT_OVER_BUDGET_MS = 1_000;
-    /** Each time that this part of the budget was added, the adding thread looks at the usage. */
-    private static final int LOOK_DIVISOR = 32;
-    /**
-     * Writers help only this part of the budget above the last resort, because they hold a lock.
-     */
+    private static final long COUNT_IN_TESTS_MS = 20;
+    /** Writers forget only this part of the budget above the last resort, as they hold a lock. */
     private static final int HELP_DIVISOR = 8;
+    /** The log names no user unless all users together added this part of the budget, packed. */
+    private static final int BLAME_DIVISOR = 30_000;
 
     private final Jvm jvm;
     private final Faults faults = new Faults();
     private final Brokers brokers = new Brokers();
+    private final Usage usage = new Usage();
     private final TrackedLogs logs;
-    private final Usage usage;
+    private final OldProducers oldProducers;
+    private final Packer packer;
     private final Forgetter forgetter;
     private final Refuser refuser;
+    private final Snapshots snapshots;
     private final StepLog steps = new StepLog(this::situation);
 
     private volatile Policy policy = Policy.OFF;
-    /** Those of the policy, or lower ones while the heap is nearly full. */
-    private volatile Limits limits = policy.limits();
-    /** The value of {@link Usage#everAdded} at which a new entry looks whether something is due. */
-    private volatile long nextLook;
-
     private volatile Ticker ticker;
 
-    /** Null in mode off. Unlike the steps, it also works with a share of 0. */
-    private volatile SeenProducers seen;
-    /** The logs that were open before it was made. Nobody took note of their entries. */
-    private final Queue<TrackedLog> unseen = new ConcurrentLinkedQueue<>();
-
     // Only for the thread that ticks:
+    private final HeapPressure pressure = new HeapPressure();
     private long markedMs = Long.MIN_VALUE / 2;
-    private Jvm.Reading collection;
-    private long usedAtCollection;
 
     /** @param states reads the state of a log from Kafka's object that manages it */
     public HeapBudget(Jvm jvm, Function<Object, ProducerState> states) {
         this.jvm = jvm;
-        this.logs = new TrackedLogs(states);
-        this.usage = new Usage(logs);
-        this.forgetter = new Forgetter(logs, usage, jvm, this::see);
-        this.refuser = new Refuser(usage);
+        this.logs = new TrackedLogs(states, usage);
+        this.oldProducers = new OldProducers(jvm, logs);
+        this.packer = new Packer(logs, usage);
+        this.forgetter = new Forgetter(logs, usage, jvm, oldProducers::record);
+        this.refuser = new Refuser(usage, this::wake);
+        this.snapshots = new Snapshots(this, logs);
     }
 
     /** If a JVM has several brokers, the settings that came last hold for all. */
     public synchronized void configure(Settings settings) {
+        // Unlike the steps, this also works with a share of 0.
         if (settings.mode() == Mode.OFF) {
-            seen = null;
-        } else if (seen == null) {
-            seen = new SeenProducers(jvm.heapBytes(), jvm.nowMs());
-            unseen.clear();
-            unseen.addAll(logs.open());
+            oldProducers.switchOff();
+        } else {
+            oldProducers.switchOn();
         }
         use(Policy.of(settings, jvm.heapBytes(), jvm.workingBytes()));
     }
@@ -84,7 +73,7 @@ public final class HeapBudget {
     /** A broker runs without a guard, although it may have configured this budget for its start. */
     public synchronized void stopIfUnused() {
         if (brokers.isEmpty()) {
-            seen = null;
+            oldProducers.switchOff();
             use(Policy.OFF);
             if (ticker != null) {
                 ticker.close();
@@ -94,9 +83,8 @@ public final class HeapBudget {
     }
 
     private void use(Policy next) {
-        limits = next.limits();
+        snapshots.configure(next);
         policy = next;
-        nextLook = 0;
         wake();
     }
 
@@ -104,7 +92,7 @@ public final class HeapBudget {
         brokers.add(broker);
     }
 
-    synchronized void startThread() {
+    public synchronized void startThread() {
         if (ticker == null) {
             ticker = new Ticker(this::tick, faults::add);
         }
@@ -116,12 +104,23 @@ public final class HeapBudget {
     }
 
     /** Kafka has loaded a log's state, and guards it with this lock from now on. */
-    public void opened(Object manager, Object lock) {
-        logs.opened(manager, lock);
+    public void opened(Object manager, Object lock, BooleanSupplier isCompacted) {
+        TrackedLog log = logs.opened(manager, lock, isCompacted);
+        oldProducers.loaded(log);
+        Policy current = policy;
+        if (current.enforces() && packer.isDue(current.limits())) {
+            reportPacking(current, usage.all(), packer.helpAfterLoad(current.limits(), log));
+        }
+        if (log.size().entries() > 0) {
+            wake();
+        }
     }
 
     public void closed(Object manager) {
-        logs.closed(manager);
+        TrackedLog log = logs.closed(manager);
+        if (log != null) {
+            oldProducers.closed(log);
+        }
     }
 
     /** Kafka truncates a log. It holds the log's lock. */
@@ -132,31 +131,51 @@ public final class HeapBudget {
         }
     }
 
-    /** Whether Kafka must load so many entries a few at a time, so that some can be forgotten. */
+    /** Whether Kafka must not hold so many further entries at once. */
     public boolean isTooMuchAtOnce(long entries) {
-        Policy now = policy;
-        return now.enforces()
-                && usage.all() + entries * Limits.ENTRY_BYTES > now.limits().budget();
+        Policy current = policy;
+        return current.enforces() && usage.unpacked() + entries * Limits.ENTRY_BYTES > packer.room(current.limits());
     }
 
     /** Kafka has added an entry. It holds the log's lock, unless it is still loading the log. */
     public void added(Object manager, long producerId) {
-        if (seen == null) {
+        if (!oldProducers.isOn()) {
             return;
         }
-        TrackedLog open = logs.ifOpen(manager);
-        TrackedLog log = open != null ? open : logs.loading(manager);
-        see(log, producerId);
-        Policy now = policy;
-        if (!now.isOn()) {
+        TrackedLog log = logs.of(manager);
+        log.count();
+        oldProducers.added(log, producerId);
+        Policy current = policy;
+        if (!current.isOn()) {
             return;
         }
-        Ticket ticket = open != null ? refuser.ticket(producerId) : null;
-        if (ticket != null) {
-            refuser.addEntry(now, limits, ticket, brokers.replicasIfLeader(log.state()), jvm.nowMs());
+        usage.addEntries(1);
+        Slot tickets = log.isLoading() ? null : refuser.tickets(producerId);
+        if (tickets != null) {
+            refuser.addEntry(current, tickets, brokers.replicasIfLeader(log.state()), jvm.nowMs());
         }
-        if (usage.addEntry() >= nextLook) {
-            look(now, log, open == null);
+        helpToPack(current, log);
+        helpToForget(current, log);
+    }
+
+    /** Kafka looks up a packed entry, with the same lock as in {@link #added}. */
+    public void willUnpack(Object manager) {
+        Policy current = policy;
+        packer.willUnpack(current.limits());
+        if (current.isOn()) {
+            TrackedLog log = logs.of(manager);
+            log.count();
+            helpToPack(current, log);
+        }
+    }
+
+    /** A snapshot has brought so many packed entries. */
+    void loadedPacked(TrackedLog log, long entries) {
+        Policy current = policy;
+        usage.addEntries(entries);
+        if (current.enforces()) {
+            reportPacking(current, usage.all(), entries);
+            helpToForget(current, log);
         }
     }
 
@@ -165,44 +184,44 @@ public final class HeapBudget {
      * the entry, although its producer may be running.
      */
     public void expired(Object manager, long producerId) {
-        if (seen != null && logs.ifOpen(manager) == null) {
-            see(logs.loading(manager), producerId);
+        if (oldProducers.isOn()) {
+            expiredAtLoad(logs.of(manager), producerId);
         }
     }
 
-    private void see(TrackedLog log, long producerId) {
-        SeenProducers producers = seen;
-        if (producers != null) {
-            producers.add(log.state(), producerId, jvm.nowMs());
+    void expiredAtLoad(TrackedLog log, long producerId) {
+        if (log.isLoading()) {
+            oldProducers.record(log, producerId);
         }
     }
 
-    /** See {@link SeenProducers#contains}. */
-    boolean hasSeen(long producerId, Collection<String> requested, Predicate<String> mayWrite) {
-        SeenProducers producers = seen;
-        return producers != null && producers.contains(producerId, requested, logs.open(), mayWrite, jvm.nowMs());
-    }
-
-    private void seeOlderEntries() {
-        for (TrackedLog log = unseen.poll(); log != null; log = unseen.poll()) {
-            for (long producerId : log.producerIds()) {
-                see(log, producerId);
-            }
+    /** Kafka has removed a log's expired entries. It holds the log's lock. */
+    public void hasExpired(Object manager) {
+        TrackedLog log = logs.ifOpen(manager);
+        // An entry that was forgotten is still in its snapshot.
+        if (log != null && forgetter.entries() == 0) {
+            snapshots.shares().expired(log.state(), log.count().entries());
         }
     }
 
-    private void look(Policy now, TrackedLog log, boolean isLoading) {
-        nextLook = usage.everAdded() + now.limits().budget() / LOOK_DIVISOR;
-        long room = room(limits.lastResort());
-        long helpAbove = isLoading ? room : room + now.limits().budget() / HELP_DIVISOR;
-        if (now.enforces() && usage.ofLogs() > helpAbove && usage.countLogs() > helpAbove) {
+    private void helpToPack(Policy current, TrackedLog log) {
+        if (current.enforces() && packer.isDue(current.limits())) {
+            reportPacking(current, usage.all(), packer.help(current.limits(), log));
+            wake();
+        }
+    }
+
+    private void helpToForget(Policy current, TrackedLog log) {
+        long room = roomBelow(current, current.limits().lastResort());
+        long helpAbove = log.isLoading() ? room : room + current.limits().budget() / HELP_DIVISOR;
+        if (current.enforces() && usage.packed() > helpAbove && log.tryBeginHelp()) {
             long usedBytes = usage.all();
-            Forgotten forgotten = isLoading
-                    ? forgetter.lastResortWhileLoading(now, room, log)
-                    : forgetter.lastResort(now, room, List.of(log));
-            reportLastResort(now, usedBytes, forgotten);
+            Forgotten forgotten = log.isLoading()
+                    ? forgetter.lastResortWhileLoading(current, room, log)
+                    : forgetter.lastResort(current, room, List.of(log));
+            reportLastResort(current, usedBytes, forgotten);
+            wake();
         }
-        wake();
     }
 
     void wake() {
@@ -213,90 +232,133 @@ public final class HeapBudget {
     }
 
     /**
-     * Counts the state, and forgets what has to go. For one thread, which holds no lock.
+     * Counts the state, and packs and forgets what has to go. For one thread, which holds no lock.
      *
      * @return the milliseconds until it is due again
      */
     long tick() {
-        seeOlderEntries();
-        Policy now = policy;
+        Policy current = policy;
         long nowMs = jvm.nowMs();
-        if (now.isOn()) {
-            if (nowMs - markedMs >= now.markMs()) {
-                mark(now, nowMs);
+        logs.open().forEach(TrackedLog::count);
+        if (current.isOn()) {
+            if (nowMs - markedMs >= current.markMs()) {
+                mark(current, nowMs);
             }
-            count(now, nowMs);
-            forget(now);
+            count(current, nowMs);
+            pack(current);
+            forget(current);
         }
-        steps.tick(now, jvm.nowMs());
-        if (!now.isOn()) {
+        snapshots.shares().update(logs.all());
+        steps.tick(current, jvm.nowMs());
+        if (oldProducers.catchUp()) {
+            return 0;
+        }
+        if (!current.isOn()) {
             return COUNT_MS;
         }
-        long countMs = usage.all() > now.limits().budget() ? COUNT_OVER_BUDGET_MS : COUNT_MS;
-        return Math.min(countMs, markedMs + now.markMs() - jvm.nowMs());
+        long countMs = usage.all() > current.limits().budget() ? COUNT_OVER_BUDGET_MS : COUNT_MS;
+        countMs = Packer.hasFixedRoom() ? COUNT_IN_TESTS_MS : countMs;
+        return Math.min(countMs, markedMs + current.markMs() - jvm.nowMs());
     }
 
-    private void mark(Policy now, long nowMs) {
+    private void mark(Policy current, long nowMs) {
         // A JVM that stood still has served no client meanwhile.
-        long elapsedMs = Math.min(nowMs - markedMs, 4 * now.markMs());
+        long elapsedMs = Math.min(nowMs - markedMs, 4 * current.markMs());
         markedMs = nowMs;
         for (TrackedLog log : logs.open()) {
-            log.observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), now.minIdleMs());
+            log.observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), current.minIdleMs());
         }
-        refuser.sweep(now, nowMs);
+        refuser.sweep(current, nowMs);
+        snapshots.shares().sweep(logs.all());
+        if (current.enforces() && usage.firm() > current.limits().budget()) {
+            forgetter.removeIdleVerifications(current);
+        }
     }
 
-    private void count(Policy now, long nowMs) {
-        usage.countLogs();
+    private void count(Policy current, long nowMs) {
         usage.setTransactionalIds(brokers.transactionalIds());
-        refuser.update(now, nowMs);
-        Jvm.Reading latest = jvm.afterCollection();
-        if (!latest.equals(collection)) {
-            // What is forgotten after this collection shows only in the next one.
-            collection = latest;
-            usedAtCollection = usage.all();
+        boolean isHeapNearlyFull = pressure.observe(jvm.afterCollection(), nowMs);
+        packer.update(isHeapNearlyFull, nowMs);
+        refuser.update(current, isHeapNearlyFull, nowMs);
+    }
+
+    private void pack(Policy current) {
+        if (!packer.isDue(current.limits())) {
+            return;
         }
-        synchronized (this) {
-            limits = policy.limits().after(collection, usedAtCollection);
+        if (current.enforces()) {
+            reportPacking(current, usage.all(), packer.packFullest(current.limits()));
+        } else {
+            steps.needed(Step.PACK, current, usage.all(), 0, StepLog.NO_IDLE_TIME, jvm.nowMs());
         }
     }
 
-    private void forget(Policy now) {
-        long budget = room(now.limits().budget());
-        if (usage.ofLogs() > budget) {
+    /** The collector's readings have no part in this, because they may be wrong. */
+    private void forget(Policy current) {
+        Limits limits = current.limits();
+        // The settings may change during each step.
+        if (mayForget(current) && usage.packed() > limits.budget()) {
+            reportIdle(current, usage.all(), forgetter.forgetHarmless(current));
+        }
+        makeRoomForTransactions(current);
+        long room = roomBelow(current, limits.lastResort());
+        if (mayForget(current) && usage.packed() > room) {
             long usedBytes = usage.all();
-            Forgotten forgotten = now.enforces() ? forgetter.forgetIdle(now, budget) : Forgotten.NOTHING;
-            steps.needed(Step.FORGET_IDLE, now, usedBytes, forgotten.entries(), forgotten.idleMs(), jvm.nowMs());
-        }
-        long lastResort = room(limits.lastResort());
-        // The settings may have changed during the step above.
-        if (now == policy && usage.ofLogs() > lastResort) {
-            long usedBytes = usage.all();
-            Forgotten forgotten =
-                    now.enforces() ? forgetter.lastResort(now, lastResort, logs.open()) : Forgotten.NOTHING;
-            reportLastResort(now, usedBytes, forgotten);
+            packer.packAll();
+            reportLastResort(current, usedBytes, forgetter.lastResort(current, room, logs.open()));
         }
     }
 
-    private void reportLastResort(Policy now, long usedBytes, Forgotten forgotten) {
-        if (forgotten.early() > 0 || !now.enforces()) {
-            steps.needed(Step.LAST_RESORT, now, usedBytes, forgotten.early(), forgotten.idleMs(), jvm.nowMs());
+    private void makeRoomForTransactions(Policy current) {
+        long danger = current.limits().danger();
+        if (refuser.takeRequestForRoom() && usage.firm() >= danger) {
+            long room = roomBelow(current, danger);
+            if (mayForget(current) && usage.packed() >= room) {
+                long usedBytes = usage.all();
+                packer.packAll();
+                reportIdle(current, usedBytes, forgetter.forgetIdle(current, room));
+            }
+            refuser.setOutOfIdleEntries(usage.firm() >= danger);
+        } else if (usage.firm() < danger) {
+            refuser.setOutOfIdleEntries(false);
         }
     }
 
-    private long room(long limit) {
-        return limits.forLogs(limit, usage.ofTransactionalIds());
+    private boolean mayForget(Policy current) {
+        return current.enforces() && current == policy;
+    }
+
+    private long roomBelow(Policy current, long limit) {
+        return current.limits().forPacked(limit, usage.fixed());
+    }
+
+    private void reportPacking(Policy current, long usedBytes, long entries) {
+        if (entries > 0) {
+            steps.needed(Step.PACK, current, usedBytes, entries, StepLog.NO_IDLE_TIME, jvm.nowMs());
+        }
+    }
+
+    private void reportIdle(Policy current, long usedBytes, Forgotten forgotten) {
+        steps.needed(Step.FORGET_IDLE, current, usedBytes, forgotten.entries(), forgotten.idleMs(), jvm.nowMs());
+    }
+
+    private void reportLastResort(Policy current, long usedBytes, Forgotten forgotten) {
+        if (forgotten.early() > 0) {
+            steps.needed(Step.LAST_RESORT, current, usedBytes, forgotten.early(), forgotten.idleMs(), jvm.nowMs());
+        } else if (forgotten.entries() > 0) {
+            reportIdle(current, usedBytes, forgotten);
+        }
     }
 
     private String situation(long usedBytes) {
-        Policy now = policy;
-        long budget = now.limits().budget();
-        long leastToBlame = Math.max(budget / 1_000, refuser.recentBytes() / 10);
+        Policy current = policy;
+        long budget = current.limits().budget();
+        long leastToBlame = Math.max(budget / BLAME_DIVISOR, refuser.recentBytes() / 10);
         return "producer state has reached " + Words.megabytes(usedBytes) + ", and its budget is "
                 + Words.megabytes(budget)
                 + " of " + Words.megabytes(jvm.heapBytes()) + " of heap. "
                 + Words.holders(logs.all(), usage.ofTransactionalIds()) + " "
-                + Words.culprits(refuser.shares(now, jvm.nowMs()), leastToBlame, brokers::clients);
+                + Words.culprits(refuser.shares(current, jvm.nowMs()), leastToBlame, brokers::clients);
     }
 
     /** For the line at the broker's start. */
@@ -318,8 +380,20 @@ public final class HeapBudget {
         return policy;
     }
 
-    Limits limits() {
-        return limits;
+    public ProducerState stateOf(Object manager) {
+        return logs.stateOf(manager);
+    }
+
+    public Snapshots snapshots() {
+        return snapshots;
+    }
+
+    OldProducers oldProducers() {
+        return oldProducers;
+    }
+
+    Packer packer() {
+        return packer;
     }
 
     Usage usage() {

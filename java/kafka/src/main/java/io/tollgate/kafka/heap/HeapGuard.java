@@ -16,8 +16,6 @@ import java.util.function.UnaryOperator;
 /**
  * What one broker's guard asks of the {@link HeapBudget}: whether the heap has room for a new
  * producer. Nothing here runs for a known producer.
- *
- * <p>A source is the number of a client's address, as in the quota.
  */
 public final class HeapGuard implements AutoCloseable {
     /** Turns may come much faster. But a client that has few retries would use them up. */
@@ -43,6 +41,9 @@ public final class HeapGuard implements AutoCloseable {
         beans.attribute("HeapBudgetBytes", () -> budget.policy().limits().budget());
         beans.attribute(
                 "HeapUsedBytes", () -> budget.policy().isOn() ? budget.usage().all() : 0);
+        beans.attribute("PackedEntries", budget.usage()::packedEntries);
+        beans.attribute("PackedBytes", budget.usage()::packed);
+        beans.attribute("Unpacked", budget.packer()::unpackings);
         beans.attribute("HeapStep", budget.steps()::highest);
         beans.attribute("Forgotten", budget.forgetter()::entries);
         beans.attribute("ForgottenEarly", budget.forgetter()::early);
@@ -92,7 +93,7 @@ public final class HeapGuard implements AutoCloseable {
      * @param mayWrite asks the authorizer about another topic
      */
     public boolean hasSeen(long producerId, Collection<String> requested, Predicate<String> mayWrite) {
-        return budget.hasSeen(producerId, requested, mayWrite);
+        return budget.oldProducers().contains(producerId, requested, mayWrite);
     }
 
     /**
@@ -101,24 +102,24 @@ public final class HeapGuard implements AutoCloseable {
      * @return 0 if the producer may pass; otherwise how long its client has to wait, in
      *     milliseconds
      */
-    public int waitMs(String user, long source, int entries, long nowMs) {
+    public int waitMs(Applicant applicant, int entries, long nowMs) {
         Policy policy = budget.policy();
         if (!policy.isOn()) {
             return 0;
         }
-        return refuse(policy, budget.refuser().waitMs(policy, budget.limits(), user, source, entries, nowMs), nowMs);
+        return refuse(policy, budget.refuser().waitMs(policy, applicant, entries, nowMs), nowMs);
     }
 
     /**
      * The same for a new transactional ID. Its producer is known afterwards, so it needs room, too.
      */
-    public int waitMsForTransactionalId(String user, long source, String id, long nowMs) {
+    public int waitMsForTransactionalId(Applicant applicant, String id, long nowMs) {
         Policy policy = budget.policy();
         if (!policy.isOn()) {
             return 0;
         }
-        long forId = budget.refuser().waitMsForTransactionalId(policy, budget.limits(), user, source, id, nowMs);
-        return forId > 0 ? refuse(policy, forId, nowMs) : waitMs(user, source, 1, nowMs);
+        long forId = budget.refuser().waitMsForTransactionalId(policy, applicant, id, nowMs);
+        return forId > 0 ? refuse(policy, forId, nowMs) : waitMs(applicant, 1, nowMs);
     }
 
     private int refuse(Policy policy, long waitMs, long nowMs) {
@@ -135,11 +136,13 @@ public final class HeapGuard implements AutoCloseable {
      *
      * @param entries those that its request would add
      */
-    public void admit(String user, long source, long producerId, int entries, long nowMs) {
+    public void admit(Applicant applicant, long producerId, int entries, long nowMs) {
         Policy policy = budget.policy();
         if (policy.isOn()) {
-            budget.refuser().admit(policy, budget.limits(), user, source, producerId, entries, nowMs);
-            expectVerifications(policy, entries);
+            budget.refuser().admit(policy, applicant, producerId, entries, nowMs);
+            if (applicant.isTransactional()) {
+                expectVerifications(policy, entries);
+            }
         }
     }
 
@@ -152,10 +155,10 @@ public final class HeapGuard implements AutoCloseable {
         }
     }
 
-    public void admitTransactionalId(String user, long source, String id, long nowMs) {
+    public void admitTransactionalId(Applicant applicant, String id, long nowMs) {
         Policy policy = budget.policy();
         if (policy.isOn()) {
-            budget.refuser().admitTransactionalId(policy, budget.limits(), user, source, id, nowMs);
+            budget.refuser().admitTransactionalId(policy, applicant, id, nowMs);
         }
     }
 

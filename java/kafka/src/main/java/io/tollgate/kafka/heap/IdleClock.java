@@ -1,7 +1,8 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.HeapAdapter;
-import io.tollgate.kafka.broker.ProducerState.Entry;
+import io.tollgate.kafka.pack.Block;
+import io.tollgate.kafka.pack.PackedEntry;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -26,12 +27,17 @@ final class IdleClock {
      * @param wallMs the time of the wall clock
      */
     record Mark(long clockMs, long endOffset, long wallMs) {
-        /**
-         * Whether the entry has been idle since this mark. An entry does not keep the offset of a
-         * transaction's marker, but it keeps the time that a broker gave the marker.
-         */
-        boolean covers(Entry entry) {
+        /** Whether the entry has been idle since this mark. */
+        boolean covers(PackedEntry entry) {
             return entry.lastOffset() < endOffset && (!entry.isTransactional() || entry.lastTimeMs() < wallMs);
+        }
+
+        boolean mayCoverPlain(Block block) {
+            return block.hasPlainUpTo(endOffset - 1);
+        }
+
+        boolean mayCoverTransactional(Block block) {
+            return block.hasTransactionalUpTo(wallMs - 1);
         }
     }
 
@@ -107,7 +113,7 @@ final class IdleClock {
     }
 
     /** The entry has been idle for at least so long. */
-    long idleMs(Entry entry) {
+    long idleMs(PackedEntry entry) {
         for (int i = 0; i < marks.size(); i++) {
             if (marks.get(i).covers(entry)) {
                 return age(i);

@@ -8,14 +8,19 @@ import java.lang.management.MemoryUsage;
 
 /** The heap and the clocks. Tests bring their own. */
 public interface Jvm {
-    /** The old generation after its latest collection. */
-    record Reading(long liveBytes, long maxBytes) {}
+    /**
+     * The old generation.
+     *
+     * @param liveBytes after its latest collection, which may be long ago
+     * @param usedBytes now
+     */
+    record Reading(long liveBytes, long usedBytes, long maxBytes) {}
 
     long heapBytes();
 
     /**
      * What a broker needs beside producer state and the log cleaner's buffer. An idle one keeps
-     * about 25 MB. One fetch of tiny batches and a search for what to forget take as much again.
+     * about 25 MB. One fetch of tiny batches and a snapshot take as much again.
      */
     default long workingBytes() {
         return 48L << 20;
@@ -39,6 +44,7 @@ public interface Jvm {
             @Override
             public Reading afterCollection() {
                 long live = 0;
+                long used = 0;
                 long max = 0;
                 for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
                     // Pools for young objects offer no threshold.
@@ -46,10 +52,11 @@ public interface Jvm {
                     MemoryUsage usage = isOld ? pool.getCollectionUsage() : null;
                     if (usage != null) {
                         live += usage.getUsed();
+                        used += pool.getUsage().getUsed();
                         max = Math.max(max, usage.getMax());
                     }
                 }
-                return new Reading(live, max > 0 ? max : heapBytes());
+                return new Reading(live, used, max > 0 ? max : heapBytes());
             }
 
             @Override

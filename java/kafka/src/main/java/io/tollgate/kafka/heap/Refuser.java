@@ -4,17 +4,29 @@ import io.tollgate.kafka.broker.HeapAdapter.TransactionalIds;
 import io.tollgate.kafka.heap.Admission.Share;
 import io.tollgate.kafka.heap.Admission.Terms;
 import io.tollgate.kafka.heap.Admission.Ticket;
+import io.tollgate.kafka.heap.Tickets.Slot;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Tells two {@link Admission admissions} what the heap bears now. One is for entries, which take
- * room until they are idle. The other is for transactional IDs, which take it for days.
+ * Tells three {@link Admission admissions} what the heap bears now. Each is for one kind of state,
+ * and its window is the time for which that state stays: entries until they are idle, open
+ * transactions until they time out, and transactional IDs for days.
+ *
+ * <p>A refusal can cost a transactional producer records. So it passes while idle entries could
+ * make room for it, and the budget is asked to forget those.
  */
 final class Refuser {
+    /** A kind of state that cannot go is refused only if it takes this part of the budget. */
+    private static final int BLAME_DIVISOR = 8;
+
     private final Usage usage;
+    private final Runnable wakeBudget;
     private final Admission entries = new Admission();
+    private final Admission transactions = new Admission();
     private final Admission transactionalIds = new Admission();
     private final Tickets tickets = new Tickets();
+    private final AtomicBoolean wantsRoom = new AtomicBoolean();
 
     // Only for the thread that calls update:
     private final SlidingSum recentlyAdded = new SlidingSum();
@@ -25,36 +37,64 @@ final class Refuser {
     /** State that is older. */
     private volatile long settledBytes;
 
-    Refuser(Usage usage) {
+    private volatile boolean isHeapNearlyFull;
+    private volatile boolean isOutOfIdleEntries;
+
+    Refuser(Usage usage, Runnable wakeBudget) {
         this.usage = usage;
+        this.wakeBudget = wakeBudget;
     }
 
     /** Call it after each count. */
-    void update(Policy policy, long nowMs) {
+    void update(Policy policy, boolean isHeapNearlyFull, long nowMs) {
         long total = usage.everAdded();
         recentlyAdded.add(total - everAdded, nowMs, policy.windowMs());
         everAdded = total;
         recentBytes = recentlyAdded.get(nowMs, policy.windowMs());
-        settledBytes = usage.all() - recentBytes;
+        settledBytes = usage.firm() - recentBytes;
+        this.isHeapNearlyFull = isHeapNearlyFull;
+    }
+
+    /** Whether a transactional producer has found no room since the last call. */
+    boolean takeRequestForRoom() {
+        return wantsRoom.getAndSet(false);
+    }
+
+    /** Whether the heap is in danger although all idle entries have gone. */
+    void setOutOfIdleEntries(boolean isOut) {
+        isOutOfIdleEntries = isOut;
     }
 
     void sweep(Policy policy, long nowMs) {
         entries.sweep(policy.windowMs(), nowMs);
-        transactionalIds.sweep(policy.transactionalIdMs(), nowMs);
+        transactions.sweep(policy.kafka().transactionMs(), nowMs);
+        transactionalIds.sweep(policy.kafka().transactionalIdMs(), nowMs);
     }
 
     /** @return 0 if a new producer may add so many entries; otherwise how long it has to wait */
-    long waitMs(Policy policy, Limits limits, String user, long source, int count, long nowMs) {
-        return entries.waitMs(user, source, (long) count * Limits.ENTRY_BYTES, forEntries(policy, limits), nowMs);
+    long waitMs(Policy policy, Applicant who, int count, long nowMs) {
+        long waitMs = entries.waitMs(who.user(), who.source(), packedBytes(count), forEntries(policy), nowMs);
+        if (!who.isTransactional()) {
+            return waitMs;
+        }
+        if (waitMs > 0 && !wantsRoom.getAndSet(true) && !isOutOfIdleEntries) {
+            wakeBudget.run();
+        }
+        long forTransaction =
+                transactions.waitMs(who.user(), who.source(), openBytes(count), forTransactions(policy), nowMs);
+        return Math.max(forTransaction, isOutOfIdleEntries ? waitMs : 0);
     }
 
-    void admit(Policy policy, Limits limits, String user, long source, long producerId, int count, long nowMs) {
-        long bytes = (long) count * Limits.ENTRY_BYTES;
-        tickets.put(producerId, entries.admit(user, source, bytes, forEntries(policy, limits), nowMs));
+    void admit(Policy policy, Applicant who, long producerId, int count, long nowMs) {
+        Ticket forEntries = entries.admit(who.user(), who.source(), packedBytes(count), forEntries(policy), nowMs);
+        Ticket forTransactions = who.isTransactional()
+                ? transactions.admit(who.user(), who.source(), openBytes(count), forTransactions(policy), nowMs)
+                : null;
+        tickets.put(new Slot(producerId, forEntries, forTransactions));
     }
 
     /** @return null unless the producer was admitted here lately */
-    Ticket ticket(long producerId) {
+    Slot tickets(long producerId) {
         return tickets.get(producerId);
     }
 
@@ -62,38 +102,63 @@ final class Refuser {
      * An entry counts once for each replica. Followers refuse nobody, so each leader has to leave
      * room for what the other leaders admit.
      */
-    void addEntry(Policy policy, Limits limits, Ticket ticket, int replicas, long nowMs) {
-        entries.add(ticket, (long) replicas * Limits.ENTRY_BYTES, forEntries(policy, limits), nowMs);
+    void addEntry(Policy policy, Slot producer, int replicas, long nowMs) {
+        entries.add(producer.forEntries(), packedBytes(replicas), forEntries(policy), nowMs);
+        if (producer.forTransactions() != null) {
+            transactions.add(producer.forTransactions(), openBytes(replicas), forTransactions(policy), nowMs);
+        }
     }
 
-    long waitMsForTransactionalId(Policy policy, Limits limits, String user, long source, String id, long nowMs) {
-        return transactionalIds.waitMs(user, source, bytesOf(id), forTransactionalIds(policy, limits), nowMs);
+    long waitMsForTransactionalId(Policy policy, Applicant who, String id, long nowMs) {
+        return transactionalIds.waitMs(who.user(), who.source(), bytesOf(id), forTransactionalIds(policy), nowMs);
     }
 
-    void admitTransactionalId(Policy policy, Limits limits, String user, long source, String id, long nowMs) {
-        transactionalIds.admit(user, source, bytesOf(id), forTransactionalIds(policy, limits), nowMs);
+    void admitTransactionalId(Policy policy, Applicant who, String id, long nowMs) {
+        transactionalIds.admit(who.user(), who.source(), bytesOf(id), forTransactionalIds(policy), nowMs);
         usage.addTransactionalId(bytesOf(id));
+    }
+
+    private long packedBytes(int entries) {
+        return entries * usage.bytesPerEntry();
+    }
+
+    private static long openBytes(int entries) {
+        return (long) entries * Limits.ENTRY_BYTES;
     }
 
     private static long bytesOf(String transactionalId) {
         return Limits.TRANSACTIONAL_ID_BYTES + TransactionalIds.bytesOf(transactionalId);
     }
 
-    private Terms forEntries(Policy policy, Limits limits) {
-        long bearable = usage.all() >= limits.danger() ? limits.bearable(settledBytes) : Terms.ANY;
+    private Terms forEntries(Policy policy) {
+        Limits limits = isHeapNearlyFull ? policy.limits().withoutRoomAboveBudget() : policy.limits();
+        long bearable = usage.firm() >= limits.danger() ? limits.bearable(settledBytes) : Terms.ANY;
         return new Terms(policy.windowMs(), bearable, limits.reserve());
     }
 
-    /** They are never forgotten, not even by a start. So in danger no rate of them is bearable. */
-    private Terms forTransactionalIds(Policy policy, Limits limits) {
-        boolean inDanger = usage.all() >= limits.danger() && limits.areTooMany(usage.ofTransactionalIds());
-        return new Terms(policy.transactionalIdMs(), inDanger ? 0 : Terms.ANY, limits.reserve() / 2);
+    private Terms forTransactions(Policy policy) {
+        return forFixed(policy.limits(), usage.ofTransactions(), policy.kafka().transactionMs());
     }
 
-    /** Who added what: of transactional IDs if they take more of the heap, otherwise of entries. */
+    private Terms forTransactionalIds(Policy policy) {
+        return forFixed(
+                policy.limits(), usage.ofTransactionalIds(), policy.kafka().transactionalIdMs());
+    }
+
+    /** This state is never packed or forgotten. So no rate of it is bearable once it is too much. */
+    private Terms forFixed(Limits limits, long bytesOfKind, long windowMs) {
+        boolean isTooMuch = limits.isTooMuch(usage.fixed()) && bytesOfKind >= limits.budget() / BLAME_DIVISOR;
+        return new Terms(windowMs, isTooMuch ? 0 : Terms.ANY, limits.reserve() / 2);
+    }
+
+    /** Who added what, of the kind of state that takes most of the heap. */
     List<Share> shares(Policy policy, long nowMs) {
-        return usage.ofTransactionalIds() > usage.ofLogs()
-                ? transactionalIds.shares(policy.transactionalIdMs(), nowMs)
+        long ofEntries = usage.unpacked() + usage.packed();
+        if (usage.ofTransactionalIds() > Math.max(ofEntries, usage.ofTransactions())) {
+            return transactionalIds.shares(policy.kafka().transactionalIdMs(), nowMs);
+        }
+        return usage.ofTransactions() > ofEntries
+                ? transactions.shares(policy.kafka().transactionMs(), nowMs)
                 : entries.shares(policy.windowMs(), nowMs);
     }
 
@@ -102,6 +167,6 @@ final class Refuser {
     }
 
     long withoutAccount() {
-        return entries.withoutAccount() + transactionalIds.withoutAccount();
+        return entries.withoutAccount() + transactions.withoutAccount() + transactionalIds.withoutAccount();
     }
 }

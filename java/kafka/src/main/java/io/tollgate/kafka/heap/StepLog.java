@@ -11,8 +11,9 @@ import java.util.function.LongFunction;
  * for the least idle time, so a flood that comes in waves gets no more lines than a steady one.
  */
 final class StepLog {
-    /** In the order of the JMX attribute HeapStep, from 1 on. */
+    /** In the order of the JMX attribute HeapStep. Packing harms nobody, so it has the value 0. */
     enum Step {
+        PACK("pack", "producers", "entries"),
         FORGET_IDLE("forget", "idle producers", "entries"),
         REFUSE("refuse", "new producers", "requests"),
         LAST_RESORT("forget", "active producers", "entries");
@@ -59,7 +60,7 @@ final class StepLog {
 
     /**
      * @param usedBytes the producer state before the step
-     * @param count the entries that were forgotten, or the requests that were refused
+     * @param count the entries that were packed or forgotten, or the requests that were refused
      * @param idleMs of the youngest entry that was forgotten
      */
     synchronized void needed(Step step, Policy policy, long usedBytes, long count, long idleMs, long nowMs) {
@@ -78,7 +79,7 @@ final class StepLog {
             underWay.toldIdleMs = idleMs;
             underWay.toldMs = nowMs;
             AgentLog.info("Tollgate now keeps idle producers for about " + Words.time(idleMs)
-                    + " in the fullest partitions, to stay within the heap's budget");
+                    + " in the fullest topics, to stay within the heap's budget");
         }
         underWay.neededMs = nowMs;
         underWay.count += count;
@@ -97,8 +98,11 @@ final class StepLog {
                     + " Mode observe does not protect the heap. Set " + Setting.MODE.key + " = enforce";
         }
         String meaning = switch (step) {
+            case PACK ->
+                " Packing loses nothing, and no client notices it. If a client creates producers in a loop,"
+                        + " let it keep them open, before the packed state fills the budget, too";
             case FORGET_IDLE ->
-                " The fullest partitions keep idle producers for "
+                " Packing no longer makes enough room. The fullest topics keep idle producers for "
                         + (idleMs == NO_IDLE_TIME
                                 ? "at least " + Words.time(policy.minIdleMs())
                                 : "about " + Words.time(idleMs))
@@ -109,7 +113,7 @@ final class StepLog {
                         + " wait. Their messages fail if they wait too long, and so do their open transactions."
                         + " Let those clients keep their producers open, or give the broker more heap";
             case LAST_RESORT ->
-                " This is the last resort against a full heap: the fullest partitions lose their oldest"
+                " This is the last resort against a full heap: the fullest topics lose their oldest"
                         + " entries, even if those were used within " + Words.time(policy.minIdleMs())
                         + ". If such a producer sends a batch again, it may be stored twice or out of order."
                         + " Let clients keep their producers open, and give all brokers the agent and the"
@@ -144,9 +148,6 @@ final class StepLog {
 
     /** The number of the highest step under way, or 0. */
     synchronized long highest() {
-        return steps.keySet().stream()
-                .mapToLong(step -> step.ordinal() + 1)
-                .max()
-                .orElse(0);
+        return steps.keySet().stream().mapToLong(Step::ordinal).max().orElse(0);
     }
 }

@@ -11,6 +11,8 @@ import java.util.function.LongSupplier;
  */
 final class Ticker implements AutoCloseable {
     private static final long AFTER_FAULT_MS = 1_000;
+    /** A flood may wake it all the time. It then leaves the processor to the clients in between. */
+    private static final long LEAST_PAUSE_MS = 5;
 
     private final Semaphore wakeUps = new Semaphore(0);
     private volatile boolean closed;
@@ -31,7 +33,8 @@ final class Ticker implements AutoCloseable {
                 if (closed) {
                     return;
                 }
-                waitMs = tick.getAsLong();
+                waitMs = tick.getAsLong() - LEAST_PAUSE_MS;
+                Thread.sleep(LEAST_PAUSE_MS);
             } catch (Throwable e) {
                 waitMs = AFTER_FAULT_MS;
                 faults.accept(e);

@@ -13,18 +13,19 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 final class Tickets {
     static final int SLOTS = 1 << 15;
 
-    private record Slot(long producerId, Ticket ticket) {}
+    /** @param forTransactions null if the producer has no transactions */
+    record Slot(long producerId, Ticket forEntries, Ticket forTransactions) {}
 
     private final AtomicReferenceArray<Slot> slots = new AtomicReferenceArray<>(SLOTS);
 
-    void put(long producerId, Ticket ticket) {
-        slots.set(slot(producerId), new Slot(producerId, ticket));
+    void put(Slot slot) {
+        slots.set(slot(slot.producerId), slot);
     }
 
     /** @return null if the producer has none */
-    Ticket get(long producerId) {
+    Slot get(long producerId) {
         Slot slot = slots.get(slot(producerId));
-        return slot != null && slot.producerId == producerId ? slot.ticket : null;
+        return slot != null && slot.producerId == producerId ? slot : null;
     }
 
     /** Producer IDs are sequential, so neighbours fall into different slots. */

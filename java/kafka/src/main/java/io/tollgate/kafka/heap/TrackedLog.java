@@ -1,27 +1,31 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
-import io.tollgate.kafka.broker.ProducerState.Entry;
 import io.tollgate.kafka.heap.Cut.Scope;
 import io.tollgate.kafka.heap.IdleClock.Mark;
-import java.nio.LongBuffer;
+import io.tollgate.kafka.pack.Block;
+import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.PackedEntries;
+import io.tollgate.kafka.pack.PackedEntries.Range;
+import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.Ranks;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * One log, and the only code that removes something from it.
- *
- * <p>The log's writers need the same lock. So this class holds it once to copy the producer IDs,
- * and then for {@value #SLICE} of them at a time. An entry is checked again when it is removed,
- * because its producer may have written meanwhile.
+ * One log, and the only code that packs or removes something in it. The log's writers need the same
+ * lock, so this class holds it for one slice of the entries at a time.
  */
 final class TrackedLog {
-    private static final int SLICE = 2_048;
+    static final int SLICE = 1_024;
+
     /** Java's locks are not fair. This lets a waiting writer get the lock between two slices. */
     private static final long PAUSE_NS = 100_000;
+    /** A cut rests on a sample and on a mean size, so it may fall a little short. */
+    private static final int MOST_CUTS = 4;
 
     /**
      * What was forgotten.
@@ -37,47 +41,90 @@ final class TrackedLog {
         }
     }
 
-    /**
-     * Which entries were idle at the latest search, and have not gone. It saves a search in vain.
-     */
-    private record Searched(long markMs, boolean hasPlain, boolean hasTransactional) {}
+    /** @param bytes by how much the packed state has grown */
+    record Packed(long entries, long bytes) {
+        static final Packed NOTHING = new Packed(0, 0);
+
+        Packed and(Packed other) {
+            return new Packed(entries + other.entries, bytes + other.bytes);
+        }
+    }
 
     private final ProducerState state;
+    private final Usage usage;
+    /** Null while the log is being loaded. */
+    private final BooleanSupplier isCompacted;
+
     private final Object lock;
     /** Guarded by the lock. */
     private final IdleClock clock = new IdleClock();
 
-    private volatile Searched searched;
+    /** As {@link #usage} has it. It changes only under this object's monitor. */
+    private volatile Size size = Size.NOTHING;
+    /** Guarded by this. */
+    private boolean isReleased;
+
+    /** Guarded by the lock. */
+    private long packedBytesAtHelp;
+
+    private TrackedLog(ProducerState state, Usage usage, Object lock, BooleanSupplier isCompacted) {
+        this.state = state;
+        this.usage = usage;
+        this.lock = lock;
+        this.isCompacted = isCompacted;
+    }
 
     /** @param lock the one that Kafka holds while it changes the state */
-    TrackedLog(ProducerState state, Object lock) {
-        this.state = state;
-        this.lock = lock;
+    static TrackedLog open(ProducerState state, Usage usage, Object lock, BooleanSupplier isCompacted) {
+        return new TrackedLog(state, usage, lock, isCompacted);
+    }
+
+    /** Kafka has no lock for it yet, so only the loading thread may change it. */
+    static TrackedLog loading(ProducerState state, Usage usage) {
+        return new TrackedLog(state, usage, new Object(), null);
+    }
+
+    boolean isLoading() {
+        return isCompacted == null;
     }
 
     ProducerState state() {
         return state;
     }
 
-    /** Takes no lock. */
-    long bytes() {
-        return (long) state.entries() * Limits.ENTRY_BYTES + (long) state.verifications() * Limits.VERIFICATION_BYTES;
+    /** As of the latest count. Takes no lock. */
+    Size size() {
+        return size;
+    }
+
+    /** Reports the log's size to the usage. Does not need the log's lock. */
+    synchronized Size count() {
+        Size counted = isReleased ? Size.NOTHING : Size.of(state);
+        usage.replace(size, counted);
+        size = counted;
+        return counted;
+    }
+
+    /** The log no longer counts. */
+    synchronized void release() {
+        isReleased = true;
+        count();
     }
 
     /** See {@link IdleClock#observe}. */
     void observe(long elapsedMs, int leaderEpoch, long wallMs, long minIdleMs) {
         synchronized (lock) {
             clock.observe(elapsedMs, leaderEpoch, state.endOffset(), wallMs, minIdleMs);
-            if (bytes() == 0) {
+            if (count().all() == 0) {
                 clock.reset();
             }
         }
     }
 
-    /** A copy. The caller must hold no other log's lock. */
-    List<Long> producerIds() {
+    /** The caller must hold no other log's lock. */
+    Frozen freeze() {
         synchronized (lock) {
-            return state.producerIds();
+            return state.producers().freeze();
         }
     }
 
@@ -85,21 +132,74 @@ final class TrackedLog {
     void truncated(long endOffset) {
         synchronized (lock) {
             clock.truncate(endOffset);
-            searched = null;
+        }
+    }
+
+    /** Packs the least recently used entries, until the log has no more unpacked than it may keep. */
+    Packed pack(long keepEntries) {
+        Packed packed = Packed.NOTHING;
+        // Writers may add entries as fast as they are packed, so the work is fixed at the start.
+        long toPack = size.unpackedEntries() - keepEntries;
+        long toVisit = toPack + size.openTransactions();
+        while (packed.entries < toPack && toVisit > 0) {
+            if (packed != Packed.NOTHING) {
+                pause();
+            }
+            synchronized (lock) {
+                long before = state.producers().packed().heapBytes();
+                int slice = (int) Math.min(SLICE, Math.max(toPack - packed.entries, toVisit / SLICE));
+                int entries = state.producers().pack(slice);
+                packed = packed.and(new Packed(entries, count().packedBytes() - before));
+                toVisit -= slice;
+            }
+        }
+        return packed;
+    }
+
+    private void pause() {
+        if (!isLoading() && !Thread.holdsLock(lock)) {
+            LockSupport.parkNanos(PAUSE_NS);
         }
     }
 
     /**
-     * Forgets the oldest entries within the scope, until the log holds no more than it may keep.
+     * Whether this log's writer should try to forget. A try looks at all logs, and may find that
+     * this one is not to blame. So the next try is due only when the log has grown by a sixteenth.
+     */
+    boolean tryBeginHelp() {
+        synchronized (lock) {
+            long bytes = size.packedBytes();
+            boolean isDue = bytes > packedBytesAtHelp + packedBytesAtHelp / 16;
+            packedBytesAtHelp = isDue ? bytes : packedBytesAtHelp;
+            return isDue;
+        }
+    }
+
+    void removeIdleVerifications(long minIdleMs, long wallMs) {
+        synchronized (lock) {
+            Mark idle = clock.before(minIdleMs, wallMs);
+            if (idle != null) {
+                state.removeVerifications(idle.wallMs());
+                count();
+            }
+        }
+    }
+
+    /**
+     * Forgets the oldest packed entries within the scope, until they take no more than they may.
      *
      * @param gone gets each producer ID just before it goes
      */
     Forgotten forget(long keepBytes, Scope scope, long minIdleMs, LongSupplier wallMs, LongConsumer gone) {
-        if (bytes() <= keepBytes) {
+        // The cleaner keeps a producer's last batch only while the producer has an entry.
+        if (scope == Scope.IDLE_PLAIN && (isLoading() || isCompacted.getAsBoolean())) {
             return Forgotten.NOTHING;
         }
         Pass pass = new Pass(keepBytes, scope, minIdleMs, wallMs, gone);
-        pass.run();
+        int cuts = 0;
+        while (cuts < MOST_CUTS && size.packedBytes() > keepBytes && pass.cut()) {
+            cuts++;
+        }
         return pass.forgotten;
     }
 
@@ -123,78 +223,61 @@ final class TrackedLog {
             this.gone = gone;
         }
 
-        void run() {
-            List<Long> producerIds;
-            Mark first;
+        /** @return whether an entry has gone */
+        boolean cut() {
             synchronized (lock) {
-                first = clock.before(minIdleMs, wallMs.getAsLong());
-                if (scope != Scope.ACTIVE && (first == null || wouldFindNothing(first))) {
-                    return;
-                }
-                if (first != null) {
-                    state.removeVerifications(first.wallMs());
-                }
-                producerIds = state.producerIds();
+                idle = clock.before(minIdleMs, wallMs.getAsLong());
             }
-            Ranks ranks = new Ranks(producerIds.size());
-            forEachThatMayGo(producerIds, (id, entry) -> ranks.add(entry));
-            LongBuffer plain = ranks.plain();
-            LongBuffer transactional = ranks.transactional();
+            PackedEntries packed = state.producers().packed();
+            if (packed.heapBytes() <= keepBytes || scope != Scope.ACTIVE && idle == null) {
+                return false;
+            }
+            List<Block> blocks = packed.blocks().stream().filter(this::mayGo).toList();
+            double share = (double) (packed.heapBytes() - keepBytes) / packed.heapBytes();
+            Cut cut = Cut.of(scope, Ranks.of(blocks, List.of(), this::mayGo), (long) Math.ceil(share * packed.count()));
 
-            long excess = Math.max(0, bytes() - keepBytes + Limits.ENTRY_BYTES - 1) / Limits.ENTRY_BYTES;
-            Cut cut = Cut.of(scope, plain, transactional, excess);
-            if (!cut.isEmpty()) {
-                forEachThatMayGo(producerIds, (id, entry) -> {
-                    if (cut.takes(entry) && bytes() > keepBytes) {
-                        remove(id, entry);
+            long before = forgotten.entries();
+            for (Range range : packed.ranges(cut::touches)) {
+                remove(range, cut);
+                pause();
+            }
+            return forgotten.entries() > before;
+        }
+
+        private void remove(Range range, Cut cut) {
+            synchronized (lock) {
+                idle = clock.before(minIdleMs, wallMs.getAsLong());
+                state.producers().removePacked(range, entry -> {
+                    boolean goes = cut.takes(entry) && mayGo(entry);
+                    if (goes) {
+                        gone.accept(entry.producerId());
+                        forgotten = forgotten.and(new Forgotten(1, isIdle(entry) ? 0 : 1, clock.idleMs(entry)));
                     }
+                    return goes;
                 });
-            }
-            if (scope != Scope.ACTIVE) {
-                searched = new Searched(
-                        first.clockMs(),
-                        isLeft(plain, cut.plainUpTo()),
-                        isLeft(transactional, cut.transactionalUpTo()));
+                state.publishCount();
+                packedBytesAtHelp = Math.min(packedBytesAtHelp, count().packedBytes());
             }
         }
 
-        private boolean wouldFindNothing(Mark mark) {
-            Searched last = searched;
-            return last != null
-                    && last.markMs == mark.clockMs()
-                    && !last.hasPlain
-                    && (scope == Scope.IDLE_PLAIN || !last.hasTransactional);
+        private boolean mayGo(Block block) {
+            return switch (scope) {
+                case IDLE_PLAIN -> idle.mayCoverPlain(block);
+                case IDLE -> idle.mayCoverPlain(block) || idle.mayCoverTransactional(block);
+                case ACTIVE -> true;
+            };
         }
 
-        private void forEachThatMayGo(List<Long> producerIds, BiConsumer<Long, Entry> action) {
-            for (int from = 0; from < producerIds.size(); from += SLICE) {
-                if (from > 0 && !Thread.holdsLock(lock)) {
-                    LockSupport.parkNanos(PAUSE_NS);
-                }
-                synchronized (lock) {
-                    idle = clock.before(minIdleMs, wallMs.getAsLong());
-                    for (Long id : producerIds.subList(from, Math.min(from + SLICE, producerIds.size()))) {
-                        Entry entry = state.find(id);
-                        if (entry != null && !entry.hasOpenTransaction() && (scope == Scope.ACTIVE || isIdle(entry))) {
-                            action.accept(id, entry);
-                        }
-                    }
-                }
-            }
+        private boolean mayGo(PackedEntry entry) {
+            return switch (scope) {
+                case IDLE_PLAIN -> isIdle(entry) && !entry.isTransactional();
+                case IDLE -> isIdle(entry);
+                case ACTIVE -> true;
+            };
         }
 
-        private boolean isIdle(Entry entry) {
+        private boolean isIdle(PackedEntry entry) {
             return idle != null && idle.covers(entry);
         }
-
-        private void remove(Long producerId, Entry entry) {
-            gone.accept(producerId);
-            state.remove(producerId);
-            forgotten = forgotten.and(new Forgotten(1, isIdle(entry) ? 0 : 1, clock.idleMs(entry)));
-        }
-    }
-
-    private static boolean isLeft(LongBuffer sortedRanks, long upTo) {
-        return sortedRanks.hasRemaining() && sortedRanks.get(sortedRanks.limit() - 1) > upTo;
     }
 }

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -21,20 +22,42 @@ final class TrackedLogs {
     private record Loading(Object manager, TrackedLog log) {}
 
     private final Function<Object, ProducerState> states;
+    private final Usage usage;
     private final Map<Object, TrackedLog> open = new ConcurrentHashMap<>();
     private final Map<Thread, Loading> loading = new ConcurrentHashMap<>();
 
-    TrackedLogs(Function<Object, ProducerState> states) {
+    TrackedLogs(Function<Object, ProducerState> states, Usage usage) {
         this.states = states;
+        this.usage = usage;
     }
 
-    void opened(Object manager, Object lock) {
-        loading.remove(Thread.currentThread());
-        open.put(manager, new TrackedLog(states.apply(manager), lock));
+    TrackedLog opened(Object manager, Object lock, BooleanSupplier isCompacted) {
+        TrackedLog log = TrackedLog.open(states.apply(manager), usage, lock, isCompacted);
+        endLoading(Thread.currentThread());
+        log.count();
+        // A constructor that calls another constructor gets here twice.
+        release(open.put(manager, log));
+        return log;
     }
 
-    void closed(Object manager) {
-        open.remove(manager);
+    /** @return null unless the log was open */
+    TrackedLog closed(Object manager) {
+        TrackedLog log = open.remove(manager);
+        release(log);
+        return log;
+    }
+
+    private void endLoading(Thread thread) {
+        Loading ended = loading.remove(thread);
+        if (ended != null) {
+            ended.log.release();
+        }
+    }
+
+    private static void release(TrackedLog log) {
+        if (log != null) {
+            log.release();
+        }
     }
 
     /** @return null unless the log is open */
@@ -42,14 +65,28 @@ final class TrackedLogs {
         return open.get(manager);
     }
 
-    /** The state that this thread is loading. */
-    TrackedLog loading(Object manager) {
-        Loading current = loading.get(Thread.currentThread());
-        if (current == null || current.manager != manager) {
-            current = new Loading(manager, new TrackedLog(states.apply(manager), new Object()));
-            loading.put(Thread.currentThread(), current);
+    /** The open log, or else the one that this thread is loading. */
+    TrackedLog of(Object manager) {
+        TrackedLog log = open.get(manager);
+        if (log != null) {
+            return log;
         }
-        return current.log;
+        if (!isLoading(manager)) {
+            endLoading(Thread.currentThread());
+            loading.put(Thread.currentThread(), new Loading(manager, TrackedLog.loading(states.apply(manager), usage)));
+        }
+        return loading.get(Thread.currentThread()).log;
+    }
+
+    boolean isLoading(Object manager) {
+        Loading current = loading.get(Thread.currentThread());
+        return current != null && current.manager == manager;
+    }
+
+    /** Also of a log that is being closed. */
+    ProducerState stateOf(Object manager) {
+        TrackedLog log = open.get(manager);
+        return log != null ? log.state() : states.apply(manager);
     }
 
     /** The logs that any thread may change, if it holds no log's lock. */
@@ -60,14 +97,9 @@ final class TrackedLogs {
     /** Also those that are being loaded. */
     List<TrackedLog> all() {
         // A load that fails never ends with an open log.
-        loading.keySet().removeIf(thread -> !thread.isAlive());
+        loading.keySet().stream().filter(thread -> !thread.isAlive()).forEach(this::endLoading);
         List<TrackedLog> all = new ArrayList<>(open.values());
         loading.values().forEach(one -> all.add(one.log));
         return all;
-    }
-
-    /** What each log holds. */
-    long[] bytes() {
-        return all().stream().mapToLong(TrackedLog::bytes).toArray();
     }
 }

@@ -37,7 +37,8 @@ final class Words {
     /** The topics that hold most, and transactional IDs if they matter. */
     static String holders(Collection<TrackedLog> logs, long transactionalIdBytes) {
         Map<String, Long> held = logs.stream()
-                .collect(Collectors.toMap(log -> "topic " + log.state().topic(), TrackedLog::bytes, Long::sum));
+                .collect(Collectors.toMap(
+                        log -> "topic " + log.state().topic(), log -> log.size().all(), Long::sum));
         held.put("transactional IDs", transactionalIdBytes);
         long all = held.values().stream().mapToLong(Long::longValue).sum();
         return held.entrySet().stream()

@@ -1,11 +1,11 @@
 /**
- * Keeps producer state within a share of the heap, in three steps: it forgets idle producers,
+ * Keeps producer state within a share of the heap. Over that budget it packs entries, which loses
+ * nothing. If the packed ones overflow, too, it takes three steps: it forgets idle producers,
  * refuses new ones, and at last forgets active ones. docs/heap.md says when each step comes.
  *
- * <p>The decisions are plain values and functions, which take the time as an argument:
- * {@link Limits}, {@link WaterLevel}, {@link IdleClock}, {@link Cut} and {@link Admission}.
- * {@link Forgetter} applies them to the logs. {@link HeapBudget} connects all of that to the JVM,
- * and {@link HeapGuard} to one broker.
+ * <p>Each job has one owner: {@link Usage} counts, {@link Packer} packs, {@link Forgetter} forgets,
+ * {@link Refuser} refuses, and {@link Snapshots} saves and loads. They change a log only through
+ * {@link TrackedLog}. {@link HeapBudget} calls them, and {@link HeapGuard} connects it to a broker.
  *
  * <p>Locks: a thread that holds a log's lock takes no other log's. No thread waits for a log's lock
  * while it holds a lock of this package.

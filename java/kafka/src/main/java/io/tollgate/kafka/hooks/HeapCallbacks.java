@@ -1,28 +1,45 @@
 package io.tollgate.kafka.hooks;
 
 import io.tollgate.TollgateNativeException;
+import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.KafkaProducerState;
 import io.tollgate.kafka.broker.KafkaSettings;
+import io.tollgate.kafka.broker.LastRecords;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.SlicedRecords;
-import io.tollgate.kafka.broker.StreamedSnapshot;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.Jvm;
-import java.io.File;
-import java.io.IOException;
-import java.util.List;
+import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.ProducerMap;
 import java.util.Map;
 
 /**
  * Called by Kafka's logs and their producer state. Public only because Kafka's packages call it. No
- * method throws, and none runs for a producer that the log knows.
+ * method throws unless it says so, and none runs for a producer whose entry is unpacked.
  */
 public final class HeapCallbacks {
     /** The header of a record batch. */
     private static final int SMALLEST_BATCH_BYTES = 61;
 
     static final HeapBudget BUDGET = new HeapBudget(Jvm.real(), HeapCallbacks::stateOf);
+
+    /** Ties a map to the manager that has it. */
+    record MapOwner(Object manager) implements ProducerMap.Owner {
+        @Override
+        public void willUnpack() {
+            try {
+                BUDGET.willUnpack(manager);
+            } catch (Throwable e) {
+                BUDGET.addFault(e);
+            }
+        }
+
+        @Override
+        public int mostListed() {
+            return BUDGET.snapshots().mostListed();
+        }
+    }
 
     private HeapCallbacks() {}
 
@@ -41,6 +58,7 @@ public final class HeapCallbacks {
             ClassLoader kafka = config.getClass().getClassLoader();
             if (HookTransformer.hasZooKeeper(properties) && HeapHook.willGuard(kafka, properties)) {
                 BUDGET.configure(Settings.read(properties));
+                BUDGET.startThread();
             }
         } catch (Settings.Refused | TollgateNativeException e) {
             // The broker gets no guard, and the log says why then.
@@ -49,10 +67,15 @@ public final class HeapCallbacks {
         }
     }
 
-    public static void opened(Object manager, Object lock) {
+    /** @return the map in which a new manager is to keep its entries */
+    public static Map<?, ?> created(Object manager) {
+        return KafkaEntries.newMap(new MapOwner(manager));
+    }
+
+    public static void opened(Object log, Object manager, Object lock) {
         try {
             if (HeapHook.fitsSoFar()) {
-                BUDGET.opened(manager, lock);
+                BUDGET.opened(manager, lock, () -> LastRecords.isCompacted(log));
             }
         } catch (Throwable e) {
             BUDGET.addFault(e);
@@ -73,7 +96,7 @@ public final class HeapCallbacks {
 
     public static void expired(Object manager, Object entry) {
         try {
-            BUDGET.expired(manager, KafkaProducerState.producerIdOf(entry));
+            BUDGET.expired(manager, KafkaEntries.producerIdOf(entry));
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }
@@ -83,17 +106,43 @@ public final class HeapCallbacks {
         BUDGET.truncated(manager, endOffset);
     }
 
-    /** @return the snapshot's entries; null if Kafka is to read them */
-    public static List<Object> readSnapshot(File file) {
+    /** @param producers the manager's map */
+    public static void willExpire(Object manager, Object producers, long nowMs) {
         try {
-            return BUDGET.isTooMuchAtOnce(StreamedSnapshot.entriesIn(file)) ? StreamedSnapshot.of(file) : null;
-        } catch (IOException e) {
-            // Kafka meets the same error, and knows what to do about it.
-            return null;
+            if (producers instanceof ProducerMap<?> map) {
+                map.beginExpiry(nowMs, BUDGET.stateOf(manager).expirationMs());
+            }
         } catch (Throwable e) {
             BUDGET.addFault(e);
+        }
+    }
+
+    public static void hasExpired(Object manager, Object producers) {
+        try {
+            if (producers instanceof ProducerMap<?> map) {
+                map.endExpiry();
+                BUDGET.hasExpired(manager);
+            }
+        } catch (Throwable e) {
+            BUDGET.addFault(e);
+        }
+    }
+
+    /**
+     * Answers for each log that could have packed entries, because one that has none now may get
+     * some before Kafka's code takes the lock. It may throw.
+     *
+     * @return null if Kafka is to copy the entries
+     */
+    public static Object lastRecords(Object log, Object manager, Object lock) {
+        if (!BUDGET.snapshots().hasEnforced()) {
             return null;
         }
+        Frozen entries;
+        synchronized (lock) {
+            entries = BUDGET.stateOf(manager).producers().freeze();
+        }
+        return LastRecords.of(entries, log);
     }
 
     /**

@@ -7,6 +7,7 @@ import static net.bytebuddy.matcher.ElementMatchers.takesArgument;
 
 import io.tollgate.kafka.broker.Generation;
 import java.util.List;
+import java.util.Set;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 import net.bytebuddy.description.method.MethodDescription;
@@ -101,6 +102,17 @@ final class KafkaClassFile {
                 .filter(named(name).and(fieldType(named(typeName))))
                 .isEmpty();
         require(isDeclared ? List.of() : List.of(name() + "." + name));
+    }
+
+    /** Requires that an object of the class has these fields, and no others. */
+    void onlyFields(String... names) throws Hook.Unsupported {
+        List<String> declared = type.getDeclaredFields().stream()
+                .filter(field -> !field.isStatic())
+                .map(field -> field.getName())
+                .toList();
+        if (!Set.copyOf(declared).equals(Set.of(names))) {
+            throw new Hook.Unsupported(name() + " has the fields " + declared);
+        }
     }
 
     void requireAllUsedBy(List<Class<?>> agentClasses) throws Hook.Unsupported {

@@ -3,12 +3,15 @@ package io.tollgate.kafka.hooks;
 import static net.bytebuddy.matcher.ElementMatchers.isConstructor;
 import static net.bytebuddy.matcher.ElementMatchers.namedOneOf;
 
+import io.tollgate.kafka.broker.LastRecords;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
+import net.bytebuddy.implementation.bytecode.assign.Assigner;
 
 /**
  * Tells the heap's budget of each log that is opened or closed, also of those without a partition.
+ * It also shows the log cleaner the packed entries.
  */
 final class LogHook extends HeapHook {
     static final String SINCE_4_1 = "org.apache.kafka.storage.internals.log.UnifiedLog";
@@ -31,8 +34,11 @@ final class LogHook extends HeapHook {
         }
         log.field(STATE, ProducerStateHook.MANAGER);
         log.field("lock", "java.lang.Object");
+        String map = log.name().equals(SINCE_4_1) ? "java.util.Map" : "scala.collection.mutable.Map";
         return List.of(
                 Advice.to(OpenedAdvice.class).on(isConstructor()),
+                Advice.to(CleanerAdvice.class)
+                        .on(log.method("lastRecordsOfActiveProducers", "()" + CompatibilityCheck.descriptor(map))),
                 Advice.to(ClosedAdvice.class)
                         .on(log.method("close", "()V")
                                 .or(log.method("delete", "()V"))
@@ -40,10 +46,41 @@ final class LogHook extends HeapHook {
                                 .or(namedOneOf("closeHandlers", "closeQuietly"))));
     }
 
+    @Override
+    public List<Class<?>> adapters(KafkaClassFile log) {
+        return isIn(log) ? List.of(LastRecords.class) : List.of();
+    }
+
     private static final class OpenedAdvice {
         @Advice.OnMethodExit(suppress = Throwable.class)
-        static void exit(@Advice.FieldValue(STATE) Object manager, @Advice.FieldValue("lock") Object lock) {
-            HeapCallbacks.opened(manager, lock);
+        static void exit(
+                @Advice.This Object log,
+                @Advice.FieldValue(STATE) Object manager,
+                @Advice.FieldValue("lock") Object lock) {
+            HeapCallbacks.opened(log, manager, lock);
+        }
+    }
+
+    /**
+     * Skips Kafka's code if the agent answers. A failure reaches the cleaner, which then leaves the
+     * log alone. Kafka's code would miss packed entries, and the cleaner would drop their batches.
+     */
+    private static final class CleanerAdvice {
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+        static Object enter(
+                @Advice.This Object log,
+                @Advice.FieldValue(STATE) Object manager,
+                @Advice.FieldValue("lock") Object lock) {
+            return HeapCallbacks.lastRecords(log, manager, lock);
+        }
+
+        @Advice.OnMethodExit
+        static void exit(
+                @Advice.Enter Object view,
+                @Advice.Return(readOnly = false, typing = Assigner.Typing.DYNAMIC) Object lastRecords) {
+            if (view != null) {
+                lastRecords = view;
+            }
         }
     }
 

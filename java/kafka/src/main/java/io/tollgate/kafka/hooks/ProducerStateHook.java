@@ -1,19 +1,26 @@
 package io.tollgate.kafka.hooks;
 
+import static net.bytebuddy.matcher.ElementMatchers.isConstructor;
+
+import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.KafkaHeap;
 import io.tollgate.kafka.broker.KafkaProducerState;
 import io.tollgate.kafka.broker.KafkaVerifications;
-import io.tollgate.kafka.broker.StreamedSnapshot;
-import java.io.File;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
-/** Tells the heap's budget of new entries and truncations, and lets it read large snapshots. */
+/**
+ * Replaces the map in which a log keeps its entries, so that each of Kafka's look-ups finds the
+ * packed ones. It also tells the heap's budget of new entries, expiry and truncations.
+ */
 final class ProducerStateHook extends HeapHook {
     static final String MANAGER = "org.apache.kafka.storage.internals.log.ProducerStateManager";
     static final String ENTRY = "org.apache.kafka.storage.internals.log.ProducerStateEntry";
+    private static final String BATCH = "org.apache.kafka.storage.internals.log.BatchMetadata";
+    private static final String PRODUCERS = "producers";
     private static final String VERIFICATIONS = "verificationStates";
 
     @Override
@@ -23,22 +30,68 @@ final class ProducerStateHook extends HeapHook {
 
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile manager) throws Unsupported {
-        String entryType = CompatibilityCheck.descriptor(ENTRY);
         // The adapters use these by reflection.
         manager.field("topicPartition", "org.apache.kafka.common.TopicPartition");
-        manager.field("producers", "java.util.Map");
+        manager.field(PRODUCERS, "java.util.Map");
         manager.field("producerIdCount", "int");
-        KafkaClassFile entry = manager.other(ENTRY);
-        entry.staticMethod("empty", "(J)" + entryType);
+        manager.field("producerStateManagerConfig", MANAGER + "Config");
+        manager.field("ongoingTxns", "java.util.TreeMap");
+        checkEntry(manager.other(ENTRY), manager.other(BATCH));
+        List<AsmVisitorWrapper> advice = new ArrayList<>(List.of(
+                Advice.to(CreatedAdvice.class).on(isConstructor()),
+                Advice.to(AddedAdvice.class)
+                        .on(manager.method("addProducerId", "(J" + CompatibilityCheck.descriptor(ENTRY) + ")V")),
+                Advice.to(ExpireAdvice.class).on(manager.method("removeExpiredProducers", "(J)V")),
+                Advice.to(TruncateAdvice.class).on(manager.method("truncateAndReload", "(JJJ)V")),
+                Advice.to(TruncateFullyAdvice.class).on(manager.method("truncateFullyAndStartAt", "(J)V"))));
+        advice.addAll(SnapshotAdvice.on(manager));
+        return advice;
+    }
+
+    /** Packing would lose a field that the agent does not know. */
+    private static void checkEntry(KafkaClassFile entry, KafkaClassFile batch) throws Unsupported {
+        entry.staticMethod("empty", "(J)" + CompatibilityCheck.descriptor(ENTRY));
         entry.method("addBatch", "(SIJIJ)V");
         entry.method("update", "(SIJ)V");
         entry.method("setCurrentTxnFirstOffset", "(J)V");
-        return List.of(
-                Advice.to(AddedAdvice.class).on(manager.method("addProducerId", "(J" + entryType + ")V")),
-                Advice.to(TruncateAdvice.class).on(manager.method("truncateAndReload", "(JJJ)V")),
-                Advice.to(TruncateFullyAdvice.class).on(manager.method("truncateFullyAndStartAt", "(J)V")),
-                Advice.to(SnapshotAdvice.class)
-                        .on(manager.staticMethod("readSnapshot", "(Ljava/io/File;)Ljava/util/List;")));
+        entry.onlyFields(
+                "producerId",
+                "batchMetadata",
+                "producerEpoch",
+                "coordinatorEpoch",
+                "lastTimestamp",
+                "currentTxnFirstOffset");
+        batch.onlyFields("lastSeq", "lastOffset", "offsetDelta", "timestamp");
+        batch.field("lastSeq", "int");
+        batch.field("lastOffset", "long");
+        batch.field("offsetDelta", "int");
+        batch.field("timestamp", "long");
+    }
+
+    private static final class CreatedAdvice {
+        @Advice.OnMethodExit(suppress = Throwable.class)
+        static void exit(
+                @Advice.This Object manager,
+                @Advice.FieldValue(value = PRODUCERS, readOnly = false) Map<?, ?> producers) {
+            if (producers.isEmpty()) {
+                producers = HeapCallbacks.created(manager);
+            }
+        }
+    }
+
+    private static final class ExpireAdvice {
+        @Advice.OnMethodEnter(suppress = Throwable.class)
+        static void enter(
+                @Advice.This Object manager,
+                @Advice.FieldValue(PRODUCERS) Object producers,
+                @Advice.Argument(0) long nowMs) {
+            HeapCallbacks.willExpire(manager, producers, nowMs);
+        }
+
+        @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
+        static void exit(@Advice.This Object manager, @Advice.FieldValue(PRODUCERS) Object producers) {
+            HeapCallbacks.hasExpired(manager, producers);
+        }
     }
 
     private static final class AddedAdvice {
@@ -62,25 +115,10 @@ final class ProducerStateHook extends HeapHook {
         }
     }
 
-    /** Skips Kafka's code if the agent reads the snapshot. */
-    private static final class SnapshotAdvice {
-        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class, suppress = Throwable.class)
-        static List<?> enter(@Advice.Argument(0) File file) {
-            return HeapCallbacks.readSnapshot(file);
-        }
-
-        @Advice.OnMethodExit
-        static void exit(@Advice.Enter List<?> streamed, @Advice.Return(readOnly = false) List<?> entries) {
-            if (streamed != null) {
-                entries = streamed;
-            }
-        }
-    }
-
     @Override
     public List<Class<?>> adapters(KafkaClassFile manager) throws Unsupported {
         List<Class<?>> adapters =
-                new ArrayList<>(List.of(KafkaProducerState.class, StreamedSnapshot.class, KafkaHeap.class));
+                new ArrayList<>(List.of(KafkaProducerState.class, KafkaEntries.class, KafkaHeap.class));
         if (manager.hasField(VERIFICATIONS)) {
             manager.field(VERIFICATIONS, "java.util.Map");
             adapters.add(KafkaVerifications.class);

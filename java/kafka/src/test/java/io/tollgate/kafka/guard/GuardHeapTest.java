@@ -35,7 +35,7 @@ class GuardHeapTest extends ProduceRig {
             budget.added(log, id);
         }
         assertFalse(log.has(FORGOTTEN));
-        budget.opened(log, log);
+        budget.opened(log, log, () -> false);
     }
 
     /** @return the first producer ID that was refused */

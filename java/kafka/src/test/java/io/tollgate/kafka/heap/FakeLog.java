@@ -1,15 +1,28 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
-import java.util.ArrayList;
+import io.tollgate.kafka.pack.Block;
+import io.tollgate.kafka.pack.PackedEntries;
+import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.ProducerMap;
 import java.util.HashMap;
-import java.util.List;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/** A log's producer state. It is its own manager and its own lock. */
-public final class FakeLog implements ProducerState {
-    final Map<Long, Entry> entries = new HashMap<>();
+/**
+ * A log's producer state. It is its own manager and its own lock. Its entries pack badly, and all
+ * alike, so that tests can reckon in entries and need few of them.
+ */
+public final class FakeLog implements ProducerState, ProducerMap.Owner, ProducerMap.Codec<PackedEntry> {
+    /** Of a packed entry, with its share of the index, rounded up. */
+    static final int PACKED_BYTES = 39;
+
+    private static final long FAR = 1L << 60;
+
     /** By producer ID, with the time of the wall clock. */
     final Map<Long, Long> verifications = new HashMap<>();
 
@@ -17,12 +30,17 @@ public final class FakeLog implements ProducerState {
     /** 0 on a follower. */
     int replicas = 1;
 
+    boolean isCompacted;
     long endOffset;
-    LongConsumer beforeRemoval = id -> {};
-    int searches;
+    Consumer<FakeLog> beforeUnpacking = log -> {};
+    /** Gets each producer ID that was forgotten, unless it is null. */
+    LongConsumer afterRemoval;
 
     private final String topic;
-    private volatile int count;
+    private final ProducerMap<PackedEntry> entries = new ProducerMap<>(this, this);
+    private final Set<Long> open = new HashSet<>();
+    /** When the budget last asked for the map, as it does just before it removes something. */
+    private volatile PackedEntries beforeChange = PackedEntries.EMPTY;
 
     public FakeLog(String topic) {
         this.topic = topic;
@@ -30,23 +48,48 @@ public final class FakeLog implements ProducerState {
 
     /** @return whether the entry is new */
     public boolean append(long producerId, long timeMs) {
-        return put(producerId, new Entry(endOffset, timeMs, false, false));
+        return put(producerId, endOffset, timeMs, PackedEntry.NONE, PackedEntry.NONE);
     }
 
-    boolean put(long producerId, Entry entry) {
+    /** With the newer protocol, a marker leaves no offset. */
+    boolean commit(long producerId, long timeMs) {
+        open.remove(producerId);
+        return put(producerId, PackedEntry.NONE, timeMs, 0, PackedEntry.NONE);
+    }
+
+    boolean beginTransaction(long producerId) {
+        open.add(producerId);
+        return put(producerId, endOffset, 0, PackedEntry.NONE, endOffset);
+    }
+
+    boolean put(long producerId, long offset, long timeMs, int coordinatorEpoch, long transactionOffset) {
         endOffset++;
-        boolean isNew = entries.put(producerId, entry) == null;
-        count = entries.size();
+        long[] batches = {0, FAR, 0, FAR, 1, offset, 0, timeMs};
+        boolean isNew = entries.get(producerId) == null;
+        entries.put(
+                producerId,
+                new PackedEntry(producerId, (short) 0, coordinatorEpoch, timeMs, transactionOffset, batches));
         return isNew;
     }
 
     void clear() {
         entries.clear();
-        count = 0;
+        open.clear();
     }
 
     public boolean has(long producerId) {
         return entries.containsKey(producerId);
+    }
+
+    int entries() {
+        return entries.size();
+    }
+
+    TreeSet<Long> producerIds() {
+        TreeSet<Long> ids = new TreeSet<>();
+        entries.freeze().unpacked().forEach(entry -> ids.add(entry.producerId()));
+        entries.packed().blocks().forEach(block -> block.entries().forEach(entry -> ids.add(entry.producerId())));
+        return ids;
     }
 
     @Override
@@ -61,12 +104,18 @@ public final class FakeLog implements ProducerState {
 
     @Override
     public int partition() {
-        return 0;
+        return System.identityHashCode(this);
     }
 
     @Override
-    public int entries() {
-        return count;
+    public ProducerMap<?> producers() {
+        beforeChange = entries.packed();
+        return entries;
+    }
+
+    @Override
+    public int openTransactions() {
+        return open.size();
     }
 
     @Override
@@ -75,30 +124,50 @@ public final class FakeLog implements ProducerState {
     }
 
     @Override
+    public long expirationMs() {
+        return Long.MAX_VALUE;
+    }
+
+    @Override
     public long endOffset() {
         return endOffset;
     }
 
     @Override
-    public List<Long> producerIds() {
-        searches++;
-        return new ArrayList<>(entries.keySet());
-    }
-
-    @Override
-    public Entry find(Long producerId) {
-        return entries.get(producerId);
-    }
-
-    @Override
-    public void remove(Long producerId) {
-        beforeRemoval.accept(producerId);
-        entries.remove(producerId);
-        count = entries.size();
+    public void publishCount() {
+        if (afterRemoval != null) {
+            Set<Block> changed = new HashSet<>(beforeChange.blocks());
+            entries.packed().blocks().forEach(changed::remove);
+            changed.stream()
+                    .flatMap(block -> block.entries().stream())
+                    .mapToLong(PackedEntry::producerId)
+                    .filter(id -> !has(id))
+                    .forEach(afterRemoval);
+        }
     }
 
     @Override
     public void removeVerifications(long beforeMs) {
         verifications.values().removeIf(timeMs -> timeMs < beforeMs);
+    }
+
+    @Override
+    public void willUnpack() {
+        beforeUnpacking.accept(this);
+    }
+
+    @Override
+    public int mostListed() {
+        return 0;
+    }
+
+    @Override
+    public PackedEntry toPacked(PackedEntry entry) {
+        return entry;
+    }
+
+    @Override
+    public PackedEntry fromPacked(PackedEntry entry) {
+        return entry;
     }
 }

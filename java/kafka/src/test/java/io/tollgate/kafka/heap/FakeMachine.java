@@ -4,15 +4,20 @@ import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ProducerState;
 
 /**
- * A JVM and a broker around {@link FakeLog}s. Its heap has a budget of {@value #BUDGET} entries.
+ * A JVM and a broker around {@link FakeLog}s. Its heap has a budget of {@value #BUDGET} packed
+ * entries.
  */
 public final class FakeMachine implements Jvm, HeapAdapter {
     public static final int BUDGET = 10_000;
-    static final long HEAP_BYTES = 4L * BUDGET * Limits.ENTRY_BYTES;
+    static final long HEAP_BYTES = 4L * BUDGET * FakeLog.PACKED_BYTES;
 
     volatile long nowMs;
     volatile long wallAheadMs = 1_800_000_000_000L;
+    /** After each collection, and there is one each second. */
     long liveBytes;
+    /** Null, or what the collector says however the heap changes. */
+    Reading staleReading;
+    /** What they take, in packed entries. */
     public volatile long transactionalIds;
 
     public HeapBudget budget() {
@@ -31,7 +36,8 @@ public final class FakeMachine implements Jvm, HeapAdapter {
 
     @Override
     public Reading afterCollection() {
-        return new Reading(liveBytes, HEAP_BYTES);
+        long live = liveBytes + nowMs / 1_000 % 2;
+        return staleReading != null ? staleReading : new Reading(live, live, HEAP_BYTES);
     }
 
     @Override
@@ -54,9 +60,8 @@ public final class FakeMachine implements Jvm, HeapAdapter {
         return ((FakeLog) log).replicas;
     }
 
-    /** Their names have 40 bytes, so that each counts as much as an entry. */
     @Override
     public TransactionalIds transactionalIds() {
-        return new TransactionalIds(transactionalIds, 40 * transactionalIds);
+        return new TransactionalIds(0, FakeLog.PACKED_BYTES * transactionalIds);
     }
 }

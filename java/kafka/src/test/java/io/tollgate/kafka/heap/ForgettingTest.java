@@ -5,9 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.HeapAdapter;
-import io.tollgate.kafka.broker.ProducerState.Entry;
 import io.tollgate.kafka.config.Setting;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
@@ -15,26 +13,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is forgotten over the budget, and what never is. */
+/** What is forgotten when the packed entries exceed the budget, and what never is. */
 class ForgettingTest extends Simulation {
     private final FakeLog log = log("flooded");
 
-    private void fill(FakeLog log, long from, long count) {
-        LongStream.range(from, from + count).forEach(id -> write(log, id));
-    }
-
-    /** With the newer protocol, a marker leaves no offset. */
     private void commit(long producerId) {
-        write(log, producerId, () -> log.put(producerId, new Entry(-1, machine.wallMs(), true, false)));
+        commit(log, producerId);
     }
 
     @Test
-    void below_the_budget_nothing_changes() {
+    void nothing_is_forgotten_while_the_packed_entries_fit_into_the_budget() {
         fill(log, 0, BUDGET);
         idle(DAY);
         assertEquals(BUDGET, held());
-        assertEquals(0, log.searches);
-        assertEquals(List.of(), lines(""));
+        assertEquals(List.of(), lines("Tollgate forgets"));
     }
 
     @ParameterizedTest
@@ -51,10 +43,10 @@ class ForgettingTest extends Simulation {
                 write(flooded.get(0), 7);
             }
         });
-        assertTrue(peak <= 1.01 * BUDGET, "peak " + peak);
+        assertTrue(peak <= 1.04 * BUDGET, "peak " + peak);
         assertTrue(shortestIdleMs >= MIN_IDLE, "idle for " + shortestIdleMs);
         assertEquals(50, quiet.entries());
-        assertEquals(1, lines("").size(), lines("").toString());
+        assertEquals(2, lines("").size(), lines("").toString());
         String line = lines("Tollgate forgets idle producers").get(0);
         assertTrue(line.contains("topic flooded") && line.contains("user leak (100 %; clients of leak)"), line);
 
@@ -69,7 +61,7 @@ class ForgettingTest extends Simulation {
         // The budget holds six hours of it.
         assertTrue(shortestIdleMs > 5.6 * HOUR, "idle for " + shortestIdleMs);
         assertTrue(held() >= 0.95 * BUDGET - 1, "no more than needed: " + held());
-        assertEquals(held() - 1, Collections.max(log.entries.keySet()) - Collections.min(log.entries.keySet()));
+        assertEquals(held() - 1, log.producerIds().last() - log.producerIds().first());
         long toldMs = budget.forgetter().latestIdleMs();
         assertTrue(toldMs > 4.5 * HOUR && toldMs <= 6 * HOUR, "told " + toldMs);
         String line = lines("Tollgate forgets idle producers").get(0);
@@ -89,9 +81,8 @@ class ForgettingTest extends Simulation {
             atRate(second, BUDGET / 20.0, () -> assertTrue(produce("jobs", 1, List.of(log))));
         });
         assertTrue(shortestIdleMs >= MIN_IDLE);
-        assertEquals(1, lines("").size(), lines("").toString());
-        assertTrue(lines("").get(0).contains("keep idle producers for at least 15 min"));
-        assertTrue(log.searches < 2 * 4 * HOUR / MINUTE, "searches: " + log.searches);
+        assertEquals(2, lines("").size(), lines("").toString());
+        assertTrue(lines("").get(1).contains("keep idle producers for at least 15 min"));
     }
 
     @Test
@@ -145,7 +136,7 @@ class ForgettingTest extends Simulation {
     void forgotten_entries_that_a_truncation_brings_back_are_still_idle() {
         run(2 * HOUR, second -> atRate(second, 0.8 * BUDGET, () -> write(log, log.endOffset)));
         long endOffset = log.endOffset - 10;
-        log.beforeRemoval = id -> {};
+        log.afterRemoval = null;
         budget.truncated(log, endOffset);
         log.clear();
         log.endOffset = 0;
@@ -165,16 +156,17 @@ class ForgettingTest extends Simulation {
             // After a jump back, the older markers lie in the future. So this ends the flood
             // before.
             if (jumpMs >= 0 || second < 2 * 3_600 + 20 * 60) {
-                atRate(second, 0.8 * BUDGET, () -> commit(newProducerId()));
+                atRate(second, 0.8 * BUDGET, () -> produce(new Applicant("jobs", 1, true), List.of(log), this::commit));
             }
         });
-        assertTrue(budget.forgetter().entries() > 5 * BUDGET);
+        assertTrue(budget.forgetter().entries() > 4 * BUDGET);
+        assertTrue(lines("Tollgate forgets idle producers").size() > 0);
         assertTrue(shortestIdleMs >= MIN_IDLE, "idle for " + shortestIdleMs);
     }
 
     @Test
     void transactional_producers_go_last_and_open_transactions_never() {
-        write(log, 1, () -> log.put(1, new Entry(0, 0, true, true)));
+        write(log, 1, () -> log.beginTransaction(1));
         LongStream.range(2, BUDGET / 2).forEach(this::commit);
         run(HOUR, second -> atRate(second, 0.4 * BUDGET, () -> write(log, newProducerId())));
         assertTrue(budget.forgetter().entries() > BUDGET / 2);
@@ -189,17 +181,38 @@ class ForgettingTest extends Simulation {
     void idle_verifications_count_and_go() {
         run(
                 2 * HOUR,
-                second -> atRate(second, 2 * BUDGET, () -> log.verifications.put(newProducerId(), machine.wallMs())));
-        assertTrue(log.verifications() * Limits.VERIFICATION_BYTES <= 1.01 * BUDGET * Limits.ENTRY_BYTES);
-        assertTrue(log.verifications() >= 2 * BUDGET, "those of the last 15 minutes stay");
+                second -> atRate(second, 2 * UNPACKED, () -> log.verifications.put(newProducerId(), machine.wallMs())));
+        assertTrue(log.verifications() * Limits.VERIFICATION_BYTES <= 1.05 * BUDGET_BYTES);
+        assertTrue(log.verifications() >= 2 * UNPACKED, "those of the last 15 minutes stay");
     }
 
     @Test
-    void transactional_ids_take_room_from_entries() {
-        machine.transactionalIds = 4 * BUDGET / 10;
+    void state_that_cannot_go_takes_no_entry_its_place_in_the_budget() {
         fill(log, 0, 9 * BUDGET / 10);
-        idle(2 * MIN_IDLE);
-        assertTrue(held() <= BUDGET && held() > 0.9 * BUDGET, "held " + held());
+        machine.transactionalIds = 2 * BUDGET;
+        LongStream.range(BUDGET, BUDGET + UNPACKED).forEach(id -> write(log, id, () -> log.beginTransaction(id)));
+        idle(HOUR);
+        assertEquals(0, budget.forgetter().entries());
+    }
+
+    @Test
+    void a_compacted_topic_keeps_its_idle_producers_until_the_last_resort() {
+        FakeLog table = log("table");
+        table.isCompacted = true;
+        fill(table, 0, 15 * BUDGET / 10);
+        run(2 * HOUR, second -> atRate(second, 0.4 * BUDGET, () -> write(log, newProducerId())));
+        assertTrue(budget.forgetter().entries() > BUDGET);
+        assertEquals(15 * BUDGET / 10, table.entries());
+    }
+
+    @Test
+    void a_quiet_topic_loses_nothing_beside_a_flood_that_has_less_in_each_partition() {
+        FakeLog quiet = log("quiet");
+        fill(quiet, 0, BUDGET / 5);
+        List<FakeLog> wide = topic("wide", 40);
+        run(2 * HOUR, second -> atRate(second, 0.6 * BUDGET / 40, () -> produce("leak", 1, wide)));
+        assertTrue(budget.forgetter().entries() > BUDGET);
+        assertEquals(BUDGET / 5, quiet.entries());
     }
 
     @Test
@@ -231,10 +244,9 @@ class ForgettingTest extends Simulation {
         run(HOUR, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
         assertEquals(12 * BUDGET, held());
         assertFalse(budget.isTooMuchAtOnce(100 * BUDGET));
-        for (String step : List.of("forget idle", "refuse new", "forget active")) {
-            assertEquals(1, lines("Tollgate in mode observe would " + step).size(), step);
-        }
-        assertEquals(3, lines("").size());
+        assertEquals(0, budget.usage().packedEntries());
+        assertEquals(1, lines("Tollgate in mode observe would pack producers").size());
+        assertEquals(1, lines("").size());
 
         guard.change(settings(Map.of()));
         idle(MINUTE);

@@ -3,7 +3,7 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.broker.ProducerState.Entry;
+import io.tollgate.kafka.pack.PackedEntry;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -22,16 +22,19 @@ class LastResortTest extends Simulation {
     private final List<FakeLog> loaded = new CopyOnWriteArrayList<>();
 
     @Test
-    void a_follower_keeps_its_youngest_entries_and_its_quiet_topics() {
+    void a_follower_keeps_its_youngest_entries_and_the_active_ones_of_quiet_topics() {
         FakeLog quiet = log("quiet");
-        write(quiet, 1);
         List<FakeLog> followed = topic("followed", 4);
-        run(
-                HOUR,
-                second -> atRate(second, 10 * BUDGET, () -> {
-                    long producerId = newProducerId();
-                    write(followed.get((int) producerId % 4), producerId);
-                }));
+        run(HOUR, second -> {
+            if (second % 840 == 0) {
+                assertTrue(second == 0 || quiet.has(1), "a producer that pauses for 14 minutes");
+                write(quiet, 1);
+            }
+            atRate(second, 10 * BUDGET, () -> {
+                long producerId = newProducerId();
+                write(followed.get((int) producerId % 4), producerId);
+            });
+        });
         assertTrue(peak < 2.55 * BUDGET, "peak " + peak);
         // 2.25 budgets of this flood are 202 seconds.
         assertTrue(shortestIdleMs >= 200 * SECOND, "idle for " + shortestIdleMs);
@@ -62,19 +65,33 @@ class LastResortTest extends Simulation {
             write(log, 1);
             atRate(second, 10 * BUDGET, () -> {
                 long id = newProducerId();
-                write(log, id, () -> log.put(id, new Entry(-1, machine.wallMs(), true, false)));
+                commit(log, id);
             });
         });
         assertTrue(budget.forgetter().early() > 0);
     }
 
     @Test
-    void a_full_heap_lowers_the_last_resort_once_for_each_collection() {
+    void a_full_heap_makes_the_budget_forget_nothing() {
         FakeLog log = log("followed");
-        LongStream.range(0, 19 * BUDGET / 10).forEach(id -> write(log, id));
+        fill(log, 0, 24 * BUDGET / 10);
         machine.liveBytes = FakeMachine.HEAP_BYTES * 97 / 100;
-        idle(5 * MINUTE);
-        assertTrue(held() > 1.4 * BUDGET && held() <= 1.7 * BUDGET, "held " + held());
+        idle(10 * MINUTE);
+        assertEquals(24 * BUDGET / 10, held());
+    }
+
+    @Test
+    void all_idle_entries_go_before_an_active_one() {
+        for (FakeLog quiet : topic("wide", 50)) {
+            quiet.isCompacted = true;
+            fill(quiet, 0, BUDGET / 60);
+        }
+        idle(HOUR);
+        FakeLog busy = log("busy");
+        run(10 * MINUTE, second -> atRate(second, 3.3 * BUDGET, () -> write(busy, newProducerId())));
+        assertEquals(22 * BUDGET / 10, busy.entries(), 1);
+        assertTrue(budget.forgetter().entries() > 0);
+        assertEquals(0, budget.forgetter().early());
     }
 
     /** A snapshot has its entries in the order of a hash map. */
@@ -84,7 +101,11 @@ class LastResortTest extends Simulation {
         List<Long> offsets = new ArrayList<>(LongStream.range(0, size).boxed().toList());
         Collections.shuffle(offsets, new Random(size));
         for (long offset : offsets) {
-            log.put(offset, new Entry(offset, 0, offset == 0, offset == 0));
+            if (offset == 0) {
+                log.beginTransaction(offset);
+            } else {
+                log.put(offset, offset, 0, PackedEntry.NONE, PackedEntry.NONE);
+            }
             budget.added(log, offset);
             if (offset % 100 == 0) {
                 long entries = loaded.stream().mapToLong(FakeLog::entries).sum();
@@ -96,7 +117,7 @@ class LastResortTest extends Simulation {
     }
 
     private FakeLog open(FakeLog log) {
-        budget.opened(log, log);
+        budget.opened(log, log, () -> false);
         return log;
     }
 

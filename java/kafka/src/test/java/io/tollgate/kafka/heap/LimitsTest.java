@@ -25,8 +25,8 @@ class LimitsTest {
     }
 
     @Test
-    void a_heap_of_six_gigabytes_bears_fourteen_million_entries_an_hour() {
-        assertTrue(4 * limits(6_144, "true").bearable(0) / Limits.ENTRY_BYTES >= 14_000_000);
+    void a_heap_of_six_gigabytes_holds_a_hundred_million_packed_entries() {
+        assertTrue(limits(6_144, "true").budget() / 16 >= 100_000_000);
     }
 
     @Test
@@ -45,15 +45,12 @@ class LimitsTest {
     }
 
     @Test
-    void the_steps_keep_their_order_for_any_heap_and_any_collection() {
+    void the_steps_keep_their_order_for_any_heap() {
         Random random = new Random(36);
         for (int i = 0; i < 100_000; i++) {
             long heap = random.nextLong(32 * MB, 1L << 40);
             Limits usual = Limits.of(heap, random.nextDouble(0.001, 0.9), random.nextLong(heap));
             assertTrue(usual.budget() <= usual.danger() && usual.danger() < usual.lastResort(), usual.toString());
-            Limits lower = usual.after(new Jvm.Reading(random.nextLong(heap), heap), random.nextLong(heap));
-            assertTrue(usual.budget() <= lower.danger() && lower.danger() <= lower.lastResort(), lower.toString());
-            assertTrue(lower.danger() <= usual.danger() && lower.lastResort() <= usual.lastResort());
         }
     }
 }

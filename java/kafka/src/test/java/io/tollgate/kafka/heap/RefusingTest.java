@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who is refused when the heap is in danger, and who never is. */
 class RefusingTest extends Simulation {
+    /** An ID with this name takes about as much as eleven packed entries. */
     private static final String NAME = "n".repeat(40);
 
     private final List<FakeLog> flooded = topic("flooded", 4);
@@ -42,7 +44,7 @@ class RefusingTest extends Simulation {
         });
         assertNoLastResort();
         assertTrue(passed[0] > BUDGET * (DAY / MIN_IDLE), "it gets what the heap bears: " + passed[0]);
-        assertEquals(2, lines("").size(), lines("").toString());
+        assertEquals(3, lines("").size(), lines("").toString());
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user shared (100 %"));
 
         idle(MINUTE);
@@ -160,32 +162,89 @@ class RefusingTest extends Simulation {
         assertTrue(peak < 1.1 * BUDGET, "peak " + peak);
     }
 
+    @Test
+    void an_old_reading_of_a_full_heap_refuses_nobody() {
+        long full = FakeMachine.HEAP_BYTES * 95 / 100;
+        machine.staleReading = new Jvm.Reading(full, full, FakeMachine.HEAP_BYTES);
+        run(10 * MINUTE, second -> atRate(second, 2.8 * BUDGET, () -> assertTrue(produce("busy", 1, one))));
+    }
+
+    @Test
+    void a_transactional_producer_is_refused_only_after_all_idle_entries_have_gone() {
+        FakeLog table = log("table");
+        table.isCompacted = true;
+        fill(table, 0, BUDGET / 2);
+        idle(HOUR);
+        long[] refused = {0};
+        run(
+                HOUR,
+                second -> atRate(second, 4 * BUDGET, () -> {
+                    if (!produce(new Applicant("flink", 1, true), one, this::commit)) {
+                        assertEquals(0, table.entries());
+                        refused[0]++;
+                    }
+                }));
+        assertTrue(refused[0] > 0);
+        assertNoLastResort();
+    }
+
+    @Test
+    void a_flood_without_transactions_is_refused_before_a_compacted_topic_loses_an_entry() {
+        FakeLog table = log("table");
+        table.isCompacted = true;
+        fill(table, 0, BUDGET / 2);
+        idle(HOUR);
+        run(HOUR, second -> atRate(second, 4 * BUDGET, () -> produce("leak", 1, one)));
+        assertEquals(BUDGET / 2, table.entries());
+        assertNoLastResort();
+    }
+
+    @Test
+    void open_transactions_that_pile_up_are_refused_and_cost_no_entry() {
+        guard.change(settings(Map.of("transaction.max.timeout.ms", Long.toString(4 * HOUR))));
+        FakeLog quiet = log("quiet");
+        fill(quiet, 0, BUDGET / 2);
+        run(3 * HOUR, second -> {
+            atRate(second, UNPACKED / 4.0, () -> produce(new Applicant("leak", 1, true), flooded, this::begin));
+            neighbourStartsAProducer(second, "neighbour");
+        });
+        assertTrue(produce(new Applicant("neighbour", 1, true), one, this::begin));
+        assertEquals(0, budget.forgetter().entries());
+        assertTrue(peakBytes < 2.5 * BUDGET_BYTES, "peak " + peakBytes);
+        assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak"));
+    }
+
+    private void begin(FakeLog log, long producerId) {
+        write(log, producerId, () -> log.beginTransaction(producerId));
+    }
+
     private boolean newTransactionalId(String user) {
-        if (guard.waitMsForTransactionalId(user, 1, NAME, machine.nowMs) > 0) {
+        if (guard.waitMsForTransactionalId(new Applicant(user, 1, true), NAME, machine.nowMs) > 0) {
             return false;
         }
-        guard.admitTransactionalId(user, 1, NAME, machine.nowMs);
-        machine.transactionalIds++;
+        guard.admitTransactionalId(new Applicant(user, 1, true), NAME, machine.nowMs);
+        machine.transactionalIds += 11;
         return true;
     }
 
     @Test
     void even_a_slow_flood_of_transactional_ids_is_refused_because_none_can_go() {
         run(6 * DAY, second -> {
-            atRate(second, BUDGET / 50.0, () -> newTransactionalId("leak"));
-            if (second % (6 * 3_600) == 0) {
+            atRate(second, BUDGET / 550.0, () -> newTransactionalId("leak"));
+            if (second % (24 * 3_600) == 0) {
                 assertTrue(newTransactionalId("neighbour"));
             }
             neighbourStartsAProducer(second, "neighbour");
         });
-        assertNoLastResort();
+        assertEquals(0, budget.forgetter().entries());
+        assertTrue(peak >= 1.5 * BUDGET && peak < 1.9 * BUDGET, "peak " + peak);
         String line = lines("Tollgate refuses new producers").get(0);
         assertTrue(line.contains("transactional IDs") && line.contains("user leak"), line);
     }
 
     @Test
     void a_name_counts_with_the_bytes_that_java_takes_for_it() {
-        guard.admitTransactionalId("leak", 1, "n".repeat(9_999) + "\u20ac", machine.nowMs);
+        guard.admitTransactionalId(new Applicant("leak", 1, true), "n".repeat(9_999) + "\u20ac", machine.nowMs);
         assertTrue(budget.usage().all() > 20_000);
     }
 
@@ -194,7 +253,7 @@ class RefusingTest extends Simulation {
         machine.transactionalIds = BUDGET;
         run(HOUR, second -> {
             atRate(second, 3 * BUDGET, () -> produce("leak", 1, one));
-            atRate(second, BUDGET / 20.0, () -> assertTrue(newTransactionalId("flink")));
+            atRate(second, BUDGET / 220.0, () -> assertTrue(newTransactionalId("flink")));
         });
         assertEquals(1, lines("Tollgate refuses new producers").size());
     }

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 
@@ -20,6 +22,10 @@ import org.junit.jupiter.api.AfterEach;
  */
 abstract class Simulation {
     static final int BUDGET = FakeMachine.BUDGET;
+    static final long BUDGET_BYTES = FakeMachine.HEAP_BYTES / 4;
+    /** So many unpacked entries fill the budget. */
+    static final int UNPACKED = (int) (BUDGET_BYTES / Limits.ENTRY_BYTES);
+
     static final long SECOND = 1_000;
     static final long MINUTE = 60 * SECOND;
     static final long HOUR = 60 * MINUTE;
@@ -37,6 +43,8 @@ abstract class Simulation {
     long shortestIdleMs = Long.MAX_VALUE;
     /** The most entries and transactional IDs that there were after any second. */
     long peak;
+    /** The most that the budget counted after any second. */
+    long peakBytes;
 
     private final Lines lines = new Lines();
     private final Map<FakeLog, Map<Long, Long>> usedMs = new HashMap<>();
@@ -66,10 +74,19 @@ abstract class Simulation {
         FakeLog log = new FakeLog(topic);
         Map<Long, Long> used = new HashMap<>();
         usedMs.put(log, used);
-        log.beforeRemoval = id -> shortestIdleMs = Math.min(shortestIdleMs, machine.nowMs - used.remove(id));
+        log.afterRemoval = id -> shortestIdleMs = Math.min(shortestIdleMs, machine.nowMs - used.remove(id));
+        log.beforeUnpacking = budget::willUnpack;
         logs.add(log);
-        budget.opened(log, log);
+        budget.opened(log, log, () -> log.isCompacted);
         return log;
+    }
+
+    void fill(FakeLog log, long from, long count) {
+        LongStream.range(from, from + count).forEach(id -> write(log, id));
+    }
+
+    void commit(FakeLog log, long producerId) {
+        write(log, producerId, () -> log.commit(producerId, machine.wallMs()));
     }
 
     List<FakeLog> topic(String name, int partitions) {
@@ -96,12 +113,16 @@ abstract class Simulation {
 
     /** A new producer writes to each of the partitions. Returns whether it passed. */
     boolean produce(String user, long address, List<FakeLog> partitions) {
-        if (guard.waitMs(user, address, partitions.size(), machine.nowMs) > 0) {
+        return produce(new Applicant(user, address, false), partitions, this::write);
+    }
+
+    boolean produce(Applicant who, List<FakeLog> partitions, ObjLongConsumer<FakeLog> write) {
+        if (guard.waitMs(who, partitions.size(), machine.nowMs) > 0) {
             return false;
         }
         long producerId = newProducerId();
-        guard.admit(user, address, producerId, partitions.size(), machine.nowMs);
-        partitions.forEach(log -> write(log, producerId));
+        guard.admit(who, producerId, partitions.size(), machine.nowMs);
+        partitions.forEach(log -> write.accept(log, producerId));
         return true;
     }
 
@@ -115,6 +136,7 @@ abstract class Simulation {
             if (machine.nowMs >= dueMs || held() - before > BUDGET / 32) {
                 dueMs = machine.nowMs + budget.tick();
             }
+            peakBytes = Math.max(peakBytes, budget.usage().all());
             machine.nowMs += SECOND;
         }
     }

@@ -17,7 +17,7 @@ class TrackedLogTest {
     private static final long MIN_IDLE_MS = 1_000;
 
     private final FakeLog log = new FakeLog("t");
-    private final TrackedLog tracked = new TrackedLog(log, log);
+    private final TrackedLog tracked = TrackedLog.open(log, new Usage(), log, () -> false);
     private boolean hasBegun;
 
     @BeforeEach
@@ -25,6 +25,7 @@ class TrackedLogTest {
         LongStream.range(0, ENTRIES).forEach(id -> log.append(id, 0));
         tracked.observe(0, 1, 0, MIN_IDLE_MS);
         tracked.observe(MIN_IDLE_MS, 1, 0, MIN_IDLE_MS);
+        tracked.pack(0);
     }
 
     /** Runs once, after the first entries have gone. */
@@ -52,6 +53,7 @@ class TrackedLogTest {
             log.endOffset = 0;
             tracked.truncated(0);
             LongStream.range(0, ENTRIES).forEach(id -> log.append(id, 0));
+            log.producers().pack(ENTRIES);
         });
         assertEquals(ENTRIES, log.entries());
     }

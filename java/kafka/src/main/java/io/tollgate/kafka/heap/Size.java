@@ -1,0 +1,37 @@
+package io.tollgate.kafka.heap;
+
+import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.pack.PackedEntries;
+
+/**
+ * What a log holds.
+ *
+ * @param unpackedEntries without open transactions
+ */
+record Size(long unpackedEntries, long packedEntries, long packedBytes, long openTransactions, long verifications) {
+    static final Size NOTHING = new Size(0, 0, 0, 0, 0);
+
+    static Size of(ProducerState state) {
+        int open = state.openTransactions();
+        int unpacked = Math.max(0, state.producers().unpackedCount() - open);
+        PackedEntries packed = state.producers().packed();
+        return new Size(unpacked, packed.count(), packed.heapBytes(), open, state.verifications());
+    }
+
+    long entries() {
+        return unpackedEntries + packedEntries + openTransactions;
+    }
+
+    long unpackedBytes() {
+        return unpackedEntries * Limits.ENTRY_BYTES;
+    }
+
+    /** Open transactions and verifications, which cannot be packed. */
+    long transactionBytes() {
+        return openTransactions * Limits.ENTRY_BYTES + verifications * Limits.VERIFICATION_BYTES;
+    }
+
+    long all() {
+        return unpackedBytes() + packedBytes + transactionBytes();
+    }
+}

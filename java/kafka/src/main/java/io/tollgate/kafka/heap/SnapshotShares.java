@@ -1,0 +1,97 @@
+package io.tollgate.kafka.heap;
+
+import io.tollgate.kafka.broker.ProducerState;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Keeps the latest snapshots of all logs within what a broker without the agent can load. Each log
+ * writes its snapshot at a time of its own, so this class keeps an account of what each one holds.
+ *
+ * <p>Bounded: one account for each partition. The limits stay when the budget is switched off,
+ * because Kafka writes its last snapshots after that.
+ */
+final class SnapshotShares {
+    /** A split snapshot takes at most this part of what is free, so that some is left for others. */
+    private static final int FREE_DIVISOR = 4;
+    /** The same while logs are loading. Nobody knows yet how many will follow. */
+    private static final int FREE_DIVISOR_AT_LOAD = 64;
+
+    private record Partition(String topic, int number) {
+        static Partition of(ProducerState state) {
+            return new Partition(state.topic(), state.partition());
+        }
+    }
+
+    // Guarded by this:
+    private final Map<Partition, Long> held = new HashMap<>();
+    private long heldByAll;
+    private long capacity = Long.MAX_VALUE;
+    private long toShare = Long.MAX_VALUE;
+
+    /** The logs with most entries each get so many. */
+    private volatile long level = Long.MAX_VALUE;
+
+    /**
+     * The budget counts more for an entry than Kafka needs for one that it has loaded. The
+     * difference is what Kafka takes while it reads the file.
+     */
+    synchronized void configure(Limits limits) {
+        capacity = limits.danger() / Limits.ENTRY_BYTES;
+        toShare = limits.budget() / Limits.ENTRY_BYTES;
+        level = Math.min(level, toShare);
+    }
+
+    void update(Collection<TrackedLog> logs) {
+        long[] entries = logs.stream().mapToLong(log -> log.size().entries()).toArray();
+        long room = toShare();
+        level = Math.min(room, WaterLevel.of(entries, room));
+    }
+
+    private synchronized long toShare() {
+        return toShare;
+    }
+
+    /** Closes the accounts of partitions that have left this broker. */
+    void sweep(Collection<TrackedLog> logs) {
+        Set<Partition> present =
+                logs.stream().map(log -> Partition.of(log.state())).collect(Collectors.toSet());
+        synchronized (this) {
+            held.keySet().retainAll(present);
+            heldByAll = held.values().stream().mapToLong(Long::longValue).sum();
+        }
+    }
+
+    long level() {
+        return level;
+    }
+
+    /** @return how many entries the log's next snapshot may have */
+    synchronized long grant(ProducerState state, boolean isLoading) {
+        Size size = Size.of(state);
+        long before = held.getOrDefault(Partition.of(state), 0L);
+        long free = Math.max(0, capacity - (heldByAll - before));
+        long granted = size.entries();
+        if (size.packedEntries() > 0 || granted > free) {
+            long most = Math.min(level, free / FREE_DIVISOR);
+            most = isLoading ? Math.min(most, Math.max(before, free / FREE_DIVISOR_AT_LOAD)) : most;
+            granted = Math.min(granted, Math.max(most, size.openTransactions()));
+        }
+        set(state, granted);
+        return granted;
+    }
+
+    /** Kafka would load so many entries from the log's latest snapshot. */
+    synchronized void set(ProducerState state, long entries) {
+        Long before = held.put(Partition.of(state), entries);
+        heldByAll += entries - (before == null ? 0 : before);
+    }
+
+    /** Kafka skips what has expired, so the snapshot now counts for no more than the log has. */
+    synchronized void expired(ProducerState state, long entriesLeft) {
+        set(state, Math.min(entriesLeft, held.getOrDefault(Partition.of(state), 0L)));
+    }
+}

@@ -1,0 +1,96 @@
+package io.tollgate.kafka.hooks;
+
+import java.io.File;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import net.bytebuddy.asm.Advice;
+import net.bytebuddy.asm.AsmVisitorWrapper;
+import net.bytebuddy.description.method.MethodDescription;
+import net.bytebuddy.matcher.ElementMatcher;
+import net.bytebuddy.matcher.ElementMatchers;
+
+/**
+ * The part of {@link ProducerStateHook} that writes, reads and deletes snapshots. An error of the
+ * disk has to reach Kafka, so the advice that writes and reads suppresses nothing.
+ */
+final class SnapshotAdvice {
+    private static final String DIRECTORY = "logDir";
+
+    private SnapshotAdvice() {}
+
+    static List<AsmVisitorWrapper> on(KafkaClassFile manager) throws Hook.Unsupported {
+        manager.field(DIRECTORY, "java.io.File");
+        return List.of(
+                Advice.to(WriteAdvice.class).on(writer(manager)),
+                Advice.to(LoadAdvice.class).on(manager.method("loadFromSnapshot", "(JJ)V")),
+                Advice.to(ReadAdvice.class)
+                        .on(manager.staticMethod("readSnapshot", "(Ljava/io/File;)Ljava/util/List;")),
+                Advice.to(DeleteAdvice.class)
+                        .on(manager.method("removeAndDeleteSnapshot", "(J)V")
+                                .or(manager.method("removeAndMarkSnapshotForDeletion", "(J)Ljava/util/Optional;"))),
+                Advice.to(StrayAdvice.class).on(manager.method("removeStraySnapshots", "(Ljava/util/Collection;)V")));
+    }
+
+    /** Older versions always sync the file, and have no third parameter for that. */
+    private static ElementMatcher<MethodDescription> writer(KafkaClassFile manager) throws Hook.Unsupported {
+        ElementMatcher<MethodDescription> withSync =
+                ElementMatchers.named("writeSnapshot").and(ElementMatchers.takesArguments(3));
+        String sync = manager.methods(withSync).isEmpty() ? "" : "Z";
+        return manager.staticMethod("writeSnapshot", "(Ljava/io/File;Ljava/util/Map;" + sync + ")V");
+    }
+
+    /** Skips Kafka's code if the agent writes the snapshot. */
+    private static final class WriteAdvice {
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+        static boolean enter(
+                @Advice.AllArguments Object[] arguments,
+                @Advice.Argument(value = 1, readOnly = false) Map<?, ?> entries)
+                throws IOException {
+            boolean sync = arguments.length < 3 || (Boolean) arguments[2];
+            entries = SnapshotCallbacks.write((File) arguments[0], entries, sync);
+            return entries == null;
+        }
+    }
+
+    private static final class LoadAdvice {
+        @Advice.OnMethodEnter(suppress = Throwable.class)
+        static void enter(@Advice.This Object manager, @Advice.Argument(1) long nowMs) {
+            SnapshotCallbacks.willLoad(manager, nowMs);
+        }
+
+        @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
+        static void exit(@Advice.This Object manager) {
+            SnapshotCallbacks.hasLoaded(manager);
+        }
+    }
+
+    /** Skips Kafka's code if the agent reads the snapshot. */
+    private static final class ReadAdvice {
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
+        static List<?> enter(@Advice.Argument(0) File file) throws IOException {
+            return SnapshotCallbacks.read(file);
+        }
+
+        @Advice.OnMethodExit
+        static void exit(@Advice.Enter List<?> unpacked, @Advice.Return(readOnly = false) List<?> entries) {
+            if (unpacked != null) {
+                entries = unpacked;
+            }
+        }
+    }
+
+    private static final class DeleteAdvice {
+        @Advice.OnMethodExit(suppress = Throwable.class)
+        static void exit(@Advice.FieldValue(DIRECTORY) File directory, @Advice.Argument(0) long offset) {
+            SnapshotCallbacks.deleted(directory, offset);
+        }
+    }
+
+    private static final class StrayAdvice {
+        @Advice.OnMethodExit(suppress = Throwable.class)
+        static void exit(@Advice.FieldValue(DIRECTORY) File directory) {
+            SnapshotCallbacks.deletedStrays(directory);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package io.tollgate.kafka.heap;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** What is packed, and what stays as Kafka has it. */
+class PackingTest extends Simulation {
+    private final FakeLog log = log("flooded");
+
+    @Test
+    void below_the_budget_nothing_changes() {
+        fill(log, 0, UNPACKED);
+        idle(DAY);
+        assertEquals(UNPACKED, log.producers().unpackedCount());
+        assertEquals(List.of(), lines(""));
+    }
+
+    @Test
+    void a_flood_is_packed_at_once_and_the_first_line_names_its_topic_and_its_client() {
+        FakeLog quiet = log("quiet");
+        fill(quiet, 0, 50);
+        run(MINUTE, second -> atRate(second, 12 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
+        assertEquals(50 + 8 * BUDGET / 10, held(), 1);
+        assertEquals(50, quiet.producers().unpackedCount());
+        assertTrue(peakBytes < 1.15 * BUDGET_BYTES, "peak " + peakBytes);
+        assertEquals(0, budget.steps().highest());
+        assertEquals(1, lines("").size(), lines("").toString());
+        String line = lines("Tollgate packs").get(0);
+        assertTrue(line.contains("topic flooded") && line.contains("user leak (100 %; clients of leak)"), line);
+
+        idle(MIN_IDLE + MINUTE);
+        assertEquals(1, lines("Tollgate no longer packs").size());
+    }
+
+    @Test
+    void a_writer_that_is_faster_than_the_budgets_thread_packs_by_itself() {
+        for (long id = 0; id < BUDGET; id++) {
+            write(log, id);
+            assertTrue(budget.usage().all() < 1.2 * BUDGET_BYTES);
+        }
+        assertEquals(BUDGET, held());
+    }
+
+    @Test
+    void producers_that_keep_writing_stay_unpacked_up_to_two_budgets() {
+        long active = 18 * UNPACKED / 10;
+        run(10 * MINUTE, second -> writeEachMinute(second, active));
+        long before = budget.packer().unpackings();
+        run(HOUR, second -> writeEachMinute(second, active));
+        long unpackings = budget.packer().unpackings() - before;
+        assertTrue(unpackings < 60 * active / 50, unpackings + " of " + 60 * active + " writes unpacked an entry");
+        assertTrue(peakBytes <= 2 * BUDGET_BYTES, "peak " + peakBytes);
+
+        idle(2 * DAY);
+        assertTrue(budget.usage().all() <= BUDGET_BYTES, "they are packed when they stop");
+    }
+
+    private void writeEachMinute(long second, long producers) {
+        for (long id = second % 60; id < producers; id += 60) {
+            write(log, id);
+        }
+    }
+
+    @Test
+    void look_ups_of_all_packed_entries_do_not_fill_the_heap() {
+        fill(log, 0, BUDGET);
+        LongStream.range(0, BUDGET).forEach(id -> {
+            assertTrue(log.producers().get(id) != null);
+            assertTrue(budget.usage().all() < 2.2 * BUDGET_BYTES);
+        });
+    }
+
+    @Test
+    void open_transactions_stay_unpacked_and_do_not_keep_others_from_being_packed() {
+        LongStream.range(0, UNPACKED / 2).forEach(id -> write(log, id, () -> log.beginTransaction(id)));
+        fill(log, UNPACKED, BUDGET / 3);
+        idle(MINUTE);
+        assertTrue(budget.usage().all() <= BUDGET_BYTES);
+        assertTrue(LongStream.range(0, UNPACKED / 2).noneMatch(log.producers().packed()::contains));
+    }
+
+    @Test
+    void a_heap_that_stays_nearly_full_has_nearly_all_packed() {
+        fill(log, 0, UNPACKED);
+        machine.liveBytes = FakeMachine.HEAP_BYTES * 9 / 10;
+        idle(MINUTE);
+        assertTrue(log.producers().unpackedCount() <= UNPACKED / 16);
+        assertEquals(UNPACKED, held());
+    }
+}
