@@ -1,0 +1,32 @@
+package io.tollgate.kafka.heap;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tollgate.kafka.config.Settings;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvFileSource;
+
+/** The agent has the thresholds in tests/vectors/heap.csv. A test of the tool reads that file, too. */
+class LimitsVectorsTest {
+    @ParameterizedTest
+    @CsvFileSource(files = "../../tests/vectors/heap.csv", numLinesToSkip = 1)
+    void the_thresholds_are_those_of_the_tool(
+            long heapBytes,
+            String share,
+            String cleanerBytes,
+            long budgetBytes,
+            long refusalBytes,
+            long lastResortBytes,
+            long packingEntries,
+            long snapshotEntries) {
+        Settings settings = Simulation.settings(Map.ofEntries(
+                Map.entry("producer.id.quota.heap.share", share),
+                Map.entry("log.cleaner.enable", "true"),
+                Map.entry("log.cleaner.dedupe.buffer.size", cleanerBytes)));
+        Policy policy = Policy.of(settings, heapBytes, Jvm.real().workingBytes());
+        assertEquals(new Limits(budgetBytes, refusalBytes, lastResortBytes), policy.limits());
+        assertEquals(packingEntries, policy.limits().budget() / Limits.ENTRY_BYTES);
+        assertEquals(snapshotEntries, policy.ofSnapshots().danger() / Limits.ENTRY_BYTES);
+    }
+}
