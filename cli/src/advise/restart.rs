@@ -207,7 +207,7 @@ impl Restart {
         ));
         if self.on_disk.packed_entries > 0 {
             report.paragraph(format!(
-                "It forgets {} more, which are packed. Only a start with the agent in mode enforce loads them.",
+                "It forgets the packed entries, {} more. Only a start with the agent in mode enforce loads them.",
                 thousands(self.on_disk.packed_entries)
             ));
         }

@@ -1,11 +1,15 @@
 //! The reader of the agent's file of packed producers.
 
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
 use proptest::collection::{btree_set, vec};
 use proptest::prelude::*;
 use proptest::sample::Index;
-use tollgate_cli::kafka_log::packed::parse;
-use tollgate_cli::kafka_log::producer_snapshot::ProducerEntry;
-use tollgate_cli::kafka_log::FindingKind;
+use tollgate_cli::kafka_log::packed::{self, parse};
+use tollgate_cli::kafka_log::producer_snapshot::{self, ProducerEntry};
+use tollgate_cli::kafka_log::{File, FindingKind};
 
 use crate::common::packed::{block, file, one_shot, signed, PackedBatch, Row};
 use crate::common::seeded;
@@ -78,6 +82,32 @@ proptest! {
             Err(kind) => prop_assert_eq!(kind, FindingKind::DamagedPackedFile),
         }
     }
+}
+
+#[test]
+fn the_agents_sample_has_the_entries_that_the_agent_reads_from_it() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compat/packed-1");
+    let snapshot = File { offset: 18_053, path: folder.join("00000000000000018053.snapshot"), bytes: 0 };
+    let mut found = BTreeMap::new();
+    let mut add = |entry: ProducerEntry, file: &'static str| {
+        found.entry(entry.producer_id).or_insert((entry, file));
+    };
+    let read = producer_snapshot::read(&snapshot.path, |entry| add(entry, "snapshot"));
+    let marker = read.unwrap().unwrap().marker.unwrap();
+    packed::read(&snapshot, marker, |entry| add(entry, "packed")).unwrap();
+
+    let listed = fs::read_to_string(folder.join("entries.txt")).unwrap();
+    let expected = listed.lines().filter(|line| !line.starts_with('#')).map(|line| {
+        let words: Vec<_> = line.split(' ').collect();
+        let [producer_id, last_offset, timestamp_ms, transaction] =
+            [0, 3, 5, 7].map(|at| words[at].parse().unwrap());
+        (
+            ProducerEntry { producer_id, last_offset, timestamp_ms, is_in_transaction: transaction >= 0 },
+            words[8],
+        )
+    });
+    assert_eq!(found.into_values().collect::<Vec<_>>(), expected.collect::<Vec<_>>());
+    assert_eq!(marker.entries, 294);
 }
 
 #[test]
