@@ -34,8 +34,12 @@ struct Guarded {
     broker: Broker,
     refused: u64,
     forgotten: u64,
+    packed_entries: u64,
+    packed_bytes: u64,
+    /// Whether the broker recognised a retry of the flood's first batch.
+    retry_recognised: bool,
     well_behaved: Client,
-    /// The agent's log line about refusals.
+    /// The agent's log line about packing.
     warning: String,
     /// `None` if the broker has failed.
     after_restart: Option<AfterRestart>,
@@ -46,6 +50,7 @@ struct AfterRestart {
     producer_ids: u64,
     /// Messages of the well-behaved client and of the restarting service.
     stored: u64,
+    retry_recognised: bool,
 }
 
 #[derive(Deserialize)]
@@ -106,7 +111,6 @@ struct Sample {
     t: f64,
     producer_ids: Option<f64>,
     heap_after_gc_mb: Option<f64>,
-    refused: Option<u64>,
     p99_ms: Option<f64>,
 }
 
@@ -115,29 +119,45 @@ pub fn write(directory: &Path) -> Result<(), String> {
     let samples: Samples = crate::read_json(&directory.join("samples.json"))?;
     let title =
         format!("One flood of producer IDs, two brokers, no setting (Kafka {})", results.kafka_version);
-    output::write(&directory.join("demo.svg"), &chart::picture(&title, &charts(&samples))?)?;
+    output::write(&directory.join("demo.svg"), &chart::picture(&title, &charts(&results, &samples))?)?;
     output::write(&directory.join("report.html"), &report(&title, &results, &samples).html()?)
 }
 
-fn charts(samples: &Samples) -> Vec<Chart> {
+/// What the flood cost the clients of the guarded broker.
+fn price(guarded: &Guarded) -> String {
+    match (guarded.refused, guarded.forgotten) {
+        (0, 0) => "refused nobody and forgot nothing".to_owned(),
+        (refused, forgotten) => {
+            format!("refused {} requests and forgot {} IDs", thousands(refused), thousands(forgotten))
+        }
+    }
+}
+
+fn retry(is_recognised: bool) -> String {
+    if is_recognised { "recognised" } else { "not recognised" }.to_owned()
+}
+
+fn charts(results: &Results, samples: &Samples) -> Vec<Chart> {
+    let survived = format!(", which {}", price(&results.guarded));
     let chart = |title: &str, unit, from_s: f64, value: fn(&Sample) -> Option<f64>| {
-        let line = |name: &str, run: &Run| {
+        let line = |name: &str, run: &Run, if_survived: &str| {
             let end_s = run.ended_at_s.unwrap_or(f64::MAX);
             let during = run.samples.iter().filter(|sample| (from_s..=end_s).contains(&sample.t));
-            let first_refusal = run.samples.iter().find(|sample| sample.refused > Some(0));
-            let end = match (run.ended_at_s, first_refusal) {
-                (Some(at), _) => format!(", which failed after {at:.0} s"),
-                (None, Some(sample)) => format!(", which refused the flood after {:.0} s", sample.t),
-                (None, None) => String::new(),
+            let name = match run.ended_at_s {
+                Some(at) => format!("{name}, which failed after {at:.0} s"),
+                None => format!("{name}{if_survived}"),
             };
             let points = during.filter_map(|sample| Some((sample.t, value(sample)?))).collect();
-            Line { name: format!("{name}{end}"), points }
+            Line { name, points }
         };
         Chart {
             title: title.to_owned(),
             axis: Axis::Number("seconds"),
             unit,
-            lines: vec![line("with Tollgate", &samples.guarded), line("stock broker", &samples.stock)],
+            lines: vec![
+                line("with Tollgate", &samples.guarded, &survived),
+                line("stock broker", &samples.stock, ""),
+            ],
             limit: None,
             is_logarithmic: unit == Unit::Number && from_s > 0.0,
         }
@@ -148,7 +168,7 @@ fn charts(samples: &Samples) -> Vec<Chart> {
     heap.limit = Some(("limit".to_owned(), f64::from(samples.load.heap_mb) * 1e6));
     let mut ids =
         chart("Producer IDs in the memory of the broker", Unit::Number, 0.0, |sample| sample.producer_ids);
-    ids.limit = Some(("twice the budget".to_owned(), 2.0 * samples.budget_entries as f64));
+    ids.limit = Some(("Tollgate packs from here".to_owned(), samples.budget_entries as f64));
     vec![
         ids,
         heap,
@@ -177,7 +197,14 @@ fn report(title: &str, results: &Results, samples: &Samples) -> Report {
         guarded.outcome,
         thousands(guarded.producer_ids)
     ));
-    charts(samples).into_iter().for_each(|chart| report.chart(chart));
+    report.paragraph(format!(
+        "Tollgate packed {} of them into {}. It {}. After the flood, a retry of its first batch was {}.",
+        thousands(results.guarded.packed_entries),
+        bytes(results.guarded.packed_bytes as f64),
+        price(&results.guarded),
+        retry(results.guarded.retry_recognised)
+    ));
+    charts(results, samples).into_iter().for_each(|chart| report.chart(chart));
 
     if !results.guarded.warning.is_empty() {
         report.heading("What the log of the broker with Tollgate says");
@@ -199,8 +226,11 @@ fn table(results: &Results, samples: &Samples) -> Table {
     row("heap at the end", bytes(stock.heap_after_gc_mb * 1e6), bytes(guarded.heap_after_gc_mb * 1e6));
     let flood = |run: &Run| format!("{} of {}", thousands(run.raw.accepted), thousands(run.raw.sent));
     row("requests of the flood that passed", flood(&samples.stock), flood(&samples.guarded));
+    row("producer IDs packed", "-".to_owned(), thousands(results.guarded.packed_entries));
+    row("heap that they take", "-".to_owned(), bytes(results.guarded.packed_bytes as f64));
     row("requests refused for the heap", "-".to_owned(), thousands(results.guarded.refused));
     row("producer IDs forgotten", "-".to_owned(), thousands(results.guarded.forgotten));
+    row("retry of the flood's first batch", "-".to_owned(), retry(results.guarded.retry_recognised));
     let ms = |ms: Option<f64>| ms.map_or("-".to_owned(), |ms| format!("{ms:.1} ms"));
     let client = &results.guarded.well_behaved;
     let delivered = |it: &Client| {
@@ -217,7 +247,7 @@ fn table(results: &Results, samples: &Samples) -> Table {
     row("restarting service: sent again", thousands(other.retries), thousands(restarts.retries));
     row("restarting service: median latency", ms(other.median_ms), ms(restarts.median_ms));
     row("restarting service: slowest", ms(other.slowest_ms), ms(restarts.slowest_ms));
-    if let Some(AfterRestart { producer_ids, stored }) = results.guarded.after_restart {
+    if let Some(AfterRestart { producer_ids, stored, retry_recognised }) = results.guarded.after_restart {
         let acknowledged = thousands(client.acknowledged + restarts.delivered);
         row("broker restarted: producer IDs", "-".to_owned(), thousands(producer_ids));
         row(
@@ -225,6 +255,7 @@ fn table(results: &Results, samples: &Samples) -> Table {
             "-".to_owned(),
             format!("{} of {acknowledged}", thousands(stored)),
         );
+        row("broker restarted: the same retry", "-".to_owned(), retry(retry_recognised));
     }
     table
 }
@@ -238,8 +269,8 @@ fn method(samples: &Samples) -> Vec<String> {
             samples.processors, samples.java_version
         ),
         format!(
-            "The agent's budget is a quarter of the heap: {} producer IDs, counted once for each partition. It absorbs one budget \
-             in 15 minutes, by forgetting idle producers. This flood is much faster, so it is refused from twice the budget on.",
+            "The agent's budget is a quarter of the heap: {} producer IDs, counted once for each partition. Over that, it packs \
+             the entries that were used least recently. A look-up unpacks them, so nothing is lost.",
             thousands(samples.budget_entries)
         ),
         "All clients are one user. Each has an address of its own.".to_owned(),
@@ -249,7 +280,12 @@ fn method(samples: &Samples) -> Vec<String> {
         "The flood first makes a real producer for each message. Then it puts a new producer ID into each request, until the stock \
          broker fails: its heap is full, and the well-behaved client gets no acknowledgement for 10 seconds."
             .to_owned(),
-        "In the end the broker with Tollgate is restarted. It must have all acknowledged messages, and serve a new producer.".to_owned(),
+        "The broker with Tollgate gets the same flood until it has three times the producer IDs with which the stock one failed, or as \
+         many if that one survived. Then the flood's first batch is sent again. The broker must answer with the offset of the first time."
+            .to_owned(),
+        "In the end the broker with Tollgate is restarted. It must have all acknowledged messages and all producer IDs, recognise the \
+         same retry, and serve a new producer."
+            .to_owned(),
     ];
     if quick {
         method.push("This was the short form of the demo: it ends before the stock broker fails.".to_owned());

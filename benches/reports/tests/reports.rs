@@ -47,14 +47,27 @@ fn the_demo_gets_a_page_with_its_results_and_a_picture() {
         "Kafka 4.4.0",
         "45 of 45",
         "5,807 of 5,807",
-        "Tollgate refuses new producers",
+        "Tollgate packs producers",
+        "a retry of its first batch was recognised",
+        "broker restarted: the same retry",
     ] {
         assert!(page.contains(text), "the page lacks {text}");
     }
     assert_eq!(page.matches("<svg ").count(), 3);
     let picture = fs::read_to_string(directory.join("demo.svg")).unwrap();
     assert!(picture.contains("which failed after 47 s"));
-    assert!(picture.contains("which refused the flood after 44 s"));
+    assert!(picture.contains("which refused nobody and forgot nothing"));
+
+    let results = fs::read_to_string(directory.join("report.json")).unwrap();
+    let worse = results
+        .replace("\"refused\": 0", "\"refused\": 89")
+        .replace("recognised\": true", "recognised\": false");
+    fs::write(directory.join("report.json"), worse).unwrap();
+    assert!(run(&["demo", "."], &directory).status.success());
+    let page = fs::read_to_string(directory.join("report.html")).unwrap();
+    assert!(page.contains("refused 89 requests") && page.contains("was not recognised"));
+    assert!(!page.contains("refused nobody"));
+
     fs::write(directory.join("samples.json"), "{").unwrap();
     let message = String::from_utf8(run(&["demo", "."], &directory).stderr).unwrap();
     assert!(message.contains("samples.json does not have the expected fields"), "{message}");

@@ -1,11 +1,13 @@
 package io.tollgate.demo;
 
 import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.Topics;
 import java.io.IOException;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.ExecutionException;
 import javax.management.JMException;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -19,15 +21,16 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  *
  * @param producerIds the producer-state entries that it loaded
  * @param stored messages in the topics of the well-behaved clients
+ * @param retryRecognised whether it recognised a retry of the flood's first batch
  */
-record BrokerRestart(long producerIds, long stored) {
+record BrokerRestart(long producerIds, long stored, boolean retryRecognised) {
     /**
      * Restarts the broker, and sends it a message from a new producer.
      *
      * @param topics those of the well-behaved clients
      * @throws IOException if the broker does not start, or does not take the message
      */
-    static BrokerRestart of(BrokerProcess broker, List<String> topics)
+    static BrokerRestart of(BrokerProcess broker, List<String> topics, FirstBatch first)
             throws IOException, InterruptedException, JMException {
         broker.restart();
         Properties settings = broker.clientSettings("");
@@ -42,7 +45,10 @@ record BrokerRestart(long producerIds, long stored) {
                     .mapToLong(Long::longValue)
                     .sum();
             producer.send(new ProducerRecord<>(topics.get(0), new byte[100])).get();
-            return new BrokerRestart(broker.producerIdCount() - 1, stored);
+            try (Admin admin = broker.admin()) {
+                Topics.awaitLeaders(admin, BrokerRun.EVENTS, 1);
+            }
+            return new BrokerRestart(broker.producerIdCount() - 1, stored, first.isRetryRecognised());
         } catch (ExecutionException | KafkaException e) {
             throw new IOException("the broker does not serve after its restart: " + e, e);
         }

@@ -26,7 +26,7 @@ final class BrokerRun {
     static final String WELL_BEHAVED = "well-behaved";
     private static final String ROGUE = "rogue";
     static final String ROGUE_ADDRESS = "127.0.0.1";
-    private static final String REFUSAL_LINE = "Tollgate refuses new producers";
+    private static final String PACKING_LINE = "Tollgate packs producers";
     /** Above every producer ID that the broker hands out in a run. */
     private static final long FIRST_RAW_PID = 1_000_000;
 
@@ -38,8 +38,6 @@ final class BrokerRun {
     private static final double SILENCE_S = 10;
 
     private static final double FULL = 0.9;
-    /** The flood goes on for at least this long after the first refusal. */
-    private static final double LEAST_REFUSALS_S = 3;
     /** Several requests at a time fill the heap sooner, also when the broker hardly moves. */
     private static final int RAW_CLIENTS = 4;
     /** How long to wait for acknowledgements after the last send; less if the broker has failed. */
@@ -49,6 +47,7 @@ final class BrokerRun {
 
     private final String title;
     private final Scenario scenario;
+    private final long goal;
     private final BrokerProcess broker;
     private final Progress progress;
     private final List<Sample> samples = new ArrayList<>();
@@ -56,6 +55,7 @@ final class BrokerRun {
     private final JvmSamples jvm;
     private WellBehaved wellBehaved;
     private Restarts restarts;
+    private FirstBatch firstBatch;
     private Supplier<String> rogue = () -> "not yet";
     private long started;
     private long nextSample;
@@ -67,9 +67,10 @@ final class BrokerRun {
     private double rawSeconds;
     private long forgotten;
 
-    private BrokerRun(String title, Scenario scenario, BrokerProcess broker, Progress progress) {
+    private BrokerRun(String title, Scenario scenario, long goal, BrokerProcess broker, Progress progress) {
         this.title = title;
         this.scenario = scenario;
+        this.goal = goal;
         this.broker = broker;
         this.progress = progress;
         this.jvm = new JvmSamples(broker);
@@ -78,19 +79,22 @@ final class BrokerRun {
     /**
      * Starts the broker, runs the load and ends the broker. The builder decides if its data stay.
      * A guarded broker is also restarted.
+     *
+     * @param goal the flood ends when the broker has more producer IDs than this
      */
-    static RunResult run(String title, Scenario scenario, BrokerBuilder builder, boolean guarded, Progress progress)
+    static RunResult run(
+            String title, Scenario scenario, long goal, BrokerBuilder builder, boolean guarded, Progress progress)
             throws IOException, InterruptedException, JMException {
         progress.say(title + ": starting Kafka with " + scenario.heapMb() + " MB of heap"
                 + (guarded ? ", the -javaagent line and no setting of Tollgate" : ""));
         try (Relay relay = new Relay(BrokerRun::addressOf);
                 BrokerProcess broker = relay.start(builder.heapMb(scenario.heapMb()))) {
-            BrokerRun run = new BrokerRun(title, scenario, broker, progress);
+            BrokerRun run = new BrokerRun(title, scenario, goal, broker, progress);
             try {
-                RunResult result = run.load();
+                RunResult result = run.load(guarded);
                 if (result.endedAtS() == null && guarded) {
                     progress.say("  " + title + ": restarting the broker on the data of the flood");
-                    result = result.with(BrokerRestart.of(broker, List.of(ORDERS, INVOICES)));
+                    result = result.with(BrokerRestart.of(broker, List.of(ORDERS, INVOICES), run.firstBatch));
                 }
                 if (result.endedAtS() == null) {
                     // A regular shutdown, so that the broker writes its snapshots and checkpoints.
@@ -115,7 +119,7 @@ final class BrokerRun {
         return clientId.startsWith(WELL_BEHAVED) ? "127.0.0.2" : ROGUE_ADDRESS;
     }
 
-    private RunResult load() throws IOException, InterruptedException, JMException {
+    private RunResult load(boolean guarded) throws IOException, InterruptedException, JMException {
         broker.createTopic(ORDERS, scenario.wellBehavedPartitions());
         broker.createTopic(EVENTS, scenario.roguePartitions());
         broker.createTopic(INVOICES, 1);
@@ -131,6 +135,7 @@ final class BrokerRun {
             phase("warm-up", scenario.warmUpS());
             wellBehaved.endWarmUp();
             phase("calm", scenario.calmS() - scenario.warmUpS());
+            firstBatch = new FirstBatch(broker);
             producers = producerPerMessage();
             raw = rawFlood();
             phase("afterwards", scenario.afterS(), () -> false);
@@ -142,14 +147,16 @@ final class BrokerRun {
         double heapAtEnd = heapAtEnd();
         sample("end");
         boolean processRuns = broker.outcome() == Outcome.RUNNING;
+        AfterFlood afterFlood = guarded && processRuns && failedAt == null
+                ? AfterFlood.of(broker, firstBatch)
+                : AfterFlood.unanswered(newest(Sample::refused, 0L), forgotten);
         return new RunResult(
                 processRuns && failedAt != null ? Outcome.OUT_OF_MEMORY : broker.outcome(),
                 processRuns,
                 newest(Sample::producerIds, 0L),
                 heapAtEnd,
                 heapAtStart,
-                newest(Sample::refused, 0L),
-                forgotten,
+                afterFlood,
                 now(),
                 failedAt,
                 rawSeconds,
@@ -167,7 +174,7 @@ final class BrokerRun {
     private String warning() {
         return broker.log()
                 .lines()
-                .filter(line -> line.contains(REFUSAL_LINE))
+                .filter(line -> line.contains(PACKING_LINE))
                 .findFirst()
                 .orElse("");
     }
@@ -191,11 +198,7 @@ final class BrokerRun {
                 .toList();
         try {
             rogue = () -> describe(sum(clients));
-            phase("raw flood", scenario.rawS(), () -> failedAt != null || scenario.quick() && hasShownEnough());
-            // The time limit comes from the stock broker's run, and the machine may be busier now.
-            if (!scenario.quick() && failedAt == null && !hasShownEnough()) {
-                phase("raw flood", Scenario.inFull().rawS(), () -> failedAt != null || hasShownEnough());
-            }
+            phase("raw flood", scenario.rawS(), () -> failedAt != null || newest(Sample::producerIds, 0L) > goal);
             rawSeconds = (failedAt == null ? now() : failedAt) - from;
         } finally {
             clients.forEach(RawFlood::close);
@@ -213,16 +216,6 @@ final class BrokerRun {
                                 a.accepted() + b.accepted(),
                                 a.refused() + b.refused(),
                                 a.connections() + b.connections()));
-    }
-
-    /** Whether the difference between the brokers shows. The short demo ends its flood then. */
-    private boolean hasShownEnough() {
-        return newest(Sample::producerIds, 0L) > scenario.mostEntries() || hasRefusedFor(LEAST_REFUSALS_S);
-    }
-
-    private boolean hasRefusedFor(double seconds) {
-        return samples.stream()
-                .anyMatch(sample -> sample.refused() != null && sample.refused() > 0 && sample.t() <= now() - seconds);
     }
 
     private void phase(String name, int seconds) throws InterruptedException {
@@ -268,6 +261,7 @@ final class BrokerRun {
                 round(now()),
                 phase,
                 read == null ? null : (Long) read.producerIds(),
+                read == null ? null : (Long) read.packed(),
                 heap == null ? null : (Double) round(heap),
                 read == null ? null : (Long) read.refused(),
                 totals.sent(),

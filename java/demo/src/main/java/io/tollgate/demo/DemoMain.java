@@ -14,10 +14,8 @@ import java.util.List;
  * ({@link RunMain}), so that both start with cold clients.
  */
 public final class DemoMain {
-    /**
-     * The guarded broker must survive the flood for this many seconds longer than the stock one.
-     */
-    private static final int LONGER_S = 5;
+    /** The guarded broker's flood may take so many times as long: the machine may be busier then. */
+    private static final int PATIENCE = 2;
 
     private static final String HELP = """
             usage: demo [--live] [DIRECTORY]
@@ -79,9 +77,8 @@ public final class DemoMain {
 
     /** @return the exit code */
     private int run() throws IOException, InterruptedException {
-        RunResult stock = run(RunMain.STOCK, scenario.rawS());
-        int rawS = stock.endedAtS() == null ? scenario.rawS() : (int) Math.ceil(stock.rawS()) + LONGER_S;
-        RunResult guarded = run(RunMain.GUARDED, rawS);
+        RunResult stock = run(RunMain.STOCK, scenario.rawS(), scenario.stockGoal());
+        RunResult guarded = run(RunMain.GUARDED, PATIENCE * scenario.rawS(), scenario.guardedGoal(stock));
         Report.write(directory, BrokerBuilder.NEWEST, scenario, stock, guarded);
         System.out.println(
                 "\n" + Report.table(stock, guarded) + Report.survival(scenario, stock) + Report.warning(guarded));
@@ -90,7 +87,7 @@ public final class DemoMain {
         return failures.isEmpty() ? 0 : 1;
     }
 
-    private RunResult run(String broker, int rawS) throws IOException, InterruptedException {
+    private RunResult run(String broker, int rawS, long goal) throws IOException, InterruptedException {
         Path result = directory.resolve("run-" + broker + ".json");
         Files.deleteIfExists(result);
         List<String> command = new ArrayList<>(List.of(
@@ -104,6 +101,7 @@ public final class DemoMain {
                 BrokerBuilder.NEWEST,
                 scenario.quick() ? "quick" : "full",
                 Integer.toString(rawS),
+                Long.toString(goal),
                 result.toString()));
         if (live) {
             command.add("live");

@@ -15,15 +15,16 @@ final class Expectations {
     /** @return one sentence for each expectation that failed */
     static List<String> failures(Scenario scenario, RunResult stock, RunResult guarded) {
         List<String> failures = new ArrayList<>();
-        if (stock.producerIds() <= scenario.mostEntries()) {
+        if (stock.producerIds() <= scenario.mostUnpacked()) {
             failures.add(format(
-                    "the stock broker's producer IDs did not climb beyond the agent's bound of %,d: %,d",
-                    scenario.mostEntries(), stock.producerIds()));
+                    "the stock broker's producer IDs did not climb beyond the %,d that fit unpacked: %,d",
+                    scenario.mostUnpacked(), stock.producerIds()));
         }
         if (stock.outcome() == Outcome.CRASHED) {
             failures.add("the stock broker crashed, but not because it was out of memory");
         }
         checkHeap(scenario, guarded, failures);
+        checkFlood(scenario, stock, guarded, failures);
         checkClients(guarded, failures);
         checkRestart(guarded, failures);
         return failures;
@@ -33,27 +34,46 @@ final class Expectations {
         if (guarded.outcome() != Outcome.RUNNING) {
             failures.add("the guarded broker did not survive: " + guarded.outcome());
         }
-        if (guarded.producerIds() > scenario.mostEntries()) {
-            failures.add(format(
-                    "the guarded broker has %,d producer IDs, its bound is %,d",
-                    guarded.producerIds(), scenario.mostEntries()));
-        }
         if (guarded.heapAfterGcMb() > guarded.heapAtStartMb() + MOST_GROWTH * scenario.budgetMb()) {
             failures.add(format(
                     "the guarded broker's heap grew too much: %.0f MB before the load, %.0f MB after it",
                     guarded.heapAtStartMb(), guarded.heapAfterGcMb()));
         }
-        if (guarded.refused() == 0) {
-            failures.add("the guarded broker refused nothing");
-        }
-        // No producer of the demo is idle for 15 minutes, and a leader needs no last resort.
-        if (guarded.forgotten() > 0) {
-            failures.add(
-                    format("the guarded broker forgot %,d entries that were not idle for long", guarded.forgotten()));
-        }
         List<String> words = List.of(guarded.warning().split("[^\\w.]+|\\.(\\s|$)"));
         if (!words.contains(BrokerRun.ROGUE_ADDRESS) || !words.contains(BrokerRun.EVENTS)) {
             failures.add("the guarded broker's log does not name the flood's address and topic: " + guarded.warning());
+        }
+    }
+
+    private static void checkFlood(Scenario scenario, RunResult stock, RunResult guarded, List<String> failures) {
+        long acknowledged = guarded.raw().accepted() * scenario.roguePartitions();
+        if (guarded.producerIds() < stock.producerIds()) {
+            failures.add(format(
+                    "the guarded broker took only %,d producer IDs, and the stock one %,d",
+                    guarded.producerIds(), stock.producerIds()));
+        }
+        if (guarded.producerIds() < acknowledged) {
+            failures.add(format(
+                    "the guarded broker has %,d producer IDs, but acknowledged %,d",
+                    guarded.producerIds(), acknowledged));
+        }
+        if (guarded.raw().refused() > 0) {
+            failures.add(format(
+                    "%,d requests of the flood got an error from the guarded broker",
+                    guarded.raw().refused()));
+        }
+        AfterFlood after = guarded.afterFlood();
+        if (after.refused() > 0) {
+            failures.add(format("the guarded broker refused %,d requests", after.refused()));
+        }
+        if (after.forgotten() > 0) {
+            failures.add(format("the guarded broker forgot %,d entries", after.forgotten()));
+        }
+        if (after.packedEntries() == 0) {
+            failures.add("the guarded broker packed nothing");
+        }
+        if (!after.retryRecognised()) {
+            failures.add("the guarded broker did not recognise a retry of the flood's first batch");
         }
     }
 
@@ -90,6 +110,9 @@ final class Expectations {
             failures.add(format(
                     "the restarted broker stores %,d messages of the well-behaved clients, but acknowledged %,d",
                     restart.stored(), guarded.acknowledged()));
+        }
+        if (!restart.retryRecognised()) {
+            failures.add("the restarted broker did not recognise a retry of the flood's first batch");
         }
         if (restart.producerIds() < guarded.producerIds()) {
             failures.add(format(

@@ -61,12 +61,13 @@ final class Progress {
         Sample sample = status.sample();
         return String.format(
                 Locale.ROOT,
-                "  %s, %s %3.0f s: producer IDs %s, heap %s, refused %s;"
+                "  %s, %s %3.0f s: producer IDs %s, packed %s, heap %s, refused %s;"
                         + " well-behaved %,d sent, %,d acked, %,d errors, p99 %s",
                 status.title(),
                 status.phase(),
                 status.seconds(),
                 count(sample.producerIds()),
+                count(sample.packed()),
                 megabytes(sample.heapAfterGcMb()),
                 count(sample.refused()),
                 sample.sent(),
@@ -86,6 +87,7 @@ final class Progress {
                 status.seconds(),
                 status.limit()));
         block.add("    producer IDs    " + count(sample.producerIds()));
+        block.add("    packed          " + count(sample.packed()));
         block.add("    heap after GC   " + megabytes(sample.heapAfterGcMb()) + " of " + status.heapMb() + " MB  "
                 + bar(sample.heapAfterGcMb(), status.heapMb()));
         block.add("    refused         " + count(sample.refused()));

@@ -12,6 +12,7 @@ import java.util.Locale;
 
 /** Writes the demo's files and its table. */
 final class Report {
+    private static final double MIB = 1 << 20;
     private static final ObjectMapper JSON = new ObjectMapper()
             .setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
             .enable(SerializationFeature.INDENT_OUTPUT);
@@ -27,6 +28,9 @@ final class Report {
             double heapAfterGcMb,
             long refused,
             long forgotten,
+            long packedEntries,
+            long packedBytes,
+            boolean retryRecognised,
             Client wellBehaved,
             String warning,
             BrokerRestart afterRestart) {}
@@ -79,8 +83,11 @@ final class Report {
                                 guarded.outcome().toString(),
                                 guarded.producerIds(),
                                 guarded.heapAfterGcMb(),
-                                guarded.refused(),
-                                guarded.forgotten(),
+                                guarded.afterFlood().refused(),
+                                guarded.afterFlood().forgotten(),
+                                guarded.afterFlood().packedEntries(),
+                                guarded.afterFlood().packedBytes(),
+                                guarded.afterFlood().retryRecognised(),
                                 client(guarded.wellBehaved()),
                                 guarded.warning(),
                                 guarded.afterRestart()),
@@ -162,8 +169,12 @@ final class Report {
                 megabytes(guarded.heapAtStartMb()));
         row(table, "heap after GC, at the end", megabytes(stock.heapAfterGcMb()), megabytes(guarded.heapAfterGcMb()));
         row(table, "raw flood lasted", seconds(stock.rawS()), seconds(guarded.rawS()));
-        row(table, "requests refused for the heap", "-", count(guarded.refused()));
-        row(table, "producer IDs forgotten", "-", count(guarded.forgotten()));
+        AfterFlood after = guarded.afterFlood();
+        row(table, "producer IDs packed", "-", count(after.packedEntries()));
+        row(table, "heap that they take", "-", megabytes(after.packedBytes() / MIB));
+        row(table, "requests refused for the heap", "-", count(after.refused()));
+        row(table, "producer IDs forgotten", "-", count(after.forgotten()));
+        row(table, "retry of the flood's first batch", "-", retry(after.retryRecognised()));
         row(
                 table,
                 "well-behaved: sent",
@@ -221,6 +232,11 @@ final class Report {
                     "broker restarted: messages stored",
                     "-",
                     count(guarded.afterRestart().stored()) + " of " + count(guarded.acknowledged()));
+            row(
+                    table,
+                    "broker restarted: the same retry",
+                    "-",
+                    retry(guarded.afterRestart().retryRecognised()));
         }
         return table.toString();
     }
@@ -233,6 +249,10 @@ final class Report {
         return run.endedAtS() == null
                 ? run.outcome().toString()
                 : String.format(Locale.ROOT, "%s at %.0f s", run.outcome(), run.endedAtS());
+    }
+
+    private static String retry(boolean recognised) {
+        return recognised ? "recognised" : "not recognised";
     }
 
     private static String count(long value) {

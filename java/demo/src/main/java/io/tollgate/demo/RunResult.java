@@ -16,7 +16,7 @@ import java.util.List;
  * @param endedAtS when the broker acknowledged the last message before it failed, on the samples'
  *     time axis; null if it has not failed
  * @param rawS how long the raw clients ran
- * @param warning the agent's log line about refusals; empty if there is none
+ * @param warning the agent's log line about packing; empty if there is none
  * @param afterRestart null if the broker has failed or has no agent
  * @param lastError the well-behaved client's newest error; empty if there was none
  */
@@ -26,8 +26,7 @@ record RunResult(
         long producerIds,
         double heapAfterGcMb,
         double heapAtStartMb,
-        long refused,
-        long forgotten,
+        AfterFlood afterFlood,
         double seconds,
         Double endedAtS,
         double rawS,
@@ -49,8 +48,7 @@ record RunResult(
                 producerIds,
                 heapAfterGcMb,
                 heapAtStartMb,
-                refused,
-                forgotten,
+                afterFlood,
                 seconds,
                 endedAtS,
                 rawS,

@@ -13,7 +13,7 @@ package io.tollgate.demo;
  * @param calmS how long the well-behaved client runs alone at first
  * @param producersS how long the rogue creates a real producer per message
  * @param producersRate producers that it creates per second
- * @param rawS how long the rogue's raw clients run, unless the broker fails first
+ * @param rawS how long the rogue's raw clients run at most
  * @param rawRate Produce requests per second of all raw clients
  * @param afterS how long the well-behaved client runs alone in the end
  */
@@ -33,6 +33,8 @@ public record Scenario(
         int afterS) {
     /** An entry takes up to this much heap, and the agent counts it so. */
     private static final int ENTRY_BYTES = 440;
+
+    private static final int TIMES_THE_FATAL_FLOOD = 3;
 
     static Scenario inFull() {
         return new Scenario(false, 128, 10, 100, 3, 100, 5, 10, 15, 20, 300, 1_000, 3);
@@ -74,8 +76,18 @@ public record Scenario(
         return (long) (budgetMb() * (1 << 20) / ENTRY_BYTES);
     }
 
-    /** The agent refuses a flood from two budgets on, and never lets it get beyond this. */
-    long mostEntries() {
+    /** Unpacked, more entries than these would take the agent beyond its last resort. */
+    long mostUnpacked() {
         return budgetEntries() * 5 / 2;
+    }
+
+    /** The stock broker's flood ends above so many entries, or when the broker fails. */
+    long stockGoal() {
+        return quick ? mostUnpacked() : Long.MAX_VALUE;
+    }
+
+    /** The guarded broker's flood ends above so many entries. */
+    long guardedGoal(RunResult stock) {
+        return stock.producerIds() * (stock.endedAtS() == null ? 1 : TIMES_THE_FATAL_FLOOD);
     }
 }

@@ -18,17 +18,21 @@ class ExpectationsTest {
     /** A run of the guarded broker that meets all expectations, until a test changes it. */
     private static final class Run {
         Outcome outcome = Outcome.RUNNING;
-        long producerIds = 155_000;
+        long producerIds = 900_000;
         double heapMb = 80;
-        long refused = 300;
+        long refused;
+        long packed = 850_000;
+        boolean recognised = true;
+        long floodAccepted = 2_000;
+        long floodErrors;
         long forgotten;
         long sent = 9_000;
         long errors;
         long retries;
         int started = 70;
         long retriesOfService;
-        String warning = "Tollgate refuses new producers: topic events (99 %), from 127.0.0.1.";
-        BrokerRestart afterRestart = new BrokerRestart(200_000, 9_070);
+        String warning = "Tollgate packs producers: topic events (99 %), from 127.0.0.1.";
+        BrokerRestart afterRestart = new BrokerRestart(900_000, 9_070, true);
 
         RunResult result() {
             return new RunResult(
@@ -37,8 +41,7 @@ class ExpectationsTest {
                     producerIds,
                     heapMb,
                     36,
-                    refused,
-                    forgotten,
+                    new AfterFlood(refused, forgotten, packed, 5 * packed, recognised),
                     100,
                     outcome == Outcome.RUNNING ? null : 90.0,
                     50,
@@ -46,7 +49,7 @@ class ExpectationsTest {
                     "org.Example: why",
                     new Restarts.Totals(started, 70, retriesOfService, 90L, 200L),
                     new RogueProducers.Totals(300, 100, 200),
-                    new RawFlood.Totals(60, 0, 60, 60),
+                    new RawFlood.Totals(floodAccepted + floodErrors, floodAccepted, floodErrors, 4),
                     warning,
                     afterRestart,
                     List.of(),
@@ -93,7 +96,7 @@ class ExpectationsTest {
     }
 
     @Test
-    void theStockBrokersCountMustClimbBeyondTheAgentsBound() {
+    void theStockBrokersCountMustClimbBeyondWhatFitsUnpacked() {
         RunResult calm = stock(Outcome.RUNNING, 190_650, 90);
         assertOneFailure("did not climb beyond", Expectations.failures(SHORT, calm, new Run().result()));
         assertOneFailure("did not climb beyond", Expectations.failures(FULL, calm, new Run().result()));
@@ -106,12 +109,26 @@ class ExpectationsTest {
     }
 
     @Test
-    void theGuardedBrokerMustBoundItsHeapByRefusals() {
+    void theGuardedBrokerMustBoundItsHeapByPacking() {
         assertGuardedFails("did not survive", run -> run.outcome = Outcome.CRASHED);
-        assertGuardedFails("its bound is 190,650", run -> run.producerIds = 190_651);
         assertGuardedFails("grew too much", run -> run.heapMb = 117);
-        assertGuardedFails("refused nothing", run -> run.refused = 0);
+        assertGuardedFails("packed nothing", run -> run.packed = 0);
+    }
+
+    @Test
+    void itMustTakeTheWholeFloodAndLoseNothing() {
+        assertGuardedFails("took only 299,999", run -> run.producerIds = 299_999);
+        assertGuardedFails("but acknowledged 900,100", run -> run.floodAccepted = 9_001);
+        assertGuardedFails("1 requests of the flood got an error", run -> run.floodErrors = 1);
+        assertGuardedFails("refused 1 requests", run -> run.refused = 1);
         assertGuardedFails("forgot 1 entries", run -> run.forgotten = 1);
+        assertGuardedFails("guarded broker did not recognise", run -> run.recognised = false);
+    }
+
+    @Test
+    void itGetsThreeTimesAFloodThatWasFatal() {
+        assertEquals(900_000, FULL.guardedGoal(FAILED));
+        assertEquals(300_000, FULL.guardedGoal(stock(Outcome.RUNNING, 300_000, 100)));
     }
 
     @Test
@@ -132,8 +149,11 @@ class ExpectationsTest {
 
     @Test
     void itsRestartMustLoseNothingAndNoMessageMayBeStoredTwice() {
-        assertGuardedFails("stores 9,069", run -> run.afterRestart = new BrokerRestart(155_000, 9_069));
-        assertGuardedFails("stores 9,071", run -> run.afterRestart = new BrokerRestart(155_000, 9_071));
-        assertGuardedFails("only 154,999", run -> run.afterRestart = new BrokerRestart(154_999, 9_070));
+        assertGuardedFails("stores 9,069", run -> run.afterRestart = new BrokerRestart(900_000, 9_069, true));
+        assertGuardedFails("stores 9,071", run -> run.afterRestart = new BrokerRestart(900_000, 9_071, true));
+        assertGuardedFails("only 899,999", run -> run.afterRestart = new BrokerRestart(899_999, 9_070, true));
+        assertGuardedFails(
+                "restarted broker did not recognise",
+                run -> run.afterRestart = new BrokerRestart(900_000, 9_070, false));
     }
 }
