@@ -17,6 +17,8 @@ tests:
       - { series: 'tollgate_faults_total{job="kafka", instance="good"}', values: '0x180' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="good"}', values: '250000000x180' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="good"}', values: '3960x180' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="good"}', values: '0x180' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="good"}', values: '0x180' }
       - { series: 'tollgate_heap_step{job="kafka", instance="good"}', values: '0x180' }
       - { series: 'tollgate_forgotten_early_entries_total{job="kafka", instance="good"}', values: '0x180' }
       - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="good"}', values: '-1x180' }
@@ -126,6 +128,7 @@ tests:
           - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="full"}', value: 1 }
           - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="flood"}', value: 1 }
 
+  # These brokers report nothing packed, like an agent from before packing.
   - name: the budget of a heap of 1 GB
     interval: 1m
     input_series:
@@ -186,7 +189,7 @@ tests:
       - expr: 'max by (alertname, instance, severity) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
         eval_time: 1h
         exp_samples:
-          - { labels: '{alertname="TollgateForgetsIdleProducers", instance="absorbs", severity="info"}', value: 1 }
+          - { labels: '{alertname="TollgateForgetsIdleProducers", instance="absorbs", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgateRefusesNewProducers", instance="refuses", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgateForgetsActiveProducers", instance="started", severity="critical"}', value: 1 }
           - { labels: '{alertname="TollgateForgetsActiveProducers", instance="follower", severity="critical"}', value: 1 }
@@ -201,7 +204,94 @@ tests:
       - eval_time: 30m
         alertname: TollgateForgetsIdleProducers
         exp_alerts:
-          - exp_labels: { severity: info, job: kafka, instance: absorbs }
+          - exp_labels: { severity: warning, job: kafka, instance: absorbs }
             exp_annotations:
               summary: "Tollgate forgets producers that were idle for 22m 0s on absorbs"
-              description: "Producer state has reached its heap budget. Nobody is refused for it. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. If their load is as expected, do nothing, or give the broker more heap (docs/heap.md)."
+              description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be stored twice. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let them keep their producers open, or give the broker more heap (docs/heap.md)."
+
+  - name: packed state in a heap of 1 GB
+    interval: 1m
+    input_series:
+      # A leak that is only packed. At 440 bytes each, its entries would be more than the heap.
+      - { series: 'tollgate_mode{job="kafka", instance="leak", mode="enforce"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="leak"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="leak"}', values: '250000000x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="leak"}', values: '3000000+70000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="leak"}', values: '15000000+350000x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="leak"}', values: '3500000+70000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="leak", area="heap"}', values: '1000000000x60' }
+      # The same leak after a day: Kafka expires as much as comes.
+      - { series: 'tollgate_mode{job="kafka", instance="steady", mode="enforce"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="steady"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="steady"}', values: '250000000x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="steady"}', values: '20000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="steady"}', values: '100000000x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="steady"}', values: '20340000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="steady", area="heap"}', values: '1000000000x60' }
+      # Its packed entries expire after ten minutes.
+      - { series: 'tollgate_mode{job="kafka", instance="brief", mode="enforce"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="brief"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="brief"}', values: '250000000x10 440000x49' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="brief"}', values: '40000x10 0x49' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="brief"}', values: '200000x10 0x49' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="brief"}', values: '600000x10 1000x49' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="brief", area="heap"}', values: '1000000000x60' }
+      # At the last resort, packed and unpacked state together are above 2.5 budgets.
+      - { series: 'tollgate_mode{job="kafka", instance="last", mode="enforce"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="last"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="last"}', values: '635000000x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="last"}', values: '123965000+1000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="last"}', values: '620000000x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="last"}', values: '124000000+1000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="last", area="heap"}', values: '1000000000x60' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="last"}', values: '3x60' }
+      # Its budget was switched off after it had packed. The state is small, and grows slowly.
+      - { series: 'tollgate_mode{job="kafka", instance="off", mode="enforce"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="off"}', values: '0x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="off"}', values: '0x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="off"}', values: '20000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="off"}', values: '100000000x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="off"}', values: '20100000+10x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="off", area="heap"}', values: '1000000000x60' }
+      # In mode observe, unpacked entries come on top of the packed ones.
+      - { series: 'tollgate_mode{job="kafka", instance="observed", mode="observe"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="observed"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="observed"}', values: '564000000x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="observed"}', values: '60000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="observed"}', values: '300000000x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="observed"}', values: '60600000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="observed", area="heap"}', values: '1000000000x60' }
+      # Open transactions are never packed.
+      - { series: 'tollgate_mode{job="kafka", instance="transactions", mode="enforce"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="transactions"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="transactions"}', values: '704500000x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="transactions"}', values: '100000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="transactions"}', values: '500000x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="transactions"}', values: '1700000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="transactions", area="heap"}', values: '1000000000x60' }
+    promql_expr_test:
+      - expr: 'max by (alertname, instance, severity) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
+        eval_time: 1h
+        exp_samples:
+          - { labels: '{alertname="TollgatePacksProducers", instance="leak", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgatePacksProducers", instance="steady", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgatePacksProducers", instance="last", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgateForgetsActiveProducers", instance="last", severity="critical"}', value: 1 }
+          - { labels: '{alertname="TollgatePacksProducers", instance="off", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgateHeapUnprotected", instance="off", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgateHeapUnprotected", instance="observed", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="observed", severity="critical"}', value: 1 }
+          - { labels: '{alertname="TollgatePacksProducers", instance="transactions", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="transactions", severity="critical"}', value: 1 }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: TollgateProducerIdsFillHeap
+        exp_alerts:
+          - exp_labels: { severity: critical, job: kafka, instance: observed }
+            exp_annotations:
+              summary: "Producer IDs take up to 56.4% of the heap of observed"
+              description: "Tollgate does not bound them on this broker. Then a restart alone does not help: the broker loads them again. Follow docs/out-of-memory.md."
+          - exp_labels: { severity: critical, job: kafka, instance: transactions }
+            exp_annotations:
+              summary: "Producer IDs take up to 70.45% of the heap of transactions"
+              description: "Tollgate does not bound them on this broker. Then a restart alone does not help: the broker loads them again. Follow docs/out-of-memory.md."

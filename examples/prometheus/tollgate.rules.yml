@@ -4,14 +4,18 @@
 groups:
   - name: tollgate
     rules:
-      # The first two alerts need only the exporter, and no agent. An entry takes up to 440 bytes.
-      # They leave out brokers whose heap the agent bounds, which is at most at 2.5 budgets.
+      # The first two alerts need only the exporter, and no agent. An entry takes up to 440 bytes,
+      # less what packing saves. They leave out brokers whose heap the agent bounds: it limits the
+      # packed state itself, and keeps the rest below 2.5 budgets.
       - alert: TollgateProducerIdsFillHeap
         expr: >-
-          440 * kafka_server_replicamanager_produceridcount
+          (440 * kafka_server_replicamanager_produceridcount
+            - on (job, instance) (440 * tollgate_packed_entries - tollgate_packed_bytes
+              or on (job, instance) 0 * kafka_server_replicamanager_produceridcount))
           / on (job, instance) jvm_memory_max_bytes{area="heap"} > 0.5
           unless on (job, instance) (
-            tollgate_heap_used_bytes < 2.5 * tollgate_heap_budget_bytes
+            (tollgate_heap_used_bytes - tollgate_packed_bytes or tollgate_heap_used_bytes)
+              < 2.5 * tollgate_heap_budget_bytes
             and on (job, instance) tollgate_mode{mode="enforce"})
         for: 1m
         labels: { severity: critical }
@@ -21,11 +25,14 @@ groups:
 
       - alert: TollgateProducerIdsGrowing
         expr: >-
-          440 * predict_linear(kafka_server_replicamanager_produceridcount[5m], 4 * 3600)
+          (440 * predict_linear(kafka_server_replicamanager_produceridcount[5m], 4 * 3600)
+            - on (job, instance) (440 * tollgate_packed_entries - tollgate_packed_bytes
+              or on (job, instance) 0 * kafka_server_replicamanager_produceridcount))
           / on (job, instance) jvm_memory_max_bytes{area="heap"} > 0.5
           and on (job, instance) delta(kafka_server_replicamanager_produceridcount[5m]) > 0
           unless on (job, instance) (
-            tollgate_heap_used_bytes < 2.5 * tollgate_heap_budget_bytes
+            (tollgate_heap_used_bytes - tollgate_packed_bytes or tollgate_heap_used_bytes)
+              < 2.5 * tollgate_heap_budget_bytes
             and on (job, instance) tollgate_mode{mode="enforce"})
         # Twice the range, so that one step is no alert: a broker starts, or gets more partitions.
         for: 10m
@@ -34,22 +41,31 @@ groups:
           summary: "At this rate, producer IDs take half of the heap of {{ $labels.instance }} within four hours"
           description: "Most likely a client creates producers in a loop, and Tollgate does not bound them on this broker. Follow docs/out-of-memory.md."
 
+      - alert: TollgatePacksProducers
+        # Not the growth: a steady leak stops growing after a day, when Kafka expires as much as comes.
+        expr: tollgate_packed_entries > 0 and on (job, instance) tollgate_mode{mode="enforce"}
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "Tollgate keeps {{ $value | humanize }} entries of producers packed on {{ $labels.instance }}"
+          description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search the broker's log for 'Tollgate packs producers': it names the topics and clients. Let them keep their producers open. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md)."
+
       - alert: TollgateForgetsIdleProducers
         expr: >-
           tollgate_forgotten_idle_seconds >= 0
           and on (job, instance) tollgate_heap_step == 1
           and on (job, instance) tollgate_mode{mode="enforce"}
-        labels: { severity: info }
+        labels: { severity: warning }
         annotations:
           summary: "Tollgate forgets producers that were idle for {{ $value | humanizeDuration }} on {{ $labels.instance }}"
-          description: "Producer state has reached its heap budget. Nobody is refused for it. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. If their load is as expected, do nothing, or give the broker more heap (docs/heap.md)."
+          description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be stored twice. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let them keep their producers open, or give the broker more heap (docs/heap.md)."
 
       - alert: TollgateRefusesNewProducers
         expr: increase(tollgate_heap_refused_requests_total[5m]) > 0 and on (job, instance) tollgate_mode{mode="enforce"}
         labels: { severity: warning }
         annotations:
           summary: "Tollgate refuses new producers to protect the heap of {{ $labels.instance }}"
-          description: "Clients add producers faster than the heap bears. Messages of the refused ones fail after delivery.timeout.ms. Search the broker's log for 'Tollgate refuses new producers': it names the clients. Let them keep their producers open, or give the broker more heap (docs/heap.md)."
+          description: "Clients add more than the heap bears, although Tollgate packs what it can. Messages of the refused ones fail after delivery.timeout.ms. Search the broker's log for 'Tollgate refuses new producers': it names the clients. Let them keep their producers open, end their transactions and reuse their transactional IDs. Or give the broker more heap (docs/heap.md)."
 
       - alert: TollgateForgetsActiveProducers
         # The step also shows what a start forgot before the first scrape. The counter also shows a

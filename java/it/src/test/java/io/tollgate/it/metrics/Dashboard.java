@@ -29,10 +29,10 @@ final class Dashboard {
         return queries;
     }
 
-    /** @return the one query that reads this metric */
+    /** @return the one query that begins with this metric */
     static String query(String metric) throws IOException {
         return queries().stream()
-                .filter(query -> query.contains(metric))
+                .filter(query -> query.startsWith(metric))
                 .reduce((first, second) -> {
                     throw new IllegalStateException("two queries read " + metric);
                 })

@@ -20,15 +20,17 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Takes a real broker through the steps of the heap budget, and watches a real Prometheus. */
+/** Takes a real broker through packing and the steps after it, and watches a real Prometheus. */
 @NeedsTools
 class HeapAlertsIT {
     private static final String SHARE = "producer.id.quota.heap.share";
     private static final String MIN_IDLE = "producer.id.quota.min.idle.ms";
     private static final String TOPIC = "flooded";
     private static final int PARTITIONS = 20;
-    /** The budget has 1,220 entries, which are 61 producer IDs in all partitions. */
-    private static final int BUDGET_IDS = 61;
+    /** The budget has 244 unpacked entries, which are 12 producer IDs in all partitions. */
+    private static final int BUDGET_IDS = 12;
+    /** Far more than two budgets of packed entries. */
+    private static final int MOST_IDS = 10_000;
 
     private BrokerProcess broker;
     private PrometheusServer prometheus;
@@ -40,7 +42,7 @@ class HeapAlertsIT {
         try (BrokerProcess started = Guarded.broker("heap-alerts")
                         .heapMb(512)
                         .jvmArgument(exporter.jvmArgument())
-                        .property(SHARE, "0.001")
+                        .property(SHARE, "0.0002")
                         .property(MIN_IDLE, "2000")
                         .property(Guarded.MAX_THROTTLE, "100")
                         .start();
@@ -51,6 +53,7 @@ class HeapAlertsIT {
             Eventually.assertEquals("inactive", () -> state("TollgateHeapUnprotected"));
             Eventually.assertEquals(true, () -> panel("tollgate_heap_budget_bytes") > 0);
             try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
+                pack(raw);
                 forgetIdle(raw);
                 refuse(raw);
             }
@@ -60,8 +63,27 @@ class HeapAlertsIT {
         }
     }
 
+    private void pack(RawProducer raw) throws Exception {
+        long first = pid;
+        assertEquals("inactive", state("TollgatePacksProducers"));
+        for (int i = 0; i < 5 * BUDGET_IDS; i++) {
+            assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, pid++).error());
+        }
+        Eventually.assertEquals("pending", () -> state("TollgatePacksProducers"));
+        assertPanelShows("tollgate_packed_entries", "PackedEntries");
+        assertPanelShows("tollgate_packed_bytes", "PackedBytes");
+        assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, first).error());
+        Eventually.assertEquals(true, () -> panel("rate(tollgate_unpacked_entries_total") > 0);
+        assertEquals(0.0, panel("tollgate_heap_step"));
+        assertEquals("inactive", state("TollgateForgetsIdleProducers"));
+    }
+
     private void forgetIdle(RawProducer raw) throws Exception {
-        for (int i = 0; i < BUDGET_IDS * 3 / 2; i++) {
+        long overBudget = Guarded.total(broker, "HeapBudgetBytes") * 5 / 4;
+        for (int i = 0;
+                Guarded.total(broker, "PackedBytes") < overBudget && Guarded.total(broker, "Forgotten") == 0;
+                i++) {
+            assertTrue(i < MOST_IDS, "the packed state does not fill the budget");
             assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, pid++).error());
         }
         Eventually.assertEquals("firing", () -> state("TollgateForgetsIdleProducers"));
@@ -73,18 +95,25 @@ class HeapAlertsIT {
 
     private void refuse(RawProducer raw) throws Exception {
         set(MIN_IDLE, "3600000");
-        Eventually.assertEquals(true, () -> raw.send(TOPIC, PARTITIONS, pid++).error() != Errors.NONE);
+        for (int i = 0; raw.send(TOPIC, PARTITIONS, pid++).error() == Errors.NONE; i++) {
+            assertTrue(i < MOST_IDS, "nobody is refused");
+        }
         Eventually.assertEquals("firing", () -> state("TollgateRefusesNewProducers"));
-        Eventually.assertEquals(true, () -> panel("tollgate_heap_used_bytes") > panel("tollgate_heap_budget_bytes"));
+        Eventually.assertEquals(true, () -> panel("tollgate_packed_bytes") > panel("tollgate_heap_budget_bytes"));
+        assertTrue(panel("tollgate_heap_used_bytes") >= panel("tollgate_heap_budget_bytes"));
         assertEquals("inactive", state("TollgateForgetsActiveProducers"));
         assertEquals("inactive", state("TollgateHeapUnprotected"));
     }
 
     /** A much smaller budget leaves no other way. */
     private void forgetActive() throws Exception {
-        set(SHARE, "0.0002");
+        set(SHARE, "0.00004");
         Eventually.assertEquals("firing", () -> state("TollgateForgetsActiveProducers"));
         Eventually.assertEquals(3.0, () -> panel("tollgate_heap_step"));
+    }
+
+    private void assertPanelShows(String metric, String attribute) throws Exception {
+        Eventually.assertEquals(true, () -> panel(metric) > 0 && panel(metric) == Guarded.total(broker, attribute));
     }
 
     private String state(String alert) throws Exception {
