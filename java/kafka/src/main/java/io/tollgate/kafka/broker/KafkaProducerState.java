@@ -1,6 +1,7 @@
 package io.tollgate.kafka.broker;
 
 import io.tollgate.kafka.pack.ProducerMap;
+import java.io.File;
 import java.lang.reflect.Field;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
@@ -12,6 +13,7 @@ import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
 public final class KafkaProducerState implements ProducerState {
     private final ProducerStateManager manager;
     private final TopicPartition partition;
+    private final String disk;
     private final ProducerStateManagerConfig config;
     private final ProducerMap<?> producers;
     private final Map<?, ?> openTransactions;
@@ -23,6 +25,7 @@ public final class KafkaProducerState implements ProducerState {
     public KafkaProducerState(Object manager) throws ReflectiveOperationException {
         this.manager = (ProducerStateManager) manager;
         this.partition = (TopicPartition) field("topicPartition").get(manager);
+        this.disk = ((File) field("logDir").get(manager)).getParent();
         this.config =
                 (ProducerStateManagerConfig) field("producerStateManagerConfig").get(manager);
         this.producers = (ProducerMap<?>) field("producers").get(manager);
@@ -59,6 +62,11 @@ public final class KafkaProducerState implements ProducerState {
     @Override
     public int partition() {
         return partition.partition();
+    }
+
+    @Override
+    public String disk() {
+        return disk;
     }
 
     @Override

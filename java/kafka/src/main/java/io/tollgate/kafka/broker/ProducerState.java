@@ -14,6 +14,9 @@ public interface ProducerState {
 
     int partition();
 
+    /** The one of the broker's log directories that has this log. */
+    String disk();
+
     ProducerMap<?> producers();
 
     int openTransactions();

@@ -67,7 +67,9 @@ public final class HeapBudget {
         } else {
             oldProducers.switchOn();
         }
-        use(Policy.of(settings, jvm.heapBytes(), jvm.workingBytes()));
+        Policy next = Policy.of(settings, jvm.heapBytes(), jvm.workingBytes());
+        snapshots.configure(next);
+        use(next);
     }
 
     /** A broker runs without a guard, although it may have configured this budget for its start. */
@@ -83,7 +85,6 @@ public final class HeapBudget {
     }
 
     private void use(Policy next) {
-        snapshots.configure(next);
         policy = next;
         wake();
     }

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
  * Keeps the latest snapshots of all logs within what a broker without the agent can load. Each log
  * writes its snapshot at a time of its own, so this class keeps an account of what each one holds.
  *
- * <p>Bounded: one account for each partition. The limits stay when the budget is switched off,
+ * <p>Bounded: one account for each log. The limits stay when the budget is switched off,
  * because Kafka writes its last snapshots after that.
  */
 final class SnapshotShares {
@@ -20,9 +20,10 @@ final class SnapshotShares {
     /** The same while logs are loading. Nobody knows yet how many will follow. */
     private static final int FREE_DIVISOR_AT_LOAD = 64;
 
-    private record Partition(String topic, int number) {
+    /** A partition that moves to another disk has a log on each. */
+    private record Partition(String topic, int number, String disk) {
         static Partition of(ProducerState state) {
-            return new Partition(state.topic(), state.partition());
+            return new Partition(state.topic(), state.partition(), state.disk());
         }
     }
 
@@ -69,13 +70,17 @@ final class SnapshotShares {
         return level;
     }
 
-    /** @return how many entries the log's next snapshot may have */
+    /**
+     * @param isLoading whether this is a start that has to pack. The logs that will follow have
+     *     snapshots, and no account yet
+     * @return how many entries the log's next snapshot may have
+     */
     synchronized long grant(ProducerState state, boolean isLoading) {
         Size size = Size.of(state);
         long before = held.getOrDefault(Partition.of(state), 0L);
         long free = Math.max(0, capacity - (heldByAll - before));
         long granted = size.entries();
-        if (size.packedEntries() > 0 || granted > free) {
+        if (size.packedEntries() > 0 || granted > free || isLoading) {
             long most = Math.min(level, free / FREE_DIVISOR);
             most = isLoading ? Math.min(most, Math.max(before, free / FREE_DIVISOR_AT_LOAD)) : most;
             granted = Math.min(granted, Math.max(most, size.openTransactions()));

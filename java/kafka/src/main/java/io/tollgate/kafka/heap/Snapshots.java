@@ -29,6 +29,8 @@ public final class Snapshots {
     private final SnapshotShares shares = new SnapshotShares();
     /** A later change of the mode leaves packed entries in the heap, and a reload must keep them. */
     private volatile boolean hasEnforced;
+    /** By the latest settings. Kafka writes its last snapshots after the broker's guard has stopped. */
+    private volatile boolean enforces;
 
     Snapshots(HeapBudget budget, TrackedLogs logs) {
         this.budget = budget;
@@ -36,6 +38,7 @@ public final class Snapshots {
     }
 
     void configure(Policy policy) {
+        enforces = policy.enforces();
         if (policy.enforces()) {
             shares.configure(policy.ofSnapshots());
             hasEnforced = true;
@@ -61,11 +64,11 @@ public final class Snapshots {
         ProducerState state = logs.stateOf(manager);
         ProducerMap<?> producers = state.producers();
         boolean hasPacked = !producers.packed().isEmpty();
-        if (!hasPacked && !budget.policy().enforces()) {
+        if (!hasPacked && !enforces) {
             shares.set(state, producers.size());
             return false;
         }
-        long most = shares.grant(state, logs.isLoading(manager));
+        long most = shares.grant(state, logs.isLoading(manager) && budget.usage().packedEntries() > 0);
         if (!hasPacked && most >= producers.size()) {
             return false;
         }

@@ -108,6 +108,11 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     }
 
     @Override
+    public String disk() {
+        return "disk";
+    }
+
+    @Override
     public ProducerMap<?> producers() {
         beforeChange = entries.packed();
         return entries;
