@@ -3,8 +3,11 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.ProducerState;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -25,6 +28,8 @@ final class TrackedLogs {
     private final Usage usage;
     private final Map<Object, TrackedLog> open = new ConcurrentHashMap<>();
     private final Map<Thread, Loading> loading = new ConcurrentHashMap<>();
+    /** Kafka may still use a log for a moment while it closes it. That is no load. */
+    private final Set<Object> closed = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     TrackedLogs(Function<Object, ProducerState> states, Usage usage) {
         this.states = states;
@@ -42,6 +47,7 @@ final class TrackedLogs {
 
     /** @return null unless the log was open */
     TrackedLog closed(Object manager) {
+        closed.add(manager);
         TrackedLog log = open.remove(manager);
         release(log);
         return log;
@@ -65,13 +71,18 @@ final class TrackedLogs {
         return open.get(manager);
     }
 
-    /** The open log, or else the one that this thread is loading. */
+    /** The open log, or else the one that this thread is loading. A closed one holds nothing. */
     TrackedLog of(Object manager) {
         TrackedLog log = open.get(manager);
         if (log != null) {
             return log;
         }
         if (!isLoading(manager)) {
+            if (closed.contains(manager)) {
+                TrackedLog uncounted = TrackedLog.open(states.apply(manager), usage, new Object(), () -> true);
+                uncounted.release();
+                return uncounted;
+            }
             endLoading(Thread.currentThread());
             loading.put(Thread.currentThread(), new Loading(manager, TrackedLog.loading(states.apply(manager), usage)));
         }

@@ -84,6 +84,15 @@ class PackingTest extends Simulation {
     }
 
     @Test
+    void a_write_that_races_with_the_closing_of_its_log_does_not_make_it_count_again() {
+        fill(log, 0, BUDGET / 2);
+        budget.closed(log);
+        write(log, 0);
+        write(log, BUDGET);
+        assertEquals(0, budget.usage().all());
+    }
+
+    @Test
     void a_heap_that_stays_nearly_full_has_nearly_all_packed() {
         fill(log, 0, UNPACKED);
         machine.liveBytes = FakeMachine.HEAP_BYTES * 9 / 10;
