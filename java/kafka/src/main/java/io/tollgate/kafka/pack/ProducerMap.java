@@ -89,7 +89,13 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
             return unpacked.get(producerId);
         }
         E entry = codec.fromPacked(found.get(0));
-        unpacked.put(producerId, entry);
+        try {
+            unpacked.put(producerId, entry);
+        } catch (OutOfMemoryError e) {
+            // A hash map grows its table after it has added the entry.
+            unpacked.remove(producerId);
+            throw e;
+        }
         packed = rest;
         return entry;
     }
