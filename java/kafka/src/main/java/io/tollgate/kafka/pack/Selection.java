@@ -1,6 +1,7 @@
 package io.tollgate.kafka.pack;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -15,16 +16,23 @@ final class Selection {
     private static final class Newest {
         private final long fromRank;
         private long left;
+        /** Many markers have the same time. They must leave room for the newer ones. */
+        private long leftAtRank;
 
         Newest(long most, long count, long[] ranks, int stride) {
             left = Math.min(most, count);
             long inSample = stride == 1 ? most : (long) Math.ceil(SAMPLE_MARGIN * most / stride);
             boolean takesAll = most >= count || inSample >= ranks.length;
             fromRank = takesAll || left == 0 ? Long.MIN_VALUE : ranks[ranks.length - (int) inSample];
+            long newer = Arrays.stream(ranks).filter(rank -> rank > fromRank).count();
+            leftAtRank = fromRank == Long.MIN_VALUE ? left : left - newer * stride;
         }
 
         boolean tryTake(PackedEntry entry) {
             if (left == 0 || entry.rank() < fromRank) {
+                return false;
+            }
+            if (entry.rank() == fromRank && leftAtRank-- <= 0) {
                 return false;
             }
             left--;
