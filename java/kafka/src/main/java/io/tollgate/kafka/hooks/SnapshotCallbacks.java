@@ -4,6 +4,7 @@ import static io.tollgate.kafka.hooks.HeapCallbacks.BUDGET;
 
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.hooks.HeapCallbacks.MapOwner;
+import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.DamagedException;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
@@ -39,6 +40,10 @@ public final class SnapshotCallbacks {
             // This snapshot misses most packed entries, but the log can go on.
             Map<Object, Object> listed = new HashMap<>();
             entries.forEach(listed::put);
+            if (listed.size() < entries.size()) {
+                AgentLog.warn("Tollgate has lost packed producers in " + file + ": it could not write them (" + e
+                        + "). They are forgotten if Kafka loads this snapshot. Please report this error");
+            }
             // Kafka's writer does not truncate the file.
             Files.deleteIfExists(file.toPath());
             return listed;
