@@ -68,7 +68,8 @@ public final class Snapshots {
             shares.set(state, producers.size());
             return false;
         }
-        long most = shares.grant(state, logs.isLoading(manager) && budget.usage().packedEntries() > 0);
+        long most =
+                shares.grant(state, logs.isLoading(manager) && budget.usage().packedEntries() > 0);
         if (!hasPacked && most >= producers.size()) {
             return false;
         }
