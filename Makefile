@@ -19,7 +19,7 @@ TEST_WAITS := test-java test-c test-loom
 TEST_ALONE := test-compat test-library
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
-ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-cluster test-clients test-frameworks test-platforms test-flood test-release
+ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
 # All targets are commands, except the two files that are built.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
@@ -281,8 +281,14 @@ test-cost: engine-jni reports ## docs/cost.md: what a request costs, in twenty m
 test-start-cost: engine-jni reports ## docs/cost.md: a broker's start and memory with and without the agent
 	$(IT) -Dit.test=StartCost
 
-test-heap-cost: engine-jni reports ## docs/cost.md: what the heap's budget costs, in half an hour; TEST=HeapPause measures one part
-	$(IT) '-Dit.test=$(or $(TEST),HeapThread$(comma)HeapPause$(comma)HeapFlood)'
+# HEAP_MB is the guarded broker's heap beside a million entries.
+HEAP_COSTS := HeapBytes,HeapAppend,HeapMillion,HeapNeighbour,HeapCollector,HeapThread
+test-heap-cost: engine-jni reports ## docs/cost.md: what packing costs, in about seven minutes; TEST=HeapBytes measures one part
+	$(IT) '-Dit.test=$(or $(TEST),$(HEAP_COSTS))' $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB))
+
+# HEAP_MB replaces the smallest heap that a short trial finds.
+test-heap-day: engine-jni reports ## docs/cost.md: PagerDuty's whole day, in half an hour; COUNT=2000000 only tries it
+	$(IT) -Dit.test=HeapDay $(if $(COUNT),-Dtollgate.day.producers=$(COUNT)) $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB))
 
 test-kafka-suite: engine-jni reports ## docs/kafka-suite.md: Kafka's own tests with the agent, in an hour; KAFKA=4.0.0 and CLASSES=a,b select some
 	scripts/maven package -DskipTests -am -pl kafka

@@ -19,7 +19,7 @@
       <artifactId>tollgate-it</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- For HookTimer. -->
+    <!-- For HookTimer and ProbeAgent. -->
     <dependency>
       <groupId>net.bytebuddy</groupId>
       <artifactId>byte-buddy</artifactId>
@@ -39,10 +39,12 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
+          <forkedProcessTimeoutInSeconds>14400</forkedProcessTimeoutInSeconds>
           <argLine>-Xmx512m</argLine>
           <systemPropertyVariables>
             <junit.jupiter.execution.timeout.default>50 m</junit.jupiter.execution.timeout.default>
+            <!-- A call of LogProbe may take a minute. -->
+            <sun.rmi.transport.tcp.responseTimeout>300000</sun.rmi.transport.tcp.responseTimeout>
           </systemPropertyVariables>
           <!-- They print their progress. -->
           <redirectTestOutputToFile>false</redirectTestOutputToFile>

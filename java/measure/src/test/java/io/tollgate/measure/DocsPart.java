@@ -5,6 +5,7 @@ import io.tollgate.it.client.ClientRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * A part of a page under docs/ that a measurement writes. It is between two markers with the name
@@ -16,8 +17,10 @@ import java.util.List;
 record DocsPart(String page, String target) {
     void write(String text) throws IOException, InterruptedException {
         Process process = new ProcessBuilder("target/release/tollgate-reports", "part", page, "make " + target)
-                .directory(BuildTree.repository().toFile()).redirectOutput(ProcessBuilder.Redirect.INHERIT)
-                .redirectError(ProcessBuilder.Redirect.INHERIT).start();
+                .directory(BuildTree.repository().toFile())
+                .redirectOutput(ProcessBuilder.Redirect.INHERIT)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
         process.outputWriter(StandardCharsets.UTF_8).append(text).close();
         if (process.waitFor() != 0) {
             throw new IOException("could not update " + page);
@@ -25,12 +28,30 @@ record DocsPart(String page, String target) {
         ClientRun.tell("  updated %s", page);
     }
 
+    /** Shows and writes a table whose first column holds words. */
+    void writeTable(List<List<String>> rows) throws IOException, InterruptedException {
+        write(show(rows));
+    }
+
+    static String show(List<List<String>> rows) {
+        StringBuilder text = new StringBuilder();
+        table(text, rows, 1);
+        ClientRun.tell("%s", text);
+        return text.toString();
+    }
+
+    static String format(String cell, Object... values) {
+        return String.format(Locale.ROOT, cell, values);
+    }
+
     /** @param words how many columns from the left hold words; the others hold numbers */
     static void table(StringBuilder text, List<List<String>> rows, int words) {
         for (List<String> row : rows) {
             text.append("| ").append(String.join(" | ", row)).append(" |\n");
             if (row == rows.get(0)) {
-                text.append("|---".repeat(words)).append("|--:".repeat(row.size() - words)).append("|\n");
+                text.append("|---".repeat(words))
+                        .append("|--:".repeat(row.size() - words))
+                        .append("|\n");
             }
         }
     }

@@ -24,7 +24,7 @@ class HeapThread {
     /** The thread visits each log once in a sixteenth of the least idle time. */
     private static final long ROUND_MS = 900_000 / 16;
 
-    private static final int ROUNDS = 3;
+    private static final long SETTLE_MS = 15_000;
     private static final double AIM_PER_CENT = 0.1;
 
     @Test
@@ -39,12 +39,12 @@ class HeapThread {
                 broker.createTopic("topic-" + topic, PARTITIONS);
                 assertEquals(0, sender.flood("topic-" + topic, PARTITIONS, (long) topic * PRODUCERS, PRODUCERS));
             }
-            Thread.sleep(ROUND_MS);
+            Thread.sleep(SETTLE_MS);
             Path thread = thread(broker, "tollgate-heap");
             long threadNanos = -nanos(thread);
             long brokerNanos = -nanos(broker);
             long elapsedNanos = -System.nanoTime();
-            Thread.sleep(ROUNDS * ROUND_MS);
+            Thread.sleep(ROUND_MS);
             threadNanos += nanos(thread);
             brokerNanos += nanos(broker);
             elapsedNanos += System.nanoTime();

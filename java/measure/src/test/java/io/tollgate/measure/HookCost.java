@@ -33,8 +33,9 @@ class HookCost {
 
     @Test
     void the_hook_takes_a_small_share_of_a_known_producers_request(@TempDir Path directory) throws Exception {
-        BrokerBuilder broker =
-                Guarded.broker("hook-cost").property(Guarded.RATE, "1000").jvmArgument(HookTimer.option(directory));
+        BrokerBuilder broker = Guarded.broker("hook-cost")
+                .property(Guarded.RATE, "1000")
+                .jvmArgument(SecondAgent.option(HookTimer.class, directory));
         List<Row> rows = new ArrayList<>();
         try (CostSide side = CostSide.start(broker)) {
             for (CostShape shape : CostShape.ALL) {

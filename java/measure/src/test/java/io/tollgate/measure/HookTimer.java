@@ -1,17 +1,11 @@
 package io.tollgate.measure;
 
-import java.io.IOException;
 import java.lang.instrument.ClassDefinition;
 import java.lang.instrument.Instrumentation;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
-import java.util.jar.Attributes;
-import java.util.jar.JarOutputStream;
-import java.util.jar.Manifest;
 import javax.management.ObjectName;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.asm.Advice;
@@ -25,23 +19,6 @@ public final class HookTimer implements HookTimerMBean {
     public static final Recorder NANOS = new Recorder(60_000_000_000L, 3);
 
     private long cpuNanosBefore;
-
-    /** @return the option for a JVM that has Tollgate's agent */
-    static String option(Path directory) throws IOException {
-        Manifest manifest = new Manifest();
-        Attributes attributes = manifest.getMainAttributes();
-        attributes.put(Attributes.Name.MANIFEST_VERSION, "1.0");
-        attributes.put(Attributes.Name.CLASS_PATH, location(HookTimer.class) + " " + location(ByteBuddy.class));
-        attributes.putValue("Premain-Class", HookTimer.class.getName());
-        attributes.putValue("Can-Redefine-Classes", "true");
-        Path jar = directory.resolve("timer.jar");
-        new JarOutputStream(Files.newOutputStream(jar), manifest).close();
-        return "-javaagent:" + jar;
-    }
-
-    private static String location(Class<?> type) {
-        return type.getProtectionDomain().getCodeSource().getLocation().toString();
-    }
 
     public static void premain(String ignored, Instrumentation instrumentation) throws Exception {
         Class<?> callbacks = Class.forName("io.tollgate.kafka.hooks.BrokerCallbacks");
@@ -81,7 +58,7 @@ public final class HookTimer implements HookTimerMBean {
     }
 
     /** Leaves out the compiler and the garbage collector, which would make Kafka look slower. */
-    private static long requestThreadsCpuNanos() {
+    static long requestThreadsCpuNanos() {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         long sum = 0;
         for (ThreadInfo thread : threads.dumpAllThreads(false, false, 0)) {

@@ -1,0 +1,128 @@
+package io.tollgate.measure;
+
+import static io.tollgate.measure.DocsPart.format;
+import static io.tollgate.measure.Probed.MILLION;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.it.agent.Eventually;
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.Jmx;
+import io.tollgate.measure.OneShots.Shape;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Measures the heap of a one-shot producer's entry, and checks that PackedBytes tells the truth. */
+class HeapBytes {
+    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-cost TEST=HeapBytes");
+    private static final double AIM_BYTES = 16;
+    /** How far PackedBytes may be from the histogram. */
+    private static final double TOLERANCE = 0.1;
+
+    private static final double MIB = 1 << 20;
+
+    /** Bytes for each entry. */
+    private record Row(Shape shape, double stock, double packed, double counted) {}
+
+    @Test
+    void a_packed_entry_takes_at_most_16_bytes(@TempDir Path directory) throws Exception {
+        List<Row> rows = new ArrayList<>();
+        try (Probed stock = Probed.stock(directory);
+                Probed guarded = Probed.guarded(directory)) {
+            // What the first use of this code allocates belongs to no entry.
+            measure(stock, guarded, "warm-up", Shape.QUIET, MILLION / 2);
+            for (Shape shape : Shape.values()) {
+                rows.add(measure(stock, guarded, shape.name(), shape, MILLION));
+            }
+            Probed.assertNothingLost(guarded.broker());
+        }
+        List<List<String>> table = new ArrayList<>();
+        table.add(List.of("bytes for each entry", "stock", "packed", "`PackedBytes` says"));
+        for (Row row : rows) {
+            table.add(List.of(
+                    row.shape().description,
+                    format("%.0f", row.stock()),
+                    format("%.1f", row.packed()),
+                    format("%.1f", row.counted())));
+        }
+        PART.writeTable(table);
+        for (Row row : rows) {
+            assertEquals(row.packed(), row.counted(), TOLERANCE * row.packed(), row.toString());
+            assertTrue(row.shape() == Shape.RANDOM || row.packed() <= AIM_BYTES, row.toString());
+        }
+    }
+
+    private static Row measure(Probed stock, Probed guarded, String topic, Shape shape, int entries) throws Exception {
+        Jmx.Live empty = fill(stock, topic, shape, entries);
+        double stockBytes = bytesAndExpire(stock, topic, empty) / entries;
+
+        BrokerProcess broker = guarded.broker();
+        setShare(broker, 0.25);
+        empty = fill(guarded, topic, shape, entries);
+        packNearlyAll(broker, entries);
+        long packed = Guarded.total(broker, "PackedEntries");
+        long counted = Guarded.total(broker, "PackedBytes");
+        double packedBytes = bytesAndExpire(guarded, topic, empty) - (entries - packed) * stockBytes;
+        Eventually.assertEquals(0L, () -> Guarded.total(broker, "PackedEntries"));
+        return new Row(shape, stockBytes, packedBytes / packed, (double) counted / packed);
+    }
+
+    /** @return the heap before the entries came */
+    private static Jmx.Live fill(Probed side, String topic, Shape shape, int entries) throws Exception {
+        side.broker().createTopic(topic, 1);
+        Jmx.Live empty = live(side);
+        side.probe().fill(topic, shape, entries);
+        assertEquals(entries, side.broker().producerIdCount());
+        return empty;
+    }
+
+    /** Lowers the budget to a tenth more than all entries take when they are packed. */
+    private static void packNearlyAll(BrokerProcess broker, int entries) throws Exception {
+        Eventually.assertEquals(true, () -> Guarded.total(broker, "PackedEntries") > 0);
+        double each = (double) Guarded.total(broker, "PackedBytes") / Guarded.total(broker, "PackedEntries");
+        setShare(broker, 1.1 * each * entries / (Probed.GUARDED_HEAP_MB * MIB));
+        Eventually.assertEquals(
+                true, () -> Guarded.total(broker, "HeapUsedBytes") <= Guarded.total(broker, "HeapBudgetBytes"));
+    }
+
+    /**
+     * KRaft takes byte arrays of 8 MiB now and then. So those are compared only over the moment of
+     * the expiry. Other objects are compared with the empty log, because a map keeps its table.
+     */
+    private static double bytesAndExpire(Probed side, String topic, Jmx.Live empty) throws Exception {
+        Jmx.Live full = live(side);
+        side.probe().expire(topic, Probed.ALL_EXPIRED_MS);
+        Jmx.Live expired = live(side);
+        double objectsMb = full.withoutBytesMb() - empty.withoutBytesMb();
+        double arraysMb = full.mb() - full.withoutBytesMb() - (expired.mb() - expired.withoutBytesMb());
+        return (objectsMb + arraysMb) * MIB;
+    }
+
+    private static Jmx.Live live(Probed side) throws Exception {
+        try (Jmx jmx = side.broker().openJmx()) {
+            return jmx.live();
+        }
+    }
+
+    private static void setShare(BrokerProcess broker, double share) throws Exception {
+        ConfigEntry entry = new ConfigEntry("producer.id.quota.heap.share", Double.toString(share));
+        try (Admin admin = broker.admin()) {
+            admin.incrementalAlterConfigs(Map.of(
+                            new ConfigResource(ConfigResource.Type.BROKER, ""),
+                            List.of(new AlterConfigOp(entry, AlterConfigOp.OpType.SET))))
+                    .all()
+                    .get();
+        }
+        double budget = share * Probed.GUARDED_HEAP_MB * MIB;
+        Eventually.assertEquals(true, () -> Math.abs(Guarded.total(broker, "HeapBudgetBytes") - budget) < 2);
+    }
+}

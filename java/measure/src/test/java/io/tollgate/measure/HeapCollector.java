@@ -1,0 +1,98 @@
+package io.tollgate.measure;
+
+import static io.tollgate.measure.DocsPart.format;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.broker.BrokerBuilder;
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.Jmx;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Measures the collector's pauses under a flood. Two brokers with the same heap take it in turns. */
+class HeapCollector {
+    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-cost TEST=HeapCollector");
+    private static final int HEAP_MB = 768;
+    private static final int PRODUCERS = 1_500_000;
+    private static final int IN_TURN = 100_000;
+
+    private record Side(GcLog.Pauses pauses, double cpuS, double liveMb) {}
+
+    @Test
+    void a_flood_needs_no_full_collection(@TempDir Path directory) throws Exception {
+        GcLog stockLog = new GcLog(directory.resolve("stock.log"));
+        GcLog guardedLog = new GcLog(directory.resolve("guarded.log"));
+        List<Side> sides = new ArrayList<>();
+        try (BrokerProcess stock = start(BrokerProcess.builder("collector-stock"), stockLog);
+                BrokerProcess guarded = start(Guarded.broker("collector-guarded"), guardedLog);
+                DayFlood stockFlood = new DayFlood(stock, PRODUCERS);
+                DayFlood guardedFlood = new DayFlood(guarded, PRODUCERS)) {
+            stockLog.skipToNow();
+            guardedLog.skipToNow();
+            double stockCpuS = cpuS(stock);
+            double guardedCpuS = cpuS(guarded);
+            for (int sent = 0; sent < PRODUCERS; sent += IN_TURN) {
+                stockFlood.send(IN_TURN);
+                guardedFlood.send(IN_TURN);
+            }
+            sides.add(read(stock, stockLog, stockCpuS));
+            sides.add(read(guarded, guardedLog, guardedCpuS));
+            assertTrue(Guarded.total(guarded, "PackedEntries") > 0);
+            Probed.assertNothingLost(guarded);
+        }
+        PART.writeTable(List.of(
+                List.of(format("%,d producers, %d MiB of heap", PRODUCERS, HEAP_MB), "stock", "guarded"),
+                row("pauses", sides, side -> side.pauses().ms().length),
+                row("full collections among them", sides, side -> side.pauses().full()),
+                row("median pause, ms", sides, side -> side.pauses().quantile(0.5)),
+                row("longest pause, ms", sides, side -> side.pauses().quantile(1)),
+                row(
+                        "all pauses, ms",
+                        sides,
+                        side -> Arrays.stream(side.pauses().ms()).sum()),
+                row(
+                        "processor time in them, ms",
+                        sides,
+                        side -> 1_000 * side.pauses().cpuS()),
+                row("processor time of the whole broker, s", sides, Side::cpuS),
+                row("live heap in the end, MiB", sides, Side::liveMb)));
+        assertEquals(0, sides.get(1).pauses().full(), "full collections of the guarded broker");
+    }
+
+    private static BrokerProcess start(BrokerBuilder builder, GcLog log) throws Exception {
+        // Kafka's start script, too, gives the JVM its whole heap at once.
+        return builder.asInProduction()
+                .heapMb(HEAP_MB)
+                .jvmArgument("-Xms" + HEAP_MB + "m")
+                .jvmArgument(log.option())
+                .start();
+    }
+
+    private static Side read(BrokerProcess broker, GcLog log, double cpuBeforeS) throws Exception {
+        assertEquals(PRODUCERS, broker.producerIdCount());
+        // Before the histogram, which is a full collection.
+        GcLog.Pauses pauses = log.read();
+        double cpuS = cpuS(broker) - cpuBeforeS;
+        try (Jmx jmx = broker.openJmx()) {
+            return new Side(pauses, cpuS, jmx.live().mb());
+        }
+    }
+
+    private static double cpuS(BrokerProcess broker) throws Exception {
+        return (Long) broker.attribute("java.lang:type=OperatingSystem", "ProcessCpuTime") / 1e9;
+    }
+
+    private static List<String> row(String what, List<Side> sides, ToDoubleFunction<Side> value) {
+        return List.of(
+                what,
+                format("%,.0f", value.applyAsDouble(sides.get(0))),
+                format("%,.0f", value.applyAsDouble(sides.get(1))));
+    }
+}

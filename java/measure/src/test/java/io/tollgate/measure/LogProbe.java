@@ -1,0 +1,154 @@
+package io.tollgate.measure;
+
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
+import java.lang.management.ThreadMXBean;
+import java.lang.reflect.Field;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import javax.management.JMException;
+import javax.management.ObjectName;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+
+/** Runs in a broker with {@link ProbeAgent}. It knows nothing of Tollgate. One call at a time. */
+public final class LogProbe implements LogProbeMBean {
+    static final String BEAN = "io.tollgate.measure:type=LogProbe";
+    private static final int BATCHES_AT_ONCE = 100;
+    private static final int PATIENCE_S = 120;
+    private static final byte[] VALUE = new byte[100];
+    private static final LogProbe PROBE = register();
+
+    private record Loaded(UnifiedLog log, Took took) {}
+
+    private final Map<String, Loaded> logs = new ConcurrentHashMap<>();
+    /** By topic: the batches that its steady producers have written. */
+    private final Map<String, Integer> steadyBatches = new ConcurrentHashMap<>();
+
+    private long nextFloodId = 2_000_000_000;
+
+    private static LogProbe register() {
+        LogProbe probe = new LogProbe();
+        try {
+            ManagementFactory.getPlatformMBeanServer().registerMBean(probe, new ObjectName(BEAN));
+        } catch (JMException e) {
+            throw new IllegalStateException(e);
+        }
+        return probe;
+    }
+
+    public static void loaded(Object log, Took took) {
+        UnifiedLog loaded = (UnifiedLog) log;
+        PROBE.logs.put(loaded.topicPartition().topic(), new Loaded(loaded, took));
+    }
+
+    private UnifiedLog log(String topic) {
+        return logs.get(topic).log();
+    }
+
+    @Override
+    public Took load(String topic) {
+        return logs.get(topic).took();
+    }
+
+    @Override
+    public void fill(String topic, OneShots.Shape shape, int producers) {
+        UnifiedLog log = log(topic);
+        OneShots oneShots = new OneShots(shape, log.logEndOffset());
+        for (int left = producers; left > 0; left -= BATCHES_AT_ONCE) {
+            log.appendAsFollower(oneShots.next(Math.min(left, BATCHES_AT_ONCE)), epoch(log));
+        }
+    }
+
+    @Override
+    public Took roll(String topic) throws IOException {
+        UnifiedLog log = log(topic);
+        // Kafka writes no snapshot of a log that has not grown.
+        log.appendAsLeader(MemoryRecords.withRecords(Compression.NONE, record()), epoch(log));
+        Took start = Took.now();
+        log.roll();
+        return Took.since(start);
+    }
+
+    @Override
+    public Took expire(String topic, long aheadMs) {
+        Took start = Took.now();
+        log(topic).removeExpiredProducers(System.currentTimeMillis() + aheadMs);
+        return Took.since(start);
+    }
+
+    @Override
+    public Took appendSteadily(String topic, int producers, int batches) throws IOException {
+        int before = steadyBatches.merge(topic, batches, Integer::sum) - batches;
+        MemoryRecords[] all = new MemoryRecords[batches];
+        for (int i = 0; i < batches; i++) {
+            all[i] = batch((before + i) % producers, (before + i) / producers);
+        }
+        UnifiedLog log = log(topic);
+        int epoch = epoch(log);
+        Took start = Took.now();
+        for (MemoryRecords batch : all) {
+            log.appendAsLeader(batch, epoch);
+        }
+        return Took.since(start);
+    }
+
+    @Override
+    public Waits floodBeside(String topic, int producers, String otherTopic, Neighbour other) throws Exception {
+        ManagementFactory.getThreadMXBean().setThreadContentionMonitoringEnabled(true);
+        FutureTask<Waits> flood = new FutureTask<>(() -> flood(log(topic), producers));
+        Field lock = UnifiedLog.class.getDeclaredField("lock");
+        lock.setAccessible(true);
+        synchronized (other == Neighbour.IS_LOCKED ? lock.get(log(otherTopic)) : new Object()) {
+            new Thread(flood, "probe-flood").start();
+            while (other == Neighbour.ROLLS_AND_EXPIRES && !flood.isDone()) {
+                roll(otherTopic);
+                expire(otherTopic, 0);
+            }
+            return flood.get(PATIENCE_S, TimeUnit.SECONDS);
+        }
+    }
+
+    private Waits flood(UnifiedLog log, int producers) throws IOException {
+        Took start = Took.now();
+        long atStartMs = waitedMs();
+        long longestMs = 0;
+        for (int sent = 0; sent < producers; sent += BATCHES_AT_ONCE) {
+            long beforeMs = waitedMs();
+            for (int i = 0; i < BATCHES_AT_ONCE; i++) {
+                log.appendAsLeader(batch(nextFloodId++, 0), epoch(log));
+            }
+            longestMs = Math.max(longestMs, waitedMs() - beforeMs);
+        }
+        return new Waits(longestMs, waitedMs() - atStartMs, Took.since(start));
+    }
+
+    /** Leaves out collections, and the time in which the thread only lacked a processor. */
+    private static long waitedMs() {
+        ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+        ThreadInfo thread = threads.getThreadInfo(Thread.currentThread().getId());
+        return thread.getBlockedTime() + thread.getWaitedTime();
+    }
+
+    @Override
+    public long requestThreadsCpuNanos() {
+        return HookTimer.requestThreadsCpuNanos();
+    }
+
+    private static int epoch(UnifiedLog log) {
+        return log.latestEpoch().orElse(0);
+    }
+
+    private static MemoryRecords batch(long producerId, int sequence) {
+        return MemoryRecords.withIdempotentRecords(Compression.NONE, producerId, (short) 0, sequence, record());
+    }
+
+    private static SimpleRecord record() {
+        return new SimpleRecord(System.currentTimeMillis(), null, VALUE);
+    }
+}

@@ -1,0 +1,85 @@
+package io.tollgate.measure;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.broker.BrokerBuilder;
+import io.tollgate.it.broker.BrokerProcess;
+import java.io.IOException;
+import java.nio.file.Path;
+import javax.management.JMException;
+import javax.management.JMX;
+import javax.management.ObjectName;
+import javax.management.remote.JMXConnector;
+import javax.management.remote.JMXConnectorFactory;
+import javax.management.remote.JMXServiceURL;
+
+/** A broker with a {@link LogProbe}. */
+final class Probed implements AutoCloseable {
+    static final int MILLION = 1_000_000;
+    /** Enough for two million of Kafka's entries, and for a snapshot of one million. */
+    static final int STOCK_HEAP_MB = 1_024;
+    /** By default, a million entries are over six budgets. */
+    static final int GUARDED_HEAP_MB = Integer.getInteger("tollgate.heap.mb", 256);
+
+    /** For {@link LogProbeMBean#expire}. */
+    static final long ALL_EXPIRED_MS = 2 * 86_400_000;
+
+    private final BrokerProcess broker;
+    private JMXConnector connector;
+    private LogProbeMBean probe;
+
+    private Probed(BrokerBuilder builder, Path directory) throws IOException, InterruptedException {
+        broker = builder.asInProduction()
+                .jvmArgument(SecondAgent.option(ProbeAgent.class, directory))
+                .start();
+    }
+
+    static Probed stock(Path directory) throws IOException, InterruptedException {
+        return new Probed(BrokerProcess.builder("probed-stock").heapMb(STOCK_HEAP_MB), directory);
+    }
+
+    static Probed guarded(Path directory) throws IOException, InterruptedException {
+        return new Probed(Guarded.broker("probed-guarded").heapMb(GUARDED_HEAP_MB), directory);
+    }
+
+    /** A figure would be worthless if the agent had dropped entries for it. */
+    static void assertNothingLost(BrokerProcess broker) throws IOException, JMException {
+        for (String attribute : new String[] {"Forgotten", "HeapRefusals", "Faults"}) {
+            assertEquals(0, Guarded.total(broker, attribute), attribute);
+        }
+    }
+
+    BrokerProcess broker() {
+        return broker;
+    }
+
+    LogProbeMBean probe() throws IOException, JMException {
+        if (connector == null) {
+            connector = JMXConnectorFactory.connect(
+                    new JMXServiceURL("service:jmx:rmi:///jndi/rmi://127.0.0.1:" + broker.jmxPort() + "/jmxrmi"));
+            probe = JMX.newMBeanProxy(
+                    connector.getMBeanServerConnection(), new ObjectName(LogProbe.BEAN), LogProbeMBean.class);
+        }
+        return probe;
+    }
+
+    void stop() throws IOException, InterruptedException {
+        disconnect();
+        broker.stop();
+    }
+
+    private void disconnect() throws IOException {
+        if (connector != null) {
+            connector.close();
+            connector = null;
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (broker) {
+            disconnect();
+        }
+    }
+}
