@@ -2,6 +2,7 @@ package io.tollgate.it.client;
 
 import io.tollgate.it.broker.BrokerProcess;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.function.IntFunction;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -40,6 +41,7 @@ public final class BatchSender implements AutoCloseable {
 
     private final RawProducer connection;
     private long aheadMs;
+    private byte[] key;
 
     /** @param address the client's own, in 127.0.0.0/8 */
     public BatchSender(BrokerProcess broker, String user, String address) throws IOException {
@@ -53,6 +55,11 @@ public final class BatchSender implements AutoCloseable {
     /** From now on the records' times are so far in the future, or in the past if negative. */
     public void setClockAhead(long ms) {
         aheadMs = ms;
+    }
+
+    /** From now on the records have this key, as a compacted topic demands. */
+    public void setKey(String key) {
+        this.key = key.getBytes(StandardCharsets.UTF_8);
     }
 
     /** Sends one record to partition 0. */
@@ -69,11 +76,18 @@ public final class BatchSender implements AutoCloseable {
     /** Sends a first transactional record to each partition. It tells the coordinator nothing. */
     public Stored sendTransactional(String transactionalId, String topic, int partitions, long producerId, short epoch)
             throws IOException {
+        return sendTransactional(transactionalId, topic, partitions, producerId, epoch, 0);
+    }
+
+    public Stored sendTransactional(
+            String transactionalId, String topic, int partitions, long producerId, short epoch, int sequence)
+            throws IOException {
         post(
                 transactionalId,
                 topic,
                 partitions,
-                partition -> MemoryRecords.withTransactionalRecords(Compression.NONE, producerId, epoch, 0, record()));
+                partition -> MemoryRecords.withTransactionalRecords(
+                        Compression.NONE, producerId, epoch, sequence, record()));
         return receive();
     }
 
@@ -117,7 +131,7 @@ public final class BatchSender implements AutoCloseable {
     }
 
     private SimpleRecord record() {
-        return new SimpleRecord(System.currentTimeMillis() + aheadMs, null, ANY_VALUE);
+        return new SimpleRecord(System.currentTimeMillis() + aheadMs, key, ANY_VALUE);
     }
 
     private void post(String transactionalId, String topic, int partitions, IntFunction<MemoryRecords> batches)

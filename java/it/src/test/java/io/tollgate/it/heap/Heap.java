@@ -8,14 +8,17 @@ import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.SaslUsers;
+import io.tollgate.it.broker.Topics;
 import io.tollgate.it.client.BatchSender;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
@@ -28,8 +31,8 @@ record Heap(BrokerProcess broker) {
     static final int ENTRY_BYTES = 440;
     /** In budgets, unless the share is large. */
     static final double LAST_RESORT = 2.5;
-    /** A heap of 128 MB has no room for more. */
-    private static final int MOST_ENTRIES = (63 << 20) / ENTRY_BYTES;
+    /** A byte each for the ID, the flags, the offset and the time. Floods take a little more. */
+    private static final int LEAST_PACKED_BYTES = 4;
 
     static final String FLOODED = "flooded";
     static final int PARTITIONS = 20;
@@ -40,9 +43,32 @@ record Heap(BrokerProcess broker) {
         return Guarded.total(broker, attribute);
     }
 
-    /** The entries that fit into so many budgets. */
+    /** The unpacked entries that fit into so many budgets. */
     int entriesIn(double budgets) throws Exception {
         return (int) (budgets * get("HeapBudgetBytes") / ENTRY_BYTES);
+    }
+
+    /** So many entries take at least these budgets when they are packed. */
+    int entriesToFill(double budgets) throws Exception {
+        return (int) (budgets * get("HeapBudgetBytes") / LEAST_PACKED_BYTES);
+    }
+
+    /** The budgets that the packed entries take. */
+    double packedBudgets() throws Exception {
+        return (double) get("PackedBytes") / get("HeapBudgetBytes");
+    }
+
+    /** Waits until the packed entries take no more than so many budgets, and not much less. */
+    void assertCutTo(double budgets) throws Exception {
+        awaitPacking();
+        Eventually.assertEquals(true, () -> packedBudgets() <= budgets);
+        assertTrue(packedBudgets() > 0.8 * budgets, "kept " + packedBudgets() + " budgets of " + budgets);
+    }
+
+    /** Waits until no more entries are unpacked than may stay so. */
+    void awaitPacking() throws Exception {
+        int most = entriesIn(2);
+        Eventually.assertEquals(true, () -> broker.producerIdCount() - get("PackedEntries") <= most);
     }
 
     /**
@@ -52,6 +78,12 @@ record Heap(BrokerProcess broker) {
      */
     void set(String key, Object value) throws Exception {
         int changes = lines(CHANGED).size();
+        store(key, value);
+        Eventually.assertEquals(changes + 1, () -> lines(CHANGED).size());
+    }
+
+    /** Changes any setting of the brokers. It is in force when the next {@link #set} returns. */
+    void store(String key, Object value) throws Exception {
         AlterConfigOp change = value == null
                 ? new AlterConfigOp(new ConfigEntry(key, ""), AlterConfigOp.OpType.DELETE)
                 : new AlterConfigOp(new ConfigEntry(key, value.toString()), AlterConfigOp.OpType.SET);
@@ -60,7 +92,6 @@ record Heap(BrokerProcess broker) {
                     .all()
                     .get();
         }
-        Eventually.assertEquals(changes + 1, () -> lines(CHANGED).size());
     }
 
     List<String> lines(String part) {
@@ -79,7 +110,7 @@ record Heap(BrokerProcess broker) {
         }
     }
 
-    /** What partition 0 of the flooded topic knows, by producer ID. */
+    /** What DescribeProducers shows of partition 0 of the flooded topic, by producer ID. */
     Map<Long, ProducerState> producers() throws Exception {
         TopicPartition partition = new TopicPartition(FLOODED, 0);
         try (Admin admin = broker.admin()) {
@@ -93,6 +124,36 @@ record Heap(BrokerProcess broker) {
         }
     }
 
+    /** The offsets at which the open transactions in partition 0 begin, in rising order. */
+    List<Long> openTransactions() throws Exception {
+        return producers().values().stream()
+                .flatMapToLong(state -> state.currentTransactionStartOffset().stream())
+                .sorted()
+                .boxed()
+                .toList();
+    }
+
+    /** The records in all partitions of the flooded topic. A recognised retry adds none. */
+    long records() throws Exception {
+        Map<TopicPartition, OffsetSpec> ends = IntStream.range(0, PARTITIONS)
+                .boxed()
+                .collect(Collectors.toMap(
+                        partition -> new TopicPartition(FLOODED, partition), any -> OffsetSpec.latest()));
+        try (Admin admin = broker.admin()) {
+            return admin.listOffsets(ends).all().get().values().stream()
+                    .mapToLong(end -> end.offset())
+                    .sum();
+        }
+    }
+
+    /** Starts the broker, and waits until it serves so many partitions of the flooded topic. */
+    void startAgain(int partitions) throws Exception {
+        broker.start();
+        try (Admin admin = broker.admin()) {
+            Topics.awaitLeaders(admin, FLOODED, partitions);
+        }
+    }
+
     /** @param host the last number of the client's address */
     BatchSender connect(int host) throws IOException {
         return connect(SaslUsers.ADMIN, host);
@@ -103,13 +164,31 @@ record Heap(BrokerProcess broker) {
     }
 
     /**
+     * Starts producers in all partitions of the flooded topic until the packed entries take so many
+     * budgets. All must pass.
+     *
+     * @return the next ID
+     */
+    long fill(BatchSender flood, long firstId, double budgets) throws Exception {
+        int step = Math.max(1, entriesToFill(0.02) / PARTITIONS);
+        long lastId = firstId + entriesToFill(budgets + 1) / PARTITIONS;
+        long id = firstId;
+        while (packedBudgets() < budgets) {
+            assertTrue(id < lastId, "the packed entries stay at " + packedBudgets() + " budgets");
+            assertEquals(0, flood.flood(FLOODED, PARTITIONS, id, step), "refused");
+            id += step;
+        }
+        return id;
+    }
+
+    /**
      * Starts producers in all partitions of the flooded topic until the heap's budget refuses one.
      *
      * @return the ID of that one
      */
     long floodUntilRefused(BatchSender flood, long firstId) throws Exception {
         long refusals = get("HeapRefusals");
-        int most = entriesIn(LAST_RESORT) / PARTITIONS;
+        int most = entriesToFill(LAST_RESORT) / PARTITIONS;
         for (long id = firstId; id < firstId + most; id++) {
             Errors error = flood.send(FLOODED, PARTITIONS, id, 0).error();
             if (error != Errors.NONE) {
@@ -122,11 +201,9 @@ record Heap(BrokerProcess broker) {
 
     /** After a start with too much on disk, the last resort has taken no more than it had to. */
     void assertCutToLastResort() throws Exception {
-        int line = Math.min(entriesIn(LAST_RESORT), MOST_ENTRIES);
-        Eventually.assertEquals(true, () -> broker.producerIdCount() <= line);
-        long kept = broker.producerIdCount();
-        assertTrue(kept > 0.85 * line, "kept " + kept + " entries, with room for " + line);
+        assertCutTo(LAST_RESORT);
+        // The step is reported when the cut is over.
+        Eventually.assertEquals(3L, () -> get("HeapStep"));
         assertTrue(get("ForgottenEarly") > 0);
-        assertEquals(3, get("HeapStep"));
     }
 }

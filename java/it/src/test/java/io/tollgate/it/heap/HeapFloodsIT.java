@@ -9,11 +9,9 @@ import io.tollgate.it.Slow;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
-import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.client.BatchSender;
 import io.tollgate.it.client.BatchSender.Stored;
 import io.tollgate.it.client.TransactionalIds;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -21,14 +19,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** Floods that would fill a heap of 128 MB. The budget has its default settings. */
+/** Floods that packing alone does not absorb. */
 @Slow
 class HeapFloodsIT {
     private static final int HEAP_MB = 128;
     private static final int USERS = 150;
     private static final int QUOTA = 200;
+    private static final int AT_ONCE = 2;
 
     private static BrokerBuilder broker(String name) {
         return Guarded.broker(name).heapMb(HEAP_MB);
@@ -40,6 +38,8 @@ class HeapFloodsIT {
         List<String> users = IntStream.range(0, USERS).mapToObj(n -> "user" + n).toList();
         List<BatchSender> floods = new ArrayList<>();
         try (BrokerProcess broker = broker("heap-users")
+                        // Room for about 75,000 packed entries.
+                        .property(Heap.SHARE, "0.003")
                         .property(Guarded.RATE, Integer.toString(QUOTA))
                         .users(Stream.concat(users.stream(), Stream.of("neighbour"))
                                 .toArray(String[]::new))
@@ -51,11 +51,14 @@ class HeapFloodsIT {
             for (String user : users) {
                 floods.add(heap.connect(user, 2));
             }
-            int each = heap.entriesIn(1.7) / PARTITIONS / USERS;
+            int each = 0;
             long nextId = 100_000;
-            for (BatchSender flood : floods) {
-                assertEquals(0, flood.flood(FLOODED, PARTITIONS, nextId, each));
-                nextId += each;
+            while (heap.packedBudgets() < 1.7) {
+                for (BatchSender flood : floods) {
+                    assertEquals(0, flood.flood(FLOODED, PARTITIONS, nextId, AT_ONCE));
+                    nextId += AT_ONCE;
+                }
+                each += AT_ONCE;
             }
             heap.assertLine("Tollgate forgets idle producers: ", "keep idle producers for at least 15 min");
             assertEquals(1, heap.get("HeapStep"));
@@ -111,28 +114,5 @@ class HeapFloodsIT {
     private static Errors ask(BatchSender client, String transactionalId) throws Exception {
         return Errors.forCode(
                 TransactionalIds.ask(client.connection(), transactionalId).errorCode());
-    }
-
-    @Test
-    void a_heap_that_is_nearly_full_of_something_else_refuses_earlier(@TempDir Path directory) throws Exception {
-        // Entries with one batch take 257 bytes, so the 1.7 budgets of step 2 need 32 MB.
-        int freeMb = 31;
-        try (BrokerProcess broker = broker("heap-ballast")
-                        .jvmArgument(Ballast.option(directory))
-                        .start();
-                BatchSender flood = new BatchSender(broker, "", "127.0.0.2");
-                BatchSender neighbour = new BatchSender(broker, "", "127.0.0.3")) {
-            Heap heap = new Heap(broker);
-            broker.createTopic(FLOODED, PARTITIONS);
-            try (Jmx jmx = broker.openJmx()) {
-                Ballast.take(directory, HEAP_MB - freeMb - (int) jmx.live().mb());
-            }
-            heap.floodUntilRefused(flood, 100_000);
-
-            long entries = broker.producerIdCount();
-            assertTrue(entries > heap.entriesIn(0.85) && entries < heap.entriesIn(1.65), entries + " entries");
-            assertEquals(Errors.NONE, neighbour.send(FLOODED, 1, 0).error());
-            assertEquals(0, heap.get("Faults"));
-        }
     }
 }

@@ -12,6 +12,8 @@ import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
+import io.tollgate.it.client.BatchSender.Stored;
+import java.math.BigDecimal;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.protocol.Errors;
@@ -27,7 +29,9 @@ import org.junit.jupiter.api.Test;
 @Slow
 class HeapSettingsIT {
     private static final long HEAP_BYTES = 128 << 20;
-    private static final double SHARE = 0.01;
+    /** Room for 150 entries, or about 12,000 packed ones. */
+    private static final double SHARE = 0.0005;
+
     private static final int WINDOW_S = 2;
 
     private static BrokerProcess broker;
@@ -38,7 +42,7 @@ class HeapSettingsIT {
         broker = Guarded.broker("heap-settings")
                 .heapMb(128)
                 .users("limited")
-                .property(Heap.SHARE, Double.toString(SHARE))
+                .property(Heap.SHARE, BigDecimal.valueOf(SHARE).toPlainString())
                 .property(Guarded.WINDOW, Integer.toString(WINDOW_S))
                 .property(Guarded.MAX_THROTTLE, "100")
                 // Kafka keeps the state of a deleted topic until it deletes its files.
@@ -72,14 +76,14 @@ class HeapSettingsIT {
     void mode_observe_changes_nothing_and_says_what_enforce_then_does() throws Exception {
         long forgotten = heap.get("Forgotten");
         long refusals = heap.get("HeapRefusals");
-        int producers = heap.entriesIn(3) / PARTITIONS;
+        int producers = heap.entriesToFill(3) / PARTITIONS;
         Guarded.setMode(broker, "observe");
         try (BatchSender flood = heap.connect(2)) {
             assertEquals(0, flood.flood(FLOODED, PARTITIONS, 100_000, producers));
-            heap.assertLine("Tollgate in mode observe would forget idle producers: ", "topic flooded", "127.0.0.2");
-            heap.assertLine("Tollgate in mode observe would refuse new producers: ", "topic flooded", "127.0.0.2");
-            heap.assertLine("Tollgate in mode observe would forget active producers: ", "mode = enforce");
-            assertTrue(heap.get("HeapRefusals") > refusals);
+            heap.assertLine(
+                    "Tollgate in mode observe would pack producers: ", "topic flooded", "127.0.0.2", "mode = enforce");
+            assertEquals(0, heap.get("PackedEntries"));
+            assertEquals(refusals, heap.get("HeapRefusals"));
             assertEquals(forgotten, heap.get("Forgotten"));
             assertEquals(producers * PARTITIONS, broker.producerIdCount());
         } finally {
@@ -96,7 +100,7 @@ class HeapSettingsIT {
     void a_share_of_0_is_off_and_each_new_setting_acts_at_once() throws Exception {
         long forgotten = heap.get("Forgotten");
         long refusals = heap.get("HeapRefusals");
-        int producers = heap.entriesIn(3) / PARTITIONS;
+        int producers = heap.entriesToFill(2.4) / PARTITIONS;
         int entries = producers * PARTITIONS;
         heap.set(Heap.SHARE, 0);
         heap.assertLine("Tollgate's heap budget is now ", "off");
@@ -106,20 +110,32 @@ class HeapSettingsIT {
         assertEquals(0, heap.get("HeapBudgetBytes"));
         assertEquals(refusals, heap.get("HeapRefusals"));
         assertEquals(entries, broker.producerIdCount());
+        assertEquals(0, heap.get("PackedEntries"));
 
-        // What came meanwhile is one and a half of this budget, and none of it is idle.
+        heap.set(Heap.SHARE, 0.25);
+        Eventually.assertEquals((long) entries * Heap.ENTRY_BYTES, () -> heap.get("HeapUsedBytes"));
+        assertEquals(0, heap.get("PackedEntries"), "below the budget");
+
+        // Even packed, what came meanwhile is over this budget. But none of it is idle.
         heap.set(Heap.SHARE, 2 * SHARE);
         assertEquals((long) (2 * SHARE * HEAP_BYTES), heap.get("HeapBudgetBytes"));
-        Eventually.assertEquals((long) entries * Heap.ENTRY_BYTES, () -> heap.get("HeapUsedBytes"));
+        heap.awaitPacking();
+        assertTrue(heap.packedBudgets() > 1);
+        assertEquals(entries, broker.producerIdCount());
+
+        heap.set(Heap.SHARE, 0);
+        try (BatchSender flood = heap.connect(3)) {
+            assertEquals(new Stored(Errors.NONE, 0), flood.send(FLOODED, 200_000, 0), "what is packed stays known");
+        }
+        heap.set(Heap.SHARE, 2 * SHARE);
         assertEquals(forgotten, heap.get("Forgotten"));
 
         heap.set(Heap.MIN_IDLE, 1_000);
-        Eventually.assertEquals(true, () -> broker.producerIdCount() <= heap.entriesIn(1));
-        assertTrue(broker.producerIdCount() > heap.entriesIn(0.9), "forgot more than needed");
+        heap.assertCutTo(1);
 
         heap.set(Heap.SHARE, null);
         assertEquals((long) (SHARE * HEAP_BYTES), heap.get("HeapBudgetBytes"));
-        Eventually.assertEquals(true, () -> broker.producerIdCount() <= heap.entriesIn(1));
+        heap.assertCutTo(1);
         heap.set(Heap.MIN_IDLE, null);
     }
 
@@ -132,7 +148,8 @@ class HeapSettingsIT {
         try (BatchSender limited = heap.connect("limited", 4);
                 BatchSender flood = heap.connect(5)) {
             assertEquals(Errors.NONE, limited.send(FLOODED, returning, 0).error());
-            assertEquals(0, flood.flood(FLOODED, PARTITIONS, 310_000, heap.entriesIn(1.5) / PARTITIONS));
+            heap.fill(flood, 310_000, 1.3);
+            assertTrue(heap.producers().containsKey(returning));
             heap.set(Heap.MIN_IDLE, 1_000);
             Eventually.assertEquals(false, () -> heap.producers().containsKey(returning));
             heap.set(Heap.MIN_IDLE, null);

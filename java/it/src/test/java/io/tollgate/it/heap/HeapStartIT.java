@@ -6,23 +6,22 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.Slow;
+import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
-import io.tollgate.it.broker.Topics;
 import io.tollgate.it.client.BatchSender;
 import io.tollgate.it.client.BatchSender.Stored;
 import io.tollgate.it.client.PartitionFiles;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Starts with one partition whose state would fill a heap of 128 MB. There is no setting. */
+/** Starts with one partition whose state would fill a heap of 128 MB if it were not packed. */
 @Slow
 class HeapStartIT {
     private static final int HEAP_MB = 128;
@@ -57,7 +56,24 @@ class HeapStartIT {
             files.addCompactedProducers(producers);
             assertTrue(Files.size(files.snapshot()) > HEAP_MB << 20);
         }
-        assertStartKeepsTheNewest(producers);
+        assertStartKeepsAll(producers);
+    }
+
+    @Test
+    void a_snapshot_that_does_not_even_fit_packed_keeps_the_newest() throws Exception {
+        int producers = 500_000;
+        try (PartitionFiles files = new PartitionFiles(broker, FLOODED, 0)) {
+            files.addCompactedProducers(producers);
+            files.snapshot();
+        }
+        Guarded.append(broker, Heap.SHARE, "0.002");
+        try {
+            heap.startAgain(1);
+        } finally {
+            Guarded.append(broker, Heap.SHARE, "0.25");
+        }
+        heap.assertCutToLastResort();
+        assertKnown(producers, producers - broker.producerIdCount() / 2);
     }
 
     @Test
@@ -80,7 +96,7 @@ class HeapStartIT {
             file.seek(length - Long.BYTES);
             file.writeLong(0);
         }
-        assertStartKeepsTheNewest(end);
+        assertStartKeepsAll(end);
         assertTrue(logHas("Failed to load producer snapshot", damaged));
         assertTrue(logHas("Loading producer state from snapshot file", older));
         assertFalse(logHas("Failed to load producer snapshot", older));
@@ -91,14 +107,19 @@ class HeapStartIT {
         return broker.log().lines().anyMatch(line -> line.contains(text) && line.contains(file.toString()));
     }
 
-    private static void assertStartKeepsTheNewest(long endOffset) throws Exception {
-        broker.start();
-        try (Admin admin = broker.admin()) {
-            Topics.awaitLeaders(admin, FLOODED, 1);
-        }
-        heap.assertCutToLastResort();
+    private static void assertStartKeepsAll(long endOffset) throws Exception {
+        heap.startAgain(1);
+        assertEquals(endOffset, broker.producerIdCount());
+        Eventually.assertEquals(true, () -> heap.get("HeapUsedBytes") <= heap.get("HeapBudgetBytes"));
+        assertEquals(0, heap.get("Forgotten"));
+        assertEquals(0, heap.get("HeapStep"));
+        assertKnown(endOffset, 0);
+    }
+
+    /** The broker recognises batches from the oldest offset on, and takes a new producer. */
+    private static void assertKnown(long endOffset, long oldest) throws Exception {
         try (BatchSender client = heap.connect(2)) {
-            for (long offset : new long[] {endOffset - 1, endOffset - heap.entriesIn(1.7)}) {
+            for (long offset : new long[] {oldest, (oldest + endOffset) / 2, endOffset - 1}) {
                 assertEquals(new Stored(Errors.NONE, offset), client.send(FLOODED, PartitionFiles.idAt(offset), 0));
             }
             assertEquals(new Stored(Errors.NONE, endOffset), client.send(FLOODED, 1, 0), "a start refuses nobody");

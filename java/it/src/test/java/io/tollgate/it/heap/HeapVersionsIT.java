@@ -21,18 +21,28 @@ import io.tollgate.it.client.Producers;
 import io.tollgate.it.client.TransactionalIds;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.Records;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
@@ -44,8 +54,9 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The three steps and a start, on each Kafka version. The budget has room for 6,100 entries, and
- * there is no quota. The tests share a broker, so those that need little state come first.
+ * Packing, the three steps and a start, on each Kafka version. The budget has room for 120 entries,
+ * or about 10,000 packed ones, and there is no quota. The tests share a broker, so those that need
+ * little state come first.
  */
 @ParameterizedClass(name = "{0}")
 @MethodSource("io.tollgate.it.agent.KafkaVersion#supported")
@@ -57,6 +68,8 @@ class HeapVersionsIT {
     private static final long DAY_MS = Duration.ofDays(1).toMillis();
     private static final int ZOOKEEPER_SESSION_MS = 6_000;
     private static final int ZOOKEEPER_TICK_MS = 3_000;
+    private static final String VERIFICATION = "transaction.partition.verification.enable";
+    private static final short FETCH_VERSION = 12;
 
     private static BrokerProcess broker;
     private static Heap heap;
@@ -71,7 +84,8 @@ class HeapVersionsIT {
     static void start(KafkaVersion version) throws Exception {
         broker = version.guarded("heap")
                 .heapMb(256)
-                .property(Heap.SHARE, "0.01")
+                .property(Heap.SHARE, "0.0002")
+                .property("log.cleaner.backoff.ms", "200")
                 .property(Guarded.MAX_THROTTLE, "100")
                 .property("log.message.timestamp.after.max.ms", Long.toString(2 * DAY_MS))
                 .property("zookeeper.session.timeout.ms", Integer.toString(ZOOKEEPER_SESSION_MS))
@@ -124,6 +138,105 @@ class HeapVersionsIT {
 
     @Test
     @Order(2)
+    void a_packed_producer_aborts_without_a_record_and_goes_on() throws Exception {
+        try (BatchSender client = heap.connect(2)) {
+            Transactional producer = Transactional.start(client, "aborts");
+            producer.open();
+            producer.commit();
+            awaitMarkers();
+            long unpacked = packOlderEntries(client, FLOODED, 110_000);
+
+            // Without an entry, this marker would make one that expects sequence 0.
+            producer.begin();
+            producer.abort();
+            producer.open();
+            producer.commit();
+
+            assertTrue(heap.get("Unpacked") > unpacked, "it was not packed");
+            awaitMarkers();
+        }
+    }
+
+    @Test
+    @Order(3)
+    void a_packed_zombie_stays_fenced() throws Exception {
+        // As in Kafka 3.5, only the partition's entry stands in the zombie's way.
+        heap.store(VERIFICATION, false);
+        heap.set(Heap.MIN_IDLE, DAY_MS);
+        try (BatchSender client = heap.connect(2)) {
+            Transactional zombie = Transactional.start(client, "zombie");
+            zombie.open();
+            Transactional.start(client, "zombie");
+            awaitMarkers();
+            long unpacked = packOlderEntries(client, FLOODED, 120_000);
+
+            assertEquals(Errors.INVALID_PRODUCER_EPOCH, zombie.send().error());
+
+            assertTrue(heap.get("Unpacked") > unpacked, "it was not packed");
+        } finally {
+            heap.store(VERIFICATION, null);
+            heap.set(Heap.MIN_IDLE, null);
+        }
+    }
+
+    /** A new replica learns the producer's sequence from that batch. */
+    @Test
+    @Order(4)
+    void the_cleaner_keeps_the_last_batch_of_a_packed_producer() throws Exception {
+        long producer = 130_000;
+        Map<String, String> compacted = Map.of("cleanup.policy", "compact", "segment.ms", "3600000");
+        try (Admin admin = broker.admin()) {
+            Topics.create(admin, new NewTopic("table", 1, (short) 1).configs(compacted), 1);
+        }
+        try (BatchSender client = heap.connect(2)) {
+            client.setKey("the only key");
+            assertEquals(Errors.NONE, client.send("table", producer, 0).error());
+            Stored last = client.send("table", producer, 1);
+            long unpacked = packOlderEntries(client, "table", producer + 1);
+            // This record begins a new segment, so the cleaner takes the first one.
+            client.setClockAhead(DAY_MS);
+            assertEquals(Errors.NONE, client.send("table", producer - 1, 0).error());
+
+            Eventually.assertEquals(true, () -> firstBatch(client, "table").baseOffset() > 0);
+
+            RecordBatch kept = firstBatch(client, "table");
+            assertEquals(producer, kept.producerId());
+            assertEquals(1, kept.lastSequence());
+            assertEquals(0, kept.countOrNull());
+            assertEquals(last, client.send("table", producer, 1));
+            assertTrue(heap.get("Unpacked") > unpacked, "it was not packed");
+        }
+    }
+
+    /**
+     * Floods partition 0 with more entries than may stay unpacked.
+     *
+     * @return the attribute Unpacked
+     */
+    private static long packOlderEntries(BatchSender client, String topic, long firstId) throws Exception {
+        assertEquals(0, client.flood(topic, 1, firstId, heap.entriesIn(2.5)));
+        heap.awaitPacking();
+        assertEquals(0, heap.get("Forgotten"));
+        return heap.get("Unpacked");
+    }
+
+    private static void awaitMarkers() throws Exception {
+        Eventually.assertEquals(List.of(), heap::openTransactions);
+    }
+
+    private static RecordBatch firstBatch(BatchSender client, String topic) throws Exception {
+        FetchPartition start = new FetchPartition().setPartitionMaxBytes(1_024);
+        FetchRequestData request = new FetchRequestData()
+                .setTopics(List.of(new FetchTopic().setTopic(topic).setPartitions(List.of(start))));
+        FetchResponseData response = new FetchResponseData(
+                new ByteBufferAccessor(client.connection().call(ApiKeys.FETCH, FETCH_VERSION, request)), FETCH_VERSION);
+        Records records =
+                (Records) response.responses().get(0).partitions().get(0).records();
+        return records.batches().iterator().next();
+    }
+
+    @Test
+    @Order(5)
     void a_slow_flood_is_absorbed_whatever_times_its_records_have() throws Exception {
         heap.set(Heap.MIN_IDLE, SHORT_IDLE_MS);
         Map<String, String> transactional = Map.of("transactional.id", "open", "transaction.timeout.ms", "600000");
@@ -131,6 +244,9 @@ class HeapVersionsIT {
                 KafkaProducer<String, String> open =
                         new KafkaProducer<>(Producers.settings(broker, "", transactional))) {
             Stored quiet = client.send("quiet", 200_000, 0);
+            Transactional idle = Transactional.start(client, "idle");
+            idle.open();
+            idle.commit();
             open.initTransactions();
             open.beginTransaction();
             long opened = open.send(new ProducerRecord<>(FLOODED, 0, null, "committed late"))
@@ -140,17 +256,16 @@ class HeapVersionsIT {
 
             long added = floodSlowly(client);
 
-            Eventually.assertEquals(true, () -> heap.get("HeapUsedBytes") <= heap.get("HeapBudgetBytes"));
+            heap.assertCutTo(1);
             Eventually.assertEquals(before + added, () -> broker.producerIdCount() + heap.get("Forgotten"));
-            assertTrue(broker.producerIdCount() > heap.entriesIn(0.9), "forgot more than needed");
             assertEquals(0, heap.get("HeapRefusals"));
             assertEquals(0, heap.get("ForgottenEarly"));
             assertTrue(heap.get("ForgottenIdleSeconds") >= SHORT_IDLE_MS / 1_000);
             heap.assertLine("Tollgate forgets idle producers: ", "topic flooded", "127.0.0.2");
 
             assertEquals(new Stored(Errors.NONE, quiet.offset()), client.send("quiet", 200_000, 0));
-            assertTrue(heap.producers().values().stream()
-                    .anyMatch(state -> state.currentTransactionStartOffset().equals(OptionalLong.of(opened))));
+            assertTrue(heap.producers().containsKey(idle.producerId()), "a transactional producer has gone");
+            assertEquals(List.of(opened), heap.openTransactions());
             open.commitTransaction();
             Eventually.assertEquals(true, () -> Log.read(broker, FLOODED, 1).contains("committed late"));
         } finally {
@@ -169,7 +284,7 @@ class HeapVersionsIT {
         long firstBusy = 210_000;
         long firstId = 220_000;
         int rounds = 22;
-        int producers = heap.entriesIn(0.1) / PARTITIONS / clocksAheadMs.length;
+        int producers = heap.entriesToFill(0.08) / PARTITIONS / clocksAheadMs.length;
         long nextId = firstId;
         for (int round = 0; round < rounds; round++) {
             long began = System.nanoTime();
@@ -193,7 +308,7 @@ class HeapVersionsIT {
     }
 
     @Test
-    @Order(3)
+    @Order(6)
     void a_fast_flood_is_refused_until_its_entries_are_idle_and_a_neighbour_passes() throws Exception {
         try (BatchSender flood = heap.connect(4);
                 BatchSender neighbour = heap.connect(5)) {
@@ -221,9 +336,9 @@ class HeapVersionsIT {
     }
 
     @Test
-    @Order(4)
+    @Order(7)
     void a_start_with_too_much_on_disk_keeps_the_newest_after_a_stop_and_after_a_kill() throws Exception {
-        int each = heap.entriesIn(1.5);
+        int each = heap.entriesToFill(1.2);
         stopAndEmpty();
         for (int partition = 0; partition < 3; partition++) {
             try (PartitionFiles files = new PartitionFiles(broker, FLOODED, partition)) {
@@ -231,7 +346,7 @@ class HeapVersionsIT {
                 files.snapshot();
             }
         }
-        startAgain();
+        heap.startAgain(PARTITIONS);
         heap.assertCutToLastResort();
         heap.assertLine("Tollgate forgets active producers: ", "topic flooded");
         try (BatchSender client = heap.connect(2)) {
@@ -245,7 +360,7 @@ class HeapVersionsIT {
             // A broker ends at its start if ZooKeeper still has its last session.
             Thread.sleep(ZOOKEEPER_SESSION_MS + ZOOKEEPER_TICK_MS);
         }
-        startAgain();
+        heap.startAgain(PARTITIONS);
         heap.assertCutToLastResort();
         try (BatchSender client = heap.connect(2)) {
             assertEquals(new Stored(Errors.NONE, each), client.send(FLOODED, 400_000, 0));
@@ -254,11 +369,11 @@ class HeapVersionsIT {
     }
 
     @Test
-    @Order(5)
+    @Order(8)
     void a_replay_in_slices_loses_no_producer_and_no_transaction() throws Exception {
         long committed = 500_000;
         long open = 500_001;
-        int third = heap.entriesIn(0.6);
+        int third = heap.entriesToFill(0.15);
         stopAndEmpty();
         long opened;
         long end;
@@ -276,7 +391,7 @@ class HeapVersionsIT {
         // Without a snapshot, Kafka replays only after a crash, and only what it need not recover.
         Files.delete(broker.data().resolve(".kafka_cleanshutdown"));
         Files.writeString(broker.data().resolve("recovery-point-offset-checkpoint"), "0\n1\nflooded 0 " + end + "\n");
-        startAgain();
+        heap.startAgain(PARTITIONS);
 
         Map<Long, ProducerState> known = heap.producers();
         assertEquals(3 * third + 2, known.size());
@@ -290,6 +405,44 @@ class HeapVersionsIT {
                 assertEquals(new Stored(Errors.NONE, offset), client.send(FLOODED, PartitionFiles.idAt(offset), 0));
             }
         }
+    }
+
+    @Test
+    @Order(9)
+    void open_transactions_that_pile_up_are_refused_and_cost_a_neighbour_nothing() throws Exception {
+        // Room for 60 transactions. One is then a small part of the budget, as on a real broker.
+        heap.set(Heap.SHARE, 0.002);
+        try (BatchSender flood = heap.connect(6);
+                BatchSender neighbour = heap.connect(7)) {
+            Stored paused = neighbour.send(FLOODED, 600_000, 0);
+            TransactionalIds.await(flood.connection(), "job");
+            // Only the size of the open transactions can lead to a refusal then, and not their rate.
+            heap.set(Heap.MIN_IDLE, SHORT_IDLE_MS);
+
+            assertEquals(Errors.COORDINATOR_LOAD_IN_PROGRESS, openUntilRefused(flood));
+
+            assertEquals(1, heap.get("HeapRefusals"));
+            assertTrue(heap.get("HeapUsedBytes") > heap.get("HeapBudgetBytes"));
+            heap.assertLine("Tollgate refuses new producers: ", "topic flooded", "127.0.0.6");
+            assertEquals(paused, neighbour.send(FLOODED, 600_000, 0));
+            assertEquals(Errors.NONE, neighbour.send(FLOODED, 600_001, 0).error());
+            Transactional.start(neighbour, "neighbour").open();
+            assertEquals(1, heap.get("HeapRefusals"));
+            assertEquals(0, heap.get("Forgotten"));
+        }
+    }
+
+    /** Opens transactions in all partitions, each with a new ID, and returns the first error. */
+    private static Errors openUntilRefused(BatchSender flood) throws Exception {
+        int most = heap.entriesIn(Heap.LAST_RESORT) / PARTITIONS;
+        for (int n = 0; n < most; n++) {
+            InitProducerIdResponseData answer = Transactional.ask(flood, "job-" + n);
+            if (answer.errorCode() != Errors.NONE.code()) {
+                return Errors.forCode(answer.errorCode());
+            }
+            new Transactional(flood, "job-" + n, answer, PARTITIONS).open();
+        }
+        return Errors.NONE;
     }
 
     private static long lastStableOffset() throws Exception {
@@ -308,13 +461,6 @@ class HeapVersionsIT {
         broker.stop();
         for (int partition = 0; partition < PARTITIONS; partition++) {
             new PartitionFiles(broker, FLOODED, partition).close();
-        }
-    }
-
-    private static void startAgain() throws Exception {
-        broker.start();
-        try (Admin admin = broker.admin()) {
-            Topics.awaitLeaders(admin, FLOODED, PARTITIONS);
         }
     }
 }

@@ -15,6 +15,7 @@ import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.broker.Topics;
+import io.tollgate.it.client.BatchSender;
 import io.tollgate.it.client.ClientRun;
 import io.tollgate.it.client.Log;
 import io.tollgate.it.client.Producers;
@@ -44,6 +45,8 @@ class OutOfMemoryIT {
     private static final int PARTITIONS = 50;
     /** Their entries would take twice the heap. */
     private static final int MOST_IDS = 20_000;
+    /** Over one budget of entries. */
+    private static final int FURTHER_IDS = 2_000;
 
     private static final int EXPIRATION_MS = 60_000;
     private static final long FIRST_PID = 1_000_000;
@@ -184,11 +187,10 @@ class OutOfMemoryIT {
         builder.heapMb(HEAP_MB).agent(BuildTree.agentJar());
         start();
         assertTrue(page.run("grep").contains("topic flood"));
-        try (RawProducer raw = new RawProducer(broker, "", 60_000)) {
-            for (int i = 0; raw.send("flood", PARTITIONS, 2 * FIRST_PID + i).error() != Errors.REQUEST_TIMED_OUT; i++) {
-                assertTrue(i < MOST_IDS, "the flood is not refused");
-            }
+        try (BatchSender flood = new BatchSender(broker, "", "127.0.0.1")) {
+            assertEquals(0, flood.flood("flood", PARTITIONS, 2 * FIRST_PID, FURTHER_IDS), "the flood is refused");
         }
+        assertEquals(0, Guarded.total(broker, "Forgotten"));
         assertTrue(page.run("grep").contains("from 127.0.0.1 client.id \"raw\""));
         assertTrue(live().mb() < HEAP_MB * 0.8);
     }
