@@ -1,0 +1,199 @@
+package io.tollgate.it.heap;
+
+import static io.tollgate.it.heap.Heap.FLOODED;
+import static io.tollgate.it.heap.Heap.PARTITIONS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.it.agent.Eventually;
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.broker.BrokerBuilder;
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.client.BatchSender;
+import io.tollgate.it.client.BatchSender.Stored;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
+/**
+ * A broker with 128 MB and no setting takes a flood of five budgets, which would kill a stock one.
+ * Each test goes on where the one before has ended.
+ */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class PackIT {
+    private static final int PRODUCERS = 20_000;
+    /** Above the IDs that the transactional producers get. */
+    private static final long FIRST_ID = 100_000;
+
+    private static final int MOST_BYTES_PER_ENTRY = 16;
+    private static final int MOST_PACKED_DESCRIBED = 10_000;
+    private static final String LOST = "Tollgate has lost packed producers of ";
+
+    private static final List<Long> OPEN_TRANSACTIONS = new ArrayList<>();
+    private static BrokerBuilder builder;
+    private static BrokerProcess broker;
+    private static Heap heap;
+    private static long nextId = FIRST_ID;
+
+    @BeforeAll
+    static void flood() throws Exception {
+        builder = Guarded.broker("pack")
+                .heapMb(128)
+                // A start waits for several heartbeats.
+                .property("broker.heartbeat.interval.ms", "300");
+        broker = builder.start();
+        heap = new Heap(broker);
+        broker.createTopic(FLOODED, PARTITIONS);
+        try (BatchSender client = heap.connect(3)) {
+            for (String id : List.of("one", "two", "three")) {
+                OPEN_TRANSACTIONS.add(Transactional.start(client, id).open());
+            }
+        }
+        addProducers(PRODUCERS);
+    }
+
+    @AfterAll
+    static void end() {
+        broker.close();
+    }
+
+    @Test
+    @Order(1)
+    void the_flood_is_packed_and_the_log_names_its_topic_and_client() throws Exception {
+        Eventually.assertEquals(true, () -> heap.get("HeapUsedBytes") <= heap.get("HeapBudgetBytes"));
+        long packed = heap.get("PackedEntries");
+        long bytes = heap.get("PackedBytes");
+        assertTrue(packed >= PRODUCERS * PARTITIONS - heap.entriesIn(1), packed + " entries are packed");
+        assertTrue(bytes > packed && bytes <= MOST_BYTES_PER_ENTRY * packed, bytes + " bytes for " + packed);
+        heap.assertLine("Tollgate packs producers: ", "WARN", "topic flooded", "user ANONYMOUS", "127.0.0.2", "raw");
+        assertEquals(1, heap.lines("Tollgate packs").size());
+
+        assertEquals(0, heap.get("Unpacked"));
+        assertNothingIsLost();
+        assertTrue(heap.get("Unpacked") >= PARTITIONS);
+    }
+
+    @Test
+    @Order(2)
+    void describe_producers_shows_all_open_transactions_but_not_all_entries() throws Exception {
+        assertEquals(OPEN_TRANSACTIONS, heap.openTransactions());
+        int most = MOST_PACKED_DESCRIBED + heap.entriesIn(1) / PARTITIONS;
+        int described = heap.producers().size();
+        assertTrue(described <= most, described + " entries");
+        assertTrue(heap.producers().containsKey(nextId - 1), "the newest is missing");
+    }
+
+    @Test
+    @Order(3)
+    void a_restart_loses_nothing() throws Exception {
+        broker.stop();
+        heap.startAgain(PARTITIONS);
+        assertNothingIsLost();
+    }
+
+    @Test
+    @Order(4)
+    void a_crash_loses_nothing() throws Exception {
+        // No snapshot has these.
+        addProducers(100);
+        broker.kill();
+        heap.startAgain(PARTITIONS);
+        assertNothingIsLost();
+    }
+
+    @Test
+    @Order(5)
+    void a_missing_a_damaged_and_a_stale_file_cost_only_their_own_entries() throws Exception {
+        byte[] stale = Files.readAllBytes(latestPackedFile(3));
+        addProducers(100);
+        broker.stop();
+        Files.delete(latestPackedFile(1));
+        byte[] damaged = Files.readAllBytes(latestPackedFile(2));
+        damaged[damaged.length / 2] ^= 1;
+        Files.write(latestPackedFile(2), damaged);
+        Files.write(latestPackedFile(3), stale);
+
+        heap.startAgain(PARTITIONS);
+
+        for (int partition = 1; partition <= 3; partition++) {
+            heap.assertLine(LOST + FLOODED + "-" + partition, "WARN");
+        }
+        assertEquals(3, heap.lines(LOST).size());
+        assertEquals(entriesAdded(), broker.producerIdCount() + heap.get("Forgotten"));
+        long records = heap.records();
+        try (BatchSender client = heap.connect(2)) {
+            assertEquals(0, client.flood(FLOODED, PARTITIONS, nextId - 1, 1));
+            assertEquals(records, heap.records(), "Kafka's own snapshots have the newest");
+            assertEquals(0, client.flood(FLOODED, PARTITIONS, FIRST_ID + PRODUCERS / 3, 1));
+            assertEquals(records + 3, heap.records());
+        }
+        assertEquals(0, heap.get("Faults"));
+    }
+
+    @Test
+    @Order(6)
+    void the_broker_starts_without_the_agent_and_knows_what_is_open_or_new() throws Exception {
+        broker.stop();
+        builder.agent(null);
+        heap.startAgain(PARTITIONS);
+
+        assertEquals(OPEN_TRANSACTIONS, heap.openTransactions());
+        assertTrue(heap.producers().keySet().stream().allMatch(id -> id >= 0), "Kafka has kept the marker entry");
+        long records = heap.records();
+        try (BatchSender client = heap.connect(2)) {
+            assertEquals(0, client.flood(FLOODED, PARTITIONS, nextId - 100, 100));
+        }
+        assertEquals(records, heap.records(), "retries were stored twice");
+        addProducers(100);
+    }
+
+    private static void addProducers(int count) throws IOException {
+        try (BatchSender flood = heap.connect(2)) {
+            assertEquals(0, flood.flood(FLOODED, PARTITIONS, nextId, count), "refused");
+        }
+        nextId += count;
+    }
+
+    private static long entriesAdded() {
+        return (nextId - FIRST_ID) * PARTITIONS + OPEN_TRANSACTIONS.size();
+    }
+
+    /** Sends the first batches again, and a sample of all others. */
+    private static void assertNothingIsLost() throws Exception {
+        assertEquals(entriesAdded(), broker.producerIdCount());
+        long records = heap.records();
+        try (BatchSender client = heap.connect(2)) {
+            assertEquals(new Stored(Errors.NONE, OPEN_TRANSACTIONS.size()), client.send(FLOODED, FIRST_ID, 0));
+            assertEquals(0, client.flood(FLOODED, PARTITIONS, FIRST_ID, 20));
+            for (long id = nextId - 1; id > FIRST_ID; id -= 499) {
+                assertEquals(
+                        Errors.NONE, client.send(FLOODED, PARTITIONS, id, 0).error());
+            }
+        }
+        assertEquals(records, heap.records(), "retries were stored twice");
+        assertEquals(OPEN_TRANSACTIONS, heap.openTransactions());
+        for (String attribute : List.of("HeapRefusals", "Forgotten", "HeapStep", "Faults")) {
+            assertEquals(0, heap.get(attribute), attribute);
+        }
+        assertEquals(List.of(), heap.lines(LOST));
+    }
+
+    private static Path latestPackedFile(int partition) throws IOException {
+        try (Stream<Path> files = Files.list(broker.data().resolve(FLOODED + "-" + partition))) {
+            return files.filter(file -> file.toString().endsWith(".tollgate"))
+                    .max(Comparator.naturalOrder())
+                    .orElseThrow();
+        }
+    }
+}
