@@ -30,6 +30,7 @@ final class ClusterFlood implements AutoCloseable {
     private final LongAdder entries = new LongAdder();
     private final List<Thread> threads = new ArrayList<>();
     private volatile double entriesPerSecond;
+    private volatile long mostEntries = Long.MAX_VALUE;
     private volatile boolean ending;
 
     ClusterFlood(BrokerCluster cluster, String user, String topic, int partitionsEach, double entriesPerSecond) {
@@ -50,6 +51,11 @@ final class ClusterFlood implements AutoCloseable {
         this.entriesPerSecond = entriesPerSecond;
     }
 
+    /** The flood pauses when the leaders have acknowledged so many entries. */
+    void pauseAt(long entries) {
+        mostEntries = entries;
+    }
+
     /** Entries that the leaders have acknowledged. */
     long entries() {
         return entries.sum();
@@ -59,7 +65,7 @@ final class ClusterFlood implements AutoCloseable {
         try (connection) {
             while (!ending && nextPid.get() < FIRST_PID + MOST_IDS) {
                 long due = System.nanoTime() + (long) (1e9 * threads.size() * partitionsEach / entriesPerSecond);
-                if (!reachesLeader(connection, firstPartition)) {
+                if (entries() < mostEntries && !reachesLeader(connection, firstPartition)) {
                     connection.close();
                     Thread.sleep(PAUSE_MS);
                 }

@@ -9,6 +9,7 @@ import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.Log;
 import io.tollgate.it.cluster.Writer.Kind;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,9 +25,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The agent removes entries from Kafka's producer state, so a bug in it makes duplicates. Here
- * three brokers forget and refuse a flood, while real producers write to the same partitions and
- * lose answers. Brokers restart and crash, and leaders move.
+ * The agent packs and removes entries of Kafka's producer state, so a bug in it makes duplicates.
+ * Here three brokers pack every entry that they can, while real producers write and lose answers.
+ * Brokers restart and crash, and leaders move. A first flood fits into the packed state, so nothing
+ * may be forgotten. A second one overflows it, and the brokers forget and refuse.
  *
  * <p>The least idle time is short, but longer than any client here takes to send a batch again. So
  * each acknowledged message must be in the log once and in order.
@@ -40,9 +42,13 @@ class ExactlyOnce {
     private static final String ROGUE = "rogue";
 
     private static final int HEAP_MB = 384;
-    private static final double SHARE = 0.005;
+    private static final double SHARE = 0.0001;
     private static final int MIN_IDLE_S = 30;
-    private static final double BUDGET_ENTRIES = SHARE * (HEAP_MB << 20) / 440;
+    /** About what a packed entry of the flood takes. */
+    private static final int PACKED_BYTES = 8;
+
+    private static final double BUDGET_ENTRIES = SHARE * (HEAP_MB << 20) / PACKED_BYTES;
+    private static final int FLOOD_THAT_FITS = (int) (BUDGET_ENTRIES / 2);
     // Entries per second. The heap bears one budget in the least idle time.
     private static final double SLOW_FLOOD = 0.5 * BUDGET_ENTRIES / MIN_IDLE_S;
     private static final double FAST_FLOOD = 8 * BUDGET_ENTRIES / MIN_IDLE_S;
@@ -51,7 +57,7 @@ class ExactlyOnce {
 
     private final Progress progress = new Progress();
     private final FaultyNetwork network = new FaultyNetwork();
-    /** Writers that pause until they are forgotten, with their producer IDs. */
+    /** Writers that pause, with their producer IDs. */
     private final Map<Writer, Long> pausing = new HashMap<>();
 
     private BrokerCluster cluster;
@@ -66,8 +72,11 @@ class ExactlyOnce {
                 id -> network.relayed(id, Guarded.broker("exactly-once-" + id))
                         .kafka(BrokerCluster.VERSION)
                         .heapMb(HEAP_MB)
+                        .jvmArgument(Packing.ALL)
                         .users(APP, ROGUE)
-                        .property("producer.id.quota.heap.share", Double.toString(SHARE))
+                        .property(
+                                "producer.id.quota.heap.share",
+                                BigDecimal.valueOf(SHARE).toPlainString())
                         .property("producer.id.quota.min.idle.ms", Integer.toString(1_000 * MIN_IDLE_S))
                         .property(Guarded.MAX_THROTTLE, "100"));
         for (int id = 1; id <= NODES; id++) {
@@ -75,7 +84,7 @@ class ExactlyOnce {
         }
         cluster.start();
         progress.tell(
-                "three brokers of Kafka %s serve, each with a budget of %,.0f entries",
+                "three brokers of Kafka %s serve, each with a budget of about %,.0f packed entries",
                 BrokerCluster.VERSION, BUDGET_ENTRIES);
         admin = cluster.admin();
         cluster.createTopic(TOPIC, PARTITIONS_EACH);
@@ -94,23 +103,31 @@ class ExactlyOnce {
     @Test
     void each_acknowledged_message_is_in_the_log_once_and_in_order() throws Exception {
         startWriters();
-        flood = new ClusterFlood(cluster, ROGUE, TOPIC, PARTITIONS_EACH, FAST_FLOOD);
+        flood = new ClusterFlood(cluster, ROGUE, TOPIC, PARTITIONS_EACH, SLOW_FLOOD);
+        flood.pauseAt(FLOOD_THAT_FITS);
+        restartAndCrash(1);
+        comeBackUnforgotten();
+
+        flood.pauseAt(Long.MAX_VALUE);
+        flood.setRate(FAST_FLOOD);
         awaitOnAll("HeapRefusals");
         startRefusedWriters();
-        forgetAndComeBack();
+        awaitForgotten();
         // Later a restart may bring forgotten entries back, and with them the last resort.
+        assertKnownToAll(Kind.TRANSACTIONAL);
         for (int id = 1; id <= NODES; id++) {
             assertEquals(0, total(id, "ForgottenEarly"), "broker " + id + " could have refused more instead");
         }
+        comeBack();
+        flood.setRate(SLOW_FLOOD);
+        restart(NODES, true);
 
-        for (int round = 1; round <= ROUNDS; round++) {
+        for (int round = 2; round <= ROUNDS; round++) {
             flood.setRate(SLOW_FLOOD);
-            restart(round, false);
-            moveLeaders();
-            restart(round % NODES + 1, true);
-            moveLeaders();
+            restartAndCrash(round);
             flood.setRate(FAST_FLOOD);
-            forgetAndComeBack();
+            awaitForgotten();
+            comeBack();
         }
 
         flood.close();
@@ -151,27 +168,56 @@ class ExactlyOnce {
         progress.tell("all brokers refuse the flood, after %,d entries", flood.entries());
     }
 
-    private void forgetAndComeBack() throws Exception {
+    private void comeBackUnforgotten() throws Exception {
+        BrokerCluster.await("the first flood", () -> flood.entries() >= FLOOD_THAT_FITS);
+        for (Kind kind : Kind.values()) {
+            assertKnownToAll(kind);
+        }
+        for (int id = 1; id <= NODES; id++) {
+            Packing.awaitMostPacked(cluster.node(id));
+        }
+        comeBack();
+        for (int id = 1; id <= NODES; id++) {
+            Packing.assertNothingLost(cluster.node(id));
+            assertTrue(total(id, "Unpacked") >= pausing.size(), "broker " + id + " has used few packed entries");
+        }
+    }
+
+    /** Producers without transactions go first, and an open transaction never goes. */
+    private void awaitForgotten() throws Exception {
         for (Writer writer : pausing.keySet()) {
-            if (writer.kind != Kind.LEAVES_OPEN) {
+            if (writer.kind == Kind.IDEMPOTENT) {
                 BrokerCluster.await(writer.clientId() + " to be forgotten", () -> brokersThatKnow(writer) == 0);
             }
         }
+        assertKnownToAll(Kind.LEAVES_OPEN);
+        awaitOnAll("Forgotten");
+    }
+
+    private void assertKnownToAll(Kind kind) throws Exception {
         for (Writer writer : pausing.keySet()) {
-            if (writer.kind == Kind.LEAVES_OPEN) {
-                assertEquals(
-                        NODES, brokersThatKnow(writer), "brokers with the open transaction of " + writer.clientId());
+            if (writer.kind == kind) {
+                assertEquals(NODES, brokersThatKnow(writer), "brokers that know " + writer.clientId() + ", " + kind);
             }
         }
-        awaitOnAll("Forgotten");
+    }
+
+    private void comeBack() throws Exception {
         writers.burst(List.copyOf(pausing.keySet()), Writers.LONGEST_SILENCE_MS / 2);
-        progress.tell("the writers that paused were forgotten, and have come back");
+        progress.tell("the writers that paused have come back");
         for (int id = 1; id <= NODES; id++) {
             progress.tell(
-                    "broker %d since its start: %,d entries forgotten, %,d of them early, %,d requests refused",
-                    id, total(id, "Forgotten"), total(id, "ForgottenEarly"), total(id, "HeapRefusals"));
+                    "broker %d since its start: %s, %,d of them early, %,d requests refused",
+                    id, Packing.describe(cluster.node(id)), total(id, "ForgottenEarly"), total(id, "HeapRefusals"));
             assertEquals(0, total(id, "Faults"));
         }
+    }
+
+    private void restartAndCrash(int first) throws Exception {
+        restart(first, false);
+        moveLeaders();
+        restart(first % NODES + 1, true);
+        moveLeaders();
     }
 
     private void restart(int id, boolean crashes) throws Exception {
