@@ -1,0 +1,55 @@
+package io.tollgate.kafka.hooks;
+
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.ByteArrayInputStream;
+import java.io.InputStream;
+import java.lang.reflect.Modifier;
+import net.bytebuddy.ByteBuddy;
+import net.bytebuddy.dynamic.ClassFileLocator;
+import org.apache.kafka.storage.internals.log.BatchMetadata;
+import org.apache.kafka.storage.internals.log.ProducerStateEntry;
+import org.apache.kafka.storage.internals.log.ProducerStateManager;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class ProducerStateHookTest {
+    /** The real Kafka, but one of its classes has a further field. */
+    private static ClassLoader kafkaWithField(Class<?> type, int modifiers) {
+        byte[] code = new ByteBuddy()
+                .redefine(type)
+                .defineField("novelty", long.class, modifiers)
+                .make()
+                .getBytes();
+        return new ClassLoader(type.getClassLoader()) {
+            @Override
+            public InputStream getResourceAsStream(String name) {
+                return name.equals(type.getName().replace('.', '/') + ".class")
+                        ? new ByteArrayInputStream(code)
+                        : super.getResourceAsStream(name);
+            }
+        };
+    }
+
+    private static byte[] hookedManager(ClassLoader kafka) {
+        byte[] code = ClassFileLocator.ForClassLoader.read(ProducerStateManager.class);
+        return new HookTransformer().transform(kafka, ProducerStateHook.MANAGER.replace('.', '/'), null, null, code);
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {ProducerStateEntry.class, BatchMetadata.class})
+    void a_field_that_packing_would_lose_leaves_the_hook_out(Class<?> type) {
+        ClassLoader kafka = kafkaWithField(type, Modifier.PRIVATE);
+        assertNull(hookedManager(kafka));
+        String why = new ProducerStateHook().lack(kafka);
+        assertTrue(why.startsWith(type.getName() + " has the fields") && why.contains("novelty"), why);
+    }
+
+    @Test
+    void a_new_constant_does_not() {
+        assertNotNull(hookedManager(kafkaWithField(ProducerStateEntry.class, Modifier.STATIC)));
+    }
+}

@@ -1,0 +1,87 @@
+package io.tollgate.kafka.pack;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class BlockFormatTest {
+    private final Random random = new Random(1);
+
+    @Test
+    void every_value_comes_back() {
+        for (int round = 0; round < 500; round++) {
+            List<PackedEntry> entries = Entries.extremeOnes(random.nextInt(1, BlockFormat.MOST_ENTRIES + 1), random);
+            byte[] bytes = BlockFormat.encode(entries);
+            assertEquals(entries, BlockFormat.decode(bytes));
+
+            List<Long> ids = entries.stream().map(PackedEntry::producerId).toList();
+            for (long id : List.of(ids.get(random.nextInt(ids.size())), Entries.anyLong(random))) {
+                assertEquals(ids.indexOf(id), BlockFormat.indexOf(bytes, id));
+            }
+        }
+    }
+
+    @Test
+    void the_largest_block_fits_into_a_file() {
+        List<PackedEntry> entries = new ArrayList<>();
+        for (long i = 0; i < BlockFormat.MOST_ENTRIES; i++) {
+            long[] batches =
+                    random.longs(PackedEntry.MOST_BATCHES * PackedEntry.FIELDS).toArray();
+            for (int at = 0; at < batches.length; at += PackedEntry.FIELDS) {
+                batches[at + PackedEntry.LAST_SEQUENCE] = random.nextInt();
+                batches[at + PackedEntry.OFFSET_DELTA] = random.nextInt();
+            }
+            entries.add(new PackedEntry(i << 56, Short.MIN_VALUE, Integer.MIN_VALUE, random.nextLong(), -1, batches));
+        }
+        assertTrue(BlockFormat.encode(entries).length <= 1 << 16);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', does not end",
+        "00, number of entries",
+        "8101, number of entries",
+        "0205000000, do not rise",
+        "02ffffffffffffffff7f010000, do not rise",
+        "0105, ends too early",
+        "010506, number of batches",
+        "010508808004, epoch",
+        "0105108080808010, coordinator epoch",
+        "01058180808080100000, offset delta",
+        "01054180808080100000, sequence",
+        "01052080808080808080808080800100, does not end",
+        "01050000, bytes after"
+    })
+    void it_says_what_is_wrong(String hex, String words) {
+        byte[] bytes = HexFormat.of().parseHex(hex);
+        String message = assertThrows(DamagedException.class, () -> BlockFormat.decode(bytes))
+                .getMessage();
+        assertTrue(message.contains(words), message);
+    }
+
+    @Test
+    void any_bytes_are_damaged_or_a_block_that_can_be_packed_again() throws IOException {
+        int rounds = 10_000;
+        int found = 0;
+        for (int round = 0; round < rounds; round++) {
+            List<PackedEntry> entries = round % 2 == 0 ? Entries.extremeOnes(6, random) : Entries.plainOnes(round, 6);
+            byte[] bytes = Damage.to(BlockFormat.encode(entries), 0, random);
+            if (Damage.isFound(1 << 20, () -> BlockFormat.decode(bytes))) {
+                found++;
+            } else {
+                List<PackedEntry> decoded = BlockFormat.decode(bytes);
+                assertEquals(decoded, Entries.of(PackedEntries.EMPTY.with(decoded)));
+            }
+        }
+        assertTrue(found > rounds / 2 && found < rounds, found + " were damaged");
+    }
+}

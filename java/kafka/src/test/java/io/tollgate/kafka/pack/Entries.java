@@ -1,0 +1,81 @@
+package io.tollgate.kafka.pack;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+
+/** Entries for tests. */
+public final class Entries {
+    public static final long NOW_MS = 1_800_000_000_000L;
+
+    private static final long[] LONGS = {0, 1, -1, 63, 64, -64, -65, 1L << 62, Long.MAX_VALUE, Long.MIN_VALUE};
+    private static final int[] INTS = {0, 1, -1, Short.MAX_VALUE, Short.MIN_VALUE, Integer.MAX_VALUE, Integer.MIN_VALUE
+    };
+
+    private Entries() {}
+
+    /** Of a producer that has written one record. */
+    public static PackedEntry plain(long producerId, long offset) {
+        return new PackedEntry(producerId, (short) 0, -1, NOW_MS, -1, new long[] {0, offset, 0, NOW_MS});
+    }
+
+    /** Each has its ID as its offset. */
+    public static List<PackedEntry> plainOnes(long firstId, long count) {
+        return LongStream.range(firstId, firstId + count)
+                .mapToObj(id -> plain(id, id))
+                .toList();
+    }
+
+    public static PackedEntry committed(long producerId, long markerMs) {
+        return new PackedEntry(producerId, (short) 1, 0, markerMs, -1, new long[0]);
+    }
+
+    public static PackedEntry open(long producerId, long offset) {
+        return new PackedEntry(producerId, (short) 0, -1, NOW_MS, offset, new long[] {0, offset, 0, NOW_MS});
+    }
+
+    /** It can be packed, and each of its fields may have any value of its type. */
+    static PackedEntry extreme(long producerId, Random random) {
+        long[] batches = new long[random.nextInt(PackedEntry.MOST_BATCHES + 1) * PackedEntry.FIELDS];
+        for (int at = 0; at < batches.length; at += PackedEntry.FIELDS) {
+            batches[at + PackedEntry.LAST_SEQUENCE] = anyInt(random);
+            batches[at + PackedEntry.LAST_OFFSET] = anyLong(random);
+            batches[at + PackedEntry.OFFSET_DELTA] = anyInt(random);
+            batches[at + PackedEntry.TIME] = anyLong(random);
+        }
+        return new PackedEntry(producerId, (short) anyInt(random), anyInt(random), anyLong(random), -1, batches);
+    }
+
+    /** Up to so many, sorted by their IDs. */
+    public static List<PackedEntry> extremeOnes(int most, Random random) {
+        TreeMap<Long, PackedEntry> entries = new TreeMap<>();
+        for (int i = 0; i < most; i++) {
+            entries.computeIfAbsent(anyLong(random), id -> extreme(id, random));
+        }
+        return new ArrayList<>(entries.values());
+    }
+
+    static long anyLong(Random random) {
+        return random.nextBoolean() ? LONGS[random.nextInt(LONGS.length)] : random.nextLong() >> random.nextInt(64);
+    }
+
+    private static int anyInt(Random random) {
+        return random.nextBoolean() ? INTS[random.nextInt(INTS.length)] : random.nextInt() >> random.nextInt(32);
+    }
+
+    public static List<PackedEntry> of(PackedEntries packed) {
+        List<PackedEntry> entries = new ArrayList<>();
+        packed.blocks().forEach(block -> entries.addAll(block.entries()));
+        return entries;
+    }
+
+    /** Sorted by their IDs. An ID that is in both parts comes twice. */
+    public static List<PackedEntry> of(Frozen frozen) {
+        List<PackedEntry> entries = of(frozen.packed());
+        entries.addAll(frozen.unpacked());
+        entries.sort(PackedEntry.BY_ID);
+        return entries;
+    }
+}

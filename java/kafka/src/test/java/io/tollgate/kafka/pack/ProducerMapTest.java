@@ -1,0 +1,154 @@
+package io.tollgate.kafka.pack;
+
+import static io.tollgate.kafka.pack.Entries.NOW_MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.pack.PackedEntries.Range;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owner {
+    private final ProducerMap<PackedEntry> map = new ProducerMap<>(this, this);
+
+    private long copiesUntilFault = Long.MAX_VALUE;
+    private int packedBeforeUnpacking;
+
+    @Override
+    public PackedEntry toPacked(PackedEntry entry) {
+        if (copiesUntilFault-- == 0) {
+            throw new OutOfMemoryError("simulated");
+        }
+        return entry;
+    }
+
+    @Override
+    public PackedEntry fromPacked(PackedEntry entry) {
+        return toPacked(entry);
+    }
+
+    @Override
+    public void willUnpack() {
+        assertFalse(Thread.holdsLock(map));
+        map.pack(packedBeforeUnpacking);
+    }
+
+    @Override
+    public int mostListed() {
+        return 3;
+    }
+
+    private void putAll(List<PackedEntry> entries) {
+        entries.forEach(entry -> map.put(entry.producerId(), entry));
+    }
+
+    private List<Long> unpackedIds() {
+        return map.freeze().unpacked().stream().map(PackedEntry::producerId).toList();
+    }
+
+    @Test
+    void it_behaves_like_a_map_whatever_is_packed() {
+        Random random = new Random(3);
+        TreeMap<Long, PackedEntry> model = new TreeMap<>();
+        packedBeforeUnpacking = 2;
+        for (int step = 1; step <= 5_000; step++) {
+            long id = random.nextInt(4) == 0 ? Entries.anyLong(random) : random.nextInt(500);
+            PackedEntry entry = id % 20 == 0 && id > 0 ? Entries.open(id, step) : Entries.extreme(id, random);
+            switch (random.nextInt(8)) {
+                case 0, 1, 2 -> assertEquals(model.put(id, entry), map.put(id, entry));
+                case 3, 4 -> assertEquals(model.get(id), map.get(id));
+                case 5 -> assertEquals(model.remove(id), map.remove(id));
+                case 6 -> map.pack(random.nextInt(10));
+                default -> assertEquals(model.containsKey(id), map.containsKey(id));
+            }
+            assertEquals(model.size(), map.size());
+            if (step % 250 == 0) {
+                assertEquals(List.copyOf(model.values()), Entries.of(map.freeze()));
+                assertEquals(model.get(id), map.freeze().index().apply(id));
+            }
+        }
+        assertTrue(map.packed().count() > 128 && map.unpackedCount() > 0);
+        map.clear();
+        assertEquals(List.of(), Entries.of(map.freeze()));
+    }
+
+    @Test
+    void it_packs_the_least_recently_used_and_gets_past_open_transactions() {
+        map.put(9L, Entries.open(9, 0));
+        putAll(Entries.plainOnes(1, 4));
+        map.get(1L);
+        assertEquals(1, map.pack(2));
+        assertEquals(List.of(3L, 4L, 1L, 9L), unpackedIds());
+    }
+
+    @Test
+    void the_entry_that_kafka_is_about_to_change_is_unpacked_however_much_the_owner_packs() {
+        putAll(Entries.plainOnes(0, 10));
+        map.pack(5);
+        packedBeforeUnpacking = 100;
+        map.get(2L);
+        assertEquals(List.of(2L), unpackedIds());
+    }
+
+    @Test
+    void a_fault_while_packing_loses_nothing() {
+        putAll(Entries.plainOnes(0, 300));
+        map.pack(150);
+        for (int copies : new int[] {0, 1, 99}) {
+            copiesUntilFault = copies;
+            assertThrows(OutOfMemoryError.class, () -> map.pack(100));
+            assertEquals(Entries.plainOnes(0, 300), Entries.of(map.freeze()));
+        }
+        assertEquals(100, map.pack(100));
+    }
+
+    @Test
+    void a_fault_while_unpacking_loses_nothing() {
+        putAll(Entries.plainOnes(0, 300));
+        map.pack(300);
+        for (Runnable use : List.<Runnable>of(() -> map.get(7L), () -> map.remove(7L), () -> map.put(7L, null))) {
+            copiesUntilFault = 0;
+            assertThrows(OutOfMemoryError.class, use::run);
+            assertEquals(Entries.plainOnes(0, 300), Entries.of(map.freeze()));
+        }
+        assertEquals(Entries.plain(7, 7), map.get(7L));
+    }
+
+    @Test
+    void a_fault_while_removing_removes_nothing() {
+        map.addPacked(Entries.plainOnes(0, 300));
+        copiesUntilFault = 200;
+        assertThrows(OutOfMemoryError.class, () -> map.removePacked(new Range(0, 299), it -> toPacked(it) != null));
+        assertEquals(Entries.plainOnes(0, 300), Entries.of(map.freeze()));
+    }
+
+    @Test
+    void an_iteration_shows_the_unpacked_entries_and_the_highest_packed_ones() {
+        map.addPacked(Entries.plainOnes(10, 129));
+        map.put(1L, Entries.open(1, 0));
+        assertEquals(Set.of(1L, 136L, 137L, 138L), Set.copyOf(map.keySet()));
+        assertEquals(List.of(1L), unpackedIds());
+    }
+
+    @Test
+    void packed_entries_expire_by_kafkas_rule_and_leave_the_others_to_kafka() {
+        long expirationMs = 1_000;
+        // Kafka's subtraction overflows for the first time, so that entry never expires.
+        long[] timesMs = {Long.MIN_VALUE, -1, NOW_MS - expirationMs, NOW_MS - expirationMs + 1, Long.MAX_VALUE};
+        for (long timeMs : timesMs) {
+            map.clear();
+            map.addPacked(List.of(Entries.committed(1, timeMs)));
+            map.put(2L, Entries.committed(2, 0));
+            map.beginExpiry(NOW_MS, expirationMs);
+            assertEquals(Set.of(2L), map.keySet());
+            map.entrySet().removeIf(entry -> true);
+            map.endExpiry();
+            assertEquals(NOW_MS - timeMs >= expirationMs ? Set.of() : Set.of(1L), map.keySet(), "time " + timeMs);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+package io.tollgate.kafka.pack;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class SelectionTest {
+    private static final Comparator<PackedEntry> FIRST_TO_CHOOSE = Comparator.comparing(PackedEntry::hasOpenTransaction)
+            .thenComparing(PackedEntry::isTransactional)
+            .thenComparingLong(PackedEntry::rank)
+            .reversed();
+
+    private final Random random = new Random(4);
+
+    /** Their ranks differ, and have nothing to do with their IDs. */
+    private List<PackedEntry> mixed(int count) {
+        List<Integer> ranks = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            ranks.add(i);
+        }
+        Collections.shuffle(ranks, random);
+        List<PackedEntry> entries = new ArrayList<>();
+        for (int id = 0; id < count; id++) {
+            entries.add(
+                    switch (random.nextInt(20)) {
+                        case 0 -> Entries.open(id, ranks.get(id));
+                        case 1, 2, 3, 4 -> Entries.committed(id, ranks.get(id));
+                        default -> Entries.plain(id, ranks.get(id));
+                    });
+        }
+        return entries;
+    }
+
+    private Frozen partlyPacked(List<PackedEntry> entries) {
+        List<PackedEntry> unpacked = new ArrayList<>();
+        List<PackedEntry> packed = new ArrayList<>();
+        entries.forEach(entry -> (entry.canBePacked() && random.nextInt(4) > 0 ? packed : unpacked).add(entry));
+        return new Frozen(unpacked, PackedEntries.EMPTY.with(packed));
+    }
+
+    @Test
+    void it_takes_all_open_transactions_then_transactional_producers_then_the_newest() {
+        for (int round = 0; round < 200; round++) {
+            List<PackedEntry> entries = mixed(random.nextInt(600));
+            int most = random.nextInt(round % 2 == 0 ? 100 : 700);
+            Frozen frozen = partlyPacked(entries);
+            Selection selection = new Selection(frozen, most);
+
+            long open = entries.stream().filter(PackedEntry::hasOpenTransaction).count();
+            List<PackedEntry> expected = entries.stream()
+                    .sorted(FIRST_TO_CHOOSE)
+                    .limit(Math.max(most, open))
+                    .toList();
+            assertEquals(
+                    expected,
+                    selection.chosen().stream().sorted(FIRST_TO_CHOOSE).toList());
+
+            Set<PackedEntry> others = new HashSet<>(frozen.unpacked());
+            expected.forEach(others::remove);
+            assertEquals(others, Set.copyOf(selection.otherUnpacked()));
+        }
+    }
+
+    @Test
+    void entries_of_the_same_age_do_not_crowd_out_a_newer_one() {
+        List<PackedEntry> entries = new ArrayList<>();
+        for (int id = 0; id < 1_000; id++) {
+            entries.add(Entries.committed(id, id == 0 ? 8 : 7));
+        }
+        List<PackedEntry> chosen = new Selection(new Frozen(List.of(), PackedEntries.EMPTY.with(entries)), 10).chosen();
+        assertEquals(10, chosen.size());
+        assertTrue(chosen.contains(entries.get(0)));
+    }
+
+    @Test
+    void in_a_large_log_a_sample_finds_the_newest_and_keeps_the_limit() {
+        List<PackedEntry> entries = new ArrayList<>(Entries.plainOnes(0, 140_000));
+        // An old producer that has just written.
+        entries.set(3, Entries.plain(3, 140_000));
+        Frozen frozen = new Frozen(List.of(), PackedEntries.EMPTY.with(entries));
+        assertTrue(Ranks.of(frozen.packed().blocks(), List.of(), entry -> false).stride() > 1);
+
+        Set<PackedEntry> chosen = Set.copyOf(new Selection(frozen, 10_000).chosen());
+        assertTrue(chosen.size() <= 10_000, chosen.size() + " were chosen");
+        assertTrue(chosen.containsAll(entries.subList(132_000, 140_000)));
+        assertTrue(chosen.contains(entries.get(3)));
+    }
+}
