@@ -1,0 +1,88 @@
+package io.tollgate.kafka.heap;
+
+import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.SplitSnapshot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** A {@link FakeLog} that writes, loads and replays as Kafka does. It keeps one snapshot. */
+final class LogOnDisk {
+    final FakeLog log;
+    final Path snapshot;
+    final Path packedFile;
+
+    private final List<Long> sinceSnapshot = new ArrayList<>();
+    private HeapBudget budget;
+
+    LogOnDisk(Path parent, String topic) throws IOException {
+        Path folder = Files.createDirectory(parent.resolve(topic));
+        log = new FakeLog(topic);
+        snapshot = folder.resolve("00000000000000000001.snapshot");
+        packedFile = folder.resolve("00000000000000000001.tollgate");
+    }
+
+    /** A broker starts. Like Kafka, it takes a snapshot if it had to replay something. */
+    void load(HeapBudget next) throws IOException {
+        budget = next;
+        log.clear();
+        log.beforeUnpacking = budget::willUnpack;
+        if (Files.exists(snapshot)) {
+            List<PackedEntry> forKafka = budget.snapshots().read(log, snapshot, 0);
+            if (forKafka == null) {
+                forKafka = new ArrayList<>();
+                SplitSnapshot.open(snapshot).readSnapshot(forKafka::add);
+            }
+            forKafka.forEach(this::add);
+        }
+        budget.snapshots().loaded(log);
+        sinceSnapshot.forEach(this::apply);
+        roll();
+        budget.opened(log, log, () -> false);
+    }
+
+    private void add(PackedEntry entry) {
+        if (entry.hasOpenTransaction()) {
+            log.beginTransaction(entry.producerId());
+        } else {
+            log.append(entry.producerId(), entry.lastTimeMs());
+        }
+        budget.added(log, entry.producerId());
+    }
+
+    void write(long firstId, long count) {
+        for (long id = firstId; id < firstId + count; id++) {
+            sinceSnapshot.add(id);
+            apply(id);
+        }
+    }
+
+    private void apply(long producerId) {
+        if (log.append(producerId, 0)) {
+            budget.added(log, producerId);
+        }
+    }
+
+    void roll() throws IOException {
+        if (!sinceSnapshot.isEmpty() && !budget.snapshots().write(log, snapshot, false)) {
+            SplitSnapshot.write(snapshot, log.producers().freeze(), Long.MAX_VALUE, false);
+        }
+        sinceSnapshot.clear();
+    }
+
+    void close() throws IOException {
+        budget.closed(log);
+        roll();
+    }
+
+    /** What a broker without the agent would load. */
+    long entriesInSnapshot() throws IOException {
+        if (Files.notExists(snapshot)) {
+            return 0;
+        }
+        SplitSnapshot split = SplitSnapshot.open(snapshot);
+        return split.entriesInSnapshot() - (split.isSplit() ? 1 : 0);
+    }
+}

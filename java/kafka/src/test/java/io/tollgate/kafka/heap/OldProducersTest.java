@@ -1,0 +1,121 @@
+package io.tollgate.kafka.heap;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.pack.Entries;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class OldProducersTest {
+    /** More than one tick records. */
+    private static final int PACKED = 40_000;
+
+    private static final long UNPACKED_ID = 1_000_000;
+
+    private final FakeMachine machine = new FakeMachine();
+    private final TrackedLogs logs = new TrackedLogs(manager -> (FakeLog) manager, new Usage());
+    private final OldProducers old = new OldProducers(largeHeap(), logs);
+
+    /** Its filter has room for all these producers. */
+    private Jvm largeHeap() {
+        return new Jvm() {
+            @Override
+            public long heapBytes() {
+                return 1L << 30;
+            }
+
+            @Override
+            public Reading afterCollection() {
+                return machine.afterCollection();
+            }
+
+            @Override
+            public long nowMs() {
+                return machine.nowMs();
+            }
+
+            @Override
+            public long wallMs() {
+                return machine.wallMs();
+            }
+        };
+    }
+
+    private FakeLog loaded(String topic, int packed) {
+        FakeLog log = new FakeLog(topic);
+        log.producers().addPacked(Entries.plainOnes(0, packed));
+        log.append(UNPACKED_ID, 0);
+        old.loaded(logs.opened(log, log, () -> false));
+        return log;
+    }
+
+    private boolean knows(long producerId) {
+        return old.contains(producerId, List.of("orders"), topic -> false);
+    }
+
+    private boolean knowsAll() {
+        return knows(UNPACKED_ID) && LongStream.range(0, PACKED).allMatch(this::knows);
+    }
+
+    @Test
+    void the_producers_of_a_loaded_log_are_known_before_while_and_after_they_are_recorded() {
+        old.switchOn();
+        FakeLog log = loaded("orders", PACKED);
+        assertTrue(knowsAll());
+        assertFalse(knows(PACKED));
+        assertEquals(1, log.producers().unpackedCount());
+
+        assertTrue(old.catchUp());
+        assertTrue(knowsAll());
+
+        assertFalse(old.catchUp());
+        log.clear();
+        assertTrue(knowsAll());
+    }
+
+    @Test
+    void entries_that_are_packed_or_unpacked_meanwhile_are_recorded() {
+        old.switchOn();
+        FakeLog log = loaded("orders", PACKED);
+        assertTrue(old.catchUp());
+        log.producers().pack(1);
+        log.append(PACKED - 1, 0);
+        assertFalse(old.catchUp());
+        log.clear();
+        assertTrue(knowsAll());
+    }
+
+    @Test
+    void a_producer_is_old_only_for_users_who_may_write_to_its_topic() {
+        old.switchOn();
+        loaded("payments", 10);
+        loaded("__consumer_offsets", 20);
+        for (int round = 0; round < 2; round++) {
+            assertFalse(knows(5));
+            assertTrue(old.contains(5, List.of("orders"), "payments"::equals));
+            assertFalse(old.contains(15, List.of("orders"), topic -> true));
+            old.catchUp();
+        }
+    }
+
+    @Test
+    void a_closed_log_is_no_longer_asked() {
+        old.switchOn();
+        old.closed(logs.closed(loaded("orders", 10)));
+        assertFalse(knows(5));
+        assertFalse(old.catchUp());
+    }
+
+    @Test
+    void the_logs_that_were_open_in_mode_off_are_recorded_afterwards() {
+        FakeLog log = loaded("orders", 10);
+        assertFalse(knows(5));
+        old.switchOn();
+        assertFalse(old.catchUp());
+        log.clear();
+        assertTrue(knows(5));
+    }
+}
