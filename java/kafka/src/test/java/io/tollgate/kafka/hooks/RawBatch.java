@@ -1,0 +1,58 @@
+package io.tollgate.kafka.hooks;
+
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
+
+/** A record batch as it is on the wire. Kafka's builders differ by version, and refuse odd values. */
+record RawBatch(Kind kind, long producerId, short epoch, int sequence, int records, long timeMs, int coordinatorEpoch) {
+    static final int MOST_BYTES = 128;
+    static final int MOST_RECORDS = 4;
+
+    private static final int LENGTH_AT = 8;
+    private static final int CHECKSUM_AT = 17;
+    private static final short TRANSACTIONAL = 0x10;
+    private static final short CONTROL = 0x20;
+
+    enum Kind {
+        PLAIN,
+        TRANSACTIONAL,
+        ABORT,
+        COMMIT
+    }
+
+    boolean isMarker() {
+        return kind == Kind.ABORT || kind == Kind.COMMIT;
+    }
+
+    void writeTo(ByteBuffer out, long baseOffset) {
+        int start = out.position();
+        int attributes = (kind == Kind.PLAIN ? 0 : TRANSACTIONAL) | (isMarker() ? CONTROL : 0);
+        out.putLong(baseOffset).putInt(0).putInt(0).put((byte) 2).putInt(0);
+        out.putShort((short) attributes).putInt(records - 1).putLong(timeMs).putLong(timeMs);
+        out.putLong(producerId).putShort(epoch).putInt(sequence).putInt(records);
+        for (int i = 0; i < records; i++) {
+            writeRecord(out, i);
+        }
+        out.putInt(start + LENGTH_AT, out.position() - start - LENGTH_AT - Integer.BYTES);
+        CRC32C checksum = new CRC32C();
+        int checkedFrom = start + CHECKSUM_AT + Integer.BYTES;
+        checksum.update(out.array(), checkedFrom, out.position() - checkedFrom);
+        out.putInt(start + CHECKSUM_AT, (int) checksum.getValue());
+    }
+
+    /** Its length, attributes, time, offset, key, value and headers. */
+    private void writeRecord(ByteBuffer out, int index) {
+        out.put(varint(isMarker() ? 16 : 6)).put((byte) 0).put(varint(0)).put(varint(index));
+        if (isMarker()) {
+            out.put(varint(4)).putShort((short) 0).putShort((short) (kind == Kind.COMMIT ? 1 : 0));
+            out.put(varint(6)).putShort((short) 0).putInt(coordinatorEpoch);
+        } else {
+            out.put(varint(0)).put(varint(0));
+        }
+        out.put(varint(0));
+    }
+
+    private static byte varint(int below64) {
+        return (byte) (2 * below64);
+    }
+}
