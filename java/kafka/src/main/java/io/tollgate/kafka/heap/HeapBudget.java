@@ -144,13 +144,13 @@ public final class HeapBudget {
             return;
         }
         TrackedLog log = logs.of(manager);
-        log.count();
+        long entries = log.countAdded();
         oldProducers.added(log, producerId);
         Policy current = policy;
-        if (!current.isOn()) {
+        if (!current.isOn() || entries == 0) {
             return;
         }
-        usage.addEntries(1);
+        usage.addEntries(entries);
         Slot tickets = log.isLoading() ? null : refuser.tickets(producerId);
         if (tickets != null) {
             refuser.addEntry(current, tickets, brokers.replicasIfLeader(log.state()), jvm.nowMs());

@@ -24,6 +24,8 @@ final class TrackedLog {
 
     /** Java's locks are not fair. This lets a waiting writer get the lock between two slices. */
     private static final long PAUSE_NS = 100_000;
+
+    private static final int LOADED_AT_ONCE = 128;
     /** A cut rests on a sample and on a mean size, so it may fall a little short. */
     private static final int MOST_CUTS = 4;
 
@@ -66,6 +68,8 @@ final class TrackedLog {
 
     /** Guarded by the lock. */
     private long packedBytesAtHelp;
+    /** Only for the thread that adds entries. */
+    private long uncounted;
 
     private TrackedLog(ProducerState state, Usage usage, Object lock, BooleanSupplier isCompacted) {
         this.state = state;
@@ -102,6 +106,23 @@ final class TrackedLog {
         Size counted = isReleased ? Size.NOTHING : Size.of(state);
         usage.replace(size, counted);
         size = counted;
+        return counted;
+    }
+
+    /**
+     * Kafka has added an entry. A large log is counted only now and then while it loads, so that a
+     * start takes no longer.
+     *
+     * @return how many added entries it has counted now
+     */
+    long countAdded() {
+        uncounted++;
+        if (isLoading() && uncounted < LOADED_AT_ONCE && size.entries() >= SLICE) {
+            return 0;
+        }
+        count();
+        long counted = uncounted;
+        uncounted = 0;
         return counted;
     }
 
