@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.DamagedException;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
@@ -11,6 +12,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Saves and loads the entries of logs that are too large for Kafka's own code. Kafka calls it with
@@ -19,14 +21,21 @@ import java.util.List;
 public final class Snapshots {
     /** So many entries are packed at once. More would change too many blocks if their IDs scatter. */
     private static final int ENTRIES_IN_PART = 4_096;
+
+    private static final int BLOCKS_IN_PART = 32;
     /** DescribeProducers shows no more packed entries of a partition. */
     private static final int MOST_LISTED = 10_000;
     /** All partitions together show this part of what their snapshots may hold. */
     private static final int LISTED_DIVISOR = 4;
 
+    /** A load may always take this part of the budget to sort a snapshot. */
+    private static final int LEAST_BUFFER_DIVISOR = 16;
+
     private final HeapBudget budget;
     private final TrackedLogs logs;
     private final SnapshotShares shares = new SnapshotShares();
+    /** The bytes that loads have reserved to sort their snapshots. */
+    private final AtomicLong buffers = new AtomicLong();
     /** A later change of the mode leaves packed entries in the heap, and a reload must keep them. */
     private volatile boolean hasEnforced;
     /** By the latest settings. Kafka writes its last snapshots after the broker's guard has stopped. */
@@ -103,12 +112,26 @@ public final class Snapshots {
         if (snapshot.isSplit()) {
             readPacked(snapshot, load);
         }
-        snapshot.readSnapshot(load::add);
+        long bufferBytes = reserveBuffer();
+        try {
+            snapshot.readSnapshot(bufferBytes, load::add);
+        } finally {
+            buffers.addAndGet(-bufferBytes);
+        }
         load.flush();
         if (!load.log.isLoading()) {
             budget.oldProducers().loaded(load.log);
         }
         return load.open;
+    }
+
+    /** Half of what the state and other loads leave of the budget. Several threads may load at once. */
+    private long reserveBuffer() {
+        long budgetBytes = budget.policy().ofSnapshots().budget();
+        long free = budgetBytes - budget.usage().all() - buffers.get();
+        long bytes = Math.max(budgetBytes / LEAST_BUFFER_DIVISOR, free / 2);
+        buffers.addAndGet(bytes);
+        return bytes;
     }
 
     /** Kafka has loaded a snapshot, or found none. */
@@ -119,7 +142,7 @@ public final class Snapshots {
 
     private void readPacked(SplitSnapshot snapshot, Load load) {
         try {
-            snapshot.readPacked(load::add);
+            snapshot.readPacked(load::addBlock);
             load.flush();
         } catch (NoSuchFileException e) {
             reportLoss(load.log.state(), snapshot, "it is missing");
@@ -143,11 +166,23 @@ public final class Snapshots {
         private final long expirationMs;
         private final List<PackedEntry> open = new ArrayList<>();
         private final List<PackedEntry> part = new ArrayList<>();
+        private final List<Block> blocks = new ArrayList<>();
 
         Load(TrackedLog log, long nowMs) {
             this.log = log;
             this.nowMs = nowMs;
             this.expirationMs = log.state().expirationMs();
+        }
+
+        void addBlock(Block block) {
+            if (block.mayHaveExpired(nowMs, expirationMs)) {
+                block.entries().forEach(this::add);
+            } else {
+                blocks.add(block);
+                if (blocks.size() == BLOCKS_IN_PART) {
+                    flush();
+                }
+            }
         }
 
         void add(PackedEntry entry) {
@@ -165,6 +200,8 @@ public final class Snapshots {
 
         void flush() {
             long before = log.state().producers().packed().count();
+            log.state().producers().addBlocks(blocks);
+            blocks.clear();
             log.state().producers().addPacked(part);
             part.clear();
             log.state().publishCount();
@@ -172,6 +209,7 @@ public final class Snapshots {
         }
 
         void discard() {
+            blocks.clear();
             part.clear();
             log.state().producers().clear();
         }

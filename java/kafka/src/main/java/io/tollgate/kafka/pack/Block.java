@@ -8,7 +8,7 @@ import java.util.List;
  */
 public final class Block {
     /** This object, its array's header and its place in a page, without compressed pointers. */
-    private static final int OVERHEAD_BYTES = 80 + 16 + 8;
+    private static final int OVERHEAD_BYTES = 88 + 16 + 8;
 
     private final byte[] bytes;
     private final long firstId;
@@ -16,19 +16,26 @@ public final class Block {
     private final int count;
     private final int transactionalCount;
     private final long oldestTimeMs;
+    private final long newestTimeMs;
     private final long lowestPlainRank;
     private final long highestPlainRank;
     private final long lowestTransactionalRank;
 
     /** @param entries sorted by their IDs */
     Block(List<PackedEntry> entries) {
+        this(entries, BlockFormat.encode(entries));
+    }
+
+    private Block(List<PackedEntry> entries, byte[] bytes) {
         int transactional = 0;
         long oldestMs = Long.MAX_VALUE;
+        long newestMs = Long.MIN_VALUE;
         long lowestPlain = Long.MAX_VALUE;
         long highestPlain = Long.MIN_VALUE;
         long lowestTransactional = Long.MAX_VALUE;
         for (PackedEntry entry : entries) {
             oldestMs = Math.min(oldestMs, entry.lastTimeMs());
+            newestMs = Math.max(newestMs, entry.lastTimeMs());
             if (entry.isTransactional()) {
                 transactional++;
                 lowestTransactional = Math.min(lowestTransactional, entry.rank());
@@ -37,15 +44,42 @@ public final class Block {
                 highestPlain = Math.max(highestPlain, entry.rank());
             }
         }
-        bytes = BlockFormat.encode(entries);
+        this.bytes = bytes;
         count = entries.size();
         firstId = entries.get(0).producerId();
         lastId = entries.get(count - 1).producerId();
         transactionalCount = transactional;
         oldestTimeMs = oldestMs;
+        newestTimeMs = newestMs;
         lowestPlainRank = lowestPlain;
         highestPlainRank = highestPlain;
         lowestTransactionalRank = lowestTransactional;
+    }
+
+    /**
+     * A stored block, with each entry as Kafka would have loaded it from a snapshot. Most blocks of
+     * a flood are so already, and keep their bytes.
+     *
+     * @throws DamagedException if the bytes are no block
+     */
+    static Block load(byte[] bytes) {
+        List<PackedEntry> entries = BlockFormat.decode(bytes);
+        boolean hasChanged = false;
+        for (int i = 0; i < entries.size(); i++) {
+            PackedEntry loaded = entries.get(i).asInSnapshot();
+            hasChanged |= entries.set(i, loaded) != loaded;
+        }
+        return hasChanged ? new Block(entries) : new Block(entries, bytes);
+    }
+
+    /** If not, none of its entries has expired. */
+    public boolean mayHaveExpired(long nowMs, long expirationMs) {
+        return oldestTimeMs <= nowMs - expirationMs;
+    }
+
+    /** Asks the oldest entry, too, because Kafka's rule overflows for a time far in the past. */
+    boolean hasWhollyExpired(long nowMs, long expirationMs) {
+        return newestTimeMs <= nowMs - expirationMs && nowMs - oldestTimeMs >= expirationMs;
     }
 
     /** A new list, sorted by the IDs. */
@@ -94,9 +128,5 @@ public final class Block {
 
     int transactionalCount() {
         return transactionalCount;
-    }
-
-    long oldestTimeMs() {
-        return oldestTimeMs;
     }
 }

@@ -26,7 +26,7 @@ final class FileParts {
         return fill(ByteBuffer.allocate(bytes), file, position);
     }
 
-    private static ByteBuffer fill(ByteBuffer buffer, FileChannel file, long position) throws IOException {
+    static ByteBuffer fill(ByteBuffer buffer, FileChannel file, long position) throws IOException {
         while (buffer.hasRemaining()) {
             if (file.read(buffer, position + buffer.position()) < 0) {
                 throw new DamagedException("it ends too early");

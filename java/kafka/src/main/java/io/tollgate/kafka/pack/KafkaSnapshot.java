@@ -24,7 +24,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
     private static final int CHECKSUM_AT = 2;
     private static final int COUNT_AT = 6;
     private static final int ENTRIES_AT = 10;
-    private static final int ENTRY_BYTES = 46;
+    static final int ENTRY_BYTES = 46;
     private static final int ENTRIES_IN_BUFFER = FileParts.BUFFER_BYTES / ENTRY_BYTES;
 
     /**
@@ -80,20 +80,32 @@ record KafkaSnapshot(Path path, int count, Link link) {
         }
     }
 
-    /** Leaves out the link. */
-    void forEach(Consumer<PackedEntry> entries) throws IOException {
+    /** Hands over the bytes of all entries but the link, many at a time, in one buffer. */
+    void forEachPart(Consumer<ByteBuffer> parts) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate(ENTRIES_IN_BUFFER * ENTRY_BYTES);
         try (FileChannel file = FileChannel.open(path)) {
             for (long next = link == null ? 0 : 1; next < count; next += ENTRIES_IN_BUFFER) {
-                int bytes = (int) Math.min(ENTRIES_IN_BUFFER, count - next) * ENTRY_BYTES;
-                ByteBuffer buffer = FileParts.read(file, ENTRIES_AT + next * ENTRY_BYTES, bytes);
-                while (buffer.hasRemaining()) {
-                    entries.accept(get(buffer));
-                }
+                buffer.clear().limit((int) Math.min(ENTRIES_IN_BUFFER, count - next) * ENTRY_BYTES);
+                parts.accept(FileParts.fill(buffer, file, ENTRIES_AT + next * ENTRY_BYTES));
             }
         }
     }
 
-    private static PackedEntry get(ByteBuffer buffer) {
+    /** The producer IDs of so many entries, spread evenly over the file. */
+    long[] sampleIds(int size) throws IOException {
+        long[] ids = new long[size];
+        try (FileChannel file = FileChannel.open(path)) {
+            for (int i = 0; i < size; i++) {
+                long entry = (long) count * i / size;
+                ids[i] = FileParts.read(file, ENTRIES_AT + entry * ENTRY_BYTES, Long.BYTES)
+                        .getLong();
+            }
+        }
+        return ids;
+    }
+
+    /** Reads the entry at the buffer's position. It begins with its producer ID. */
+    static PackedEntry get(ByteBuffer buffer) {
         long producerId = buffer.getLong();
         short epoch = buffer.getShort();
         int lastSequence = buffer.getInt();

@@ -99,12 +99,44 @@ public final class PackedEntries {
      * @throws IllegalArgumentException if one of them cannot be packed
      */
     public PackedEntries with(List<PackedEntry> added) {
-        if (!added.stream().allMatch(PackedEntry::canBePacked)) {
-            throw new IllegalArgumentException("an entry has an open transaction, or too many batches");
+        for (PackedEntry entry : added) {
+            if (!entry.canBePacked()) {
+                throw new IllegalArgumentException("an entry has an open transaction, or too many batches");
+            }
         }
         List<PackedEntry> sorted = new ArrayList<>(added);
         sorted.sort(PackedEntry.BY_ID);
         return sorted.isEmpty() ? this : edit(new Merge(sorted));
+    }
+
+    /** As {@link #with}. Blocks that follow the last one are taken as they are. */
+    PackedEntries withBlocks(List<Block> added) {
+        RunBuilder result = new RunBuilder();
+        pages.forEach(result::add);
+        Block last = blockOf(Long.MAX_VALUE);
+        List<PackedEntry> others = new ArrayList<>();
+        for (Block block : added) {
+            if (others.isEmpty() && (last == null || block.firstId() > last.lastId())) {
+                result.add(block);
+                last = block;
+            } else {
+                others.addAll(block.entries());
+            }
+        }
+        return new PackedEntries(result.build()).with(others);
+    }
+
+    /** Decodes no block. */
+    PackedEntries withoutBlocks(Predicate<Block> goes) {
+        RunBuilder result = new RunBuilder();
+        for (Page page : pages) {
+            if (page.blocks().stream().anyMatch(goes)) {
+                page.blocks().stream().filter(goes.negate()).forEach(result::add);
+            } else {
+                result.add(page);
+            }
+        }
+        return new PackedEntries(result.build());
     }
 
     /** @param goes is asked once for each entry in the range */

@@ -22,7 +22,7 @@ public record PackedEntry(
     public static final int TIME = 3;
     public static final int FIELDS = 4;
 
-    static final Comparator<PackedEntry> BY_ID = Comparator.comparingLong(PackedEntry::producerId);
+    static final Comparator<PackedEntry> BY_ID = (one, other) -> Long.compare(one.producerId, other.producerId);
 
     public int batchCount() {
         return batches.length / FIELDS;

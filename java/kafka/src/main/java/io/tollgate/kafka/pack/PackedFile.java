@@ -56,13 +56,13 @@ final class PackedFile {
     }
 
     /**
-     * Checks the whole file, and then hands over its entries.
+     * Checks the whole file, and then hands over its blocks, as {@link Block#load} makes them.
      *
      * @param offset that of the snapshot
      * @param checksum the one that the snapshot expects
      * @throws DamagedException also if the file belongs to another snapshot
      */
-    static void read(Path path, long offset, int checksum, Consumer<PackedEntry> entries) throws IOException {
+    static void read(Path path, long offset, int checksum, Consumer<Block> blocks) throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             long end = file.size() - Integer.BYTES;
             check(file, end, offset, checksum);
@@ -75,7 +75,9 @@ final class PackedFile {
                 if (length < 1 || length > MOST_BLOCK_BYTES || position > end) {
                     throw new DamagedException("a block cannot have " + length + " bytes");
                 }
-                BlockFormat.decode(in.readNBytes(length)).forEach(entries);
+                byte[] bytes = new byte[length];
+                in.readFully(bytes);
+                blocks.accept(Block.load(bytes));
             }
         }
     }

@@ -197,6 +197,11 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         packed = packed.with(entries);
     }
 
+    /** As {@link #addPacked}. */
+    public synchronized void addBlocks(List<Block> blocks) {
+        packed = packed.withBlocks(blocks);
+    }
+
     /** @param goes is asked once for each packed entry in the range */
     public synchronized void removePacked(Range range, Predicate<PackedEntry> goes) {
         packed = packed.without(range, goes);
@@ -208,7 +213,10 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
      */
     public void beginExpiry(long nowMs, long expirationMs) {
         isExpiring = true;
-        for (Range range : packed.ranges(block -> block.oldestTimeMs() <= nowMs - expirationMs)) {
+        synchronized (this) {
+            packed = packed.withoutBlocks(block -> block.hasWhollyExpired(nowMs, expirationMs));
+        }
+        for (Range range : packed.ranges(block -> block.mayHaveExpired(nowMs, expirationMs))) {
             removePacked(range, entry -> entry.isExpired(nowMs, expirationMs));
         }
     }

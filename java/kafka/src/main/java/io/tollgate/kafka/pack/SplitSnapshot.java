@@ -72,19 +72,23 @@ public final class SplitSnapshot {
         snapshot.check();
     }
 
-    /** The entries of Kafka's file. Some of them may be in the packed file, too. */
-    public void readSnapshot(Consumer<PackedEntry> entries) throws IOException {
-        snapshot.forEach(entries);
+    /**
+     * The entries of Kafka's file, roughly in the order of their IDs. Some of them may be in the
+     * packed file, too.
+     *
+     * @param bufferBytes the heap that it may take to sort them
+     */
+    public void readSnapshot(long bufferBytes, Consumer<PackedEntry> entries) throws IOException {
+        new SortingReader(snapshot, bufferBytes, entries).read();
     }
 
     /**
-     * The entries of the packed file, each as Kafka would have loaded it from a snapshot.
+     * The blocks of the packed file. Each entry is as Kafka would have loaded it from a snapshot.
      *
      * @throws DamagedException also if the file belongs to another snapshot
      */
-    public void readPacked(Consumer<PackedEntry> entries) throws IOException {
-        long offset = offsetOf(snapshot.path());
-        PackedFile.read(packedFile(), offset, snapshot.link().checksum(), it -> entries.accept(it.asInSnapshot()));
+    public void readPacked(Consumer<Block> blocks) throws IOException {
+        PackedFile.read(packedFile(), offsetOf(snapshot.path()), snapshot.link().checksum(), blocks);
     }
 
     /** Kafka has deleted its snapshot with this offset. */

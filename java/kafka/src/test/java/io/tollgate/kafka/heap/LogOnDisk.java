@@ -33,7 +33,7 @@ final class LogOnDisk {
             List<PackedEntry> forKafka = budget.snapshots().read(log, snapshot, 0);
             if (forKafka == null) {
                 forKafka = new ArrayList<>();
-                SplitSnapshot.open(snapshot).readSnapshot(forKafka::add);
+                SplitSnapshot.open(snapshot).readSnapshot(0, forKafka::add);
             }
             forKafka.forEach(this::add);
         }

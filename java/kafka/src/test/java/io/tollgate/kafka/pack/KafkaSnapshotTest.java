@@ -62,7 +62,11 @@ class KafkaSnapshotTest {
         List<PackedEntry> entries = new ArrayList<>();
         KafkaSnapshot snapshot = KafkaSnapshot.open(file);
         snapshot.check();
-        snapshot.forEach(entries::add);
+        snapshot.forEachPart(part -> {
+            while (part.hasRemaining()) {
+                entries.add(KafkaSnapshot.get(part));
+            }
+        });
         return entries;
     }
 
@@ -124,7 +128,7 @@ class KafkaSnapshotTest {
         KafkaSnapshot snapshot = KafkaSnapshot.open(file);
         Files.delete(file);
         assertThrows(IOException.class, snapshot::check);
-        assertThrows(IOException.class, () -> snapshot.forEach(entry -> {}));
+        assertThrows(IOException.class, () -> snapshot.forEachPart(part -> {}));
     }
 
     @Test

@@ -41,9 +41,10 @@ class SplitSnapshotTest {
         Map<Long, PackedEntry> entries = new TreeMap<>();
         snapshot.checkSnapshot();
         if (snapshot.isSplit()) {
-            snapshot.readPacked(entry -> assertNull(entries.put(entry.producerId(), entry)));
+            snapshot.readPacked(block ->
+                    block.entries().forEach(entry -> assertNull(entries.put(entry.producerId(), entry))));
         }
-        snapshot.readSnapshot(entry -> entries.put(entry.producerId(), entry));
+        snapshot.readSnapshot(0, entry -> entries.put(entry.producerId(), entry));
         return List.copyOf(entries.values());
     }
 
@@ -105,7 +106,7 @@ class SplitSnapshotTest {
         List<PackedEntry> given = new ArrayList<>();
         for (int round = 0; round < 200; round++) {
             Files.write(snapshot.packedFile(), Damage.to(bytes, 0, random));
-            assertTrue(Damage.isFound(1 << 20, () -> snapshot.readPacked(given::add)));
+            assertTrue(Damage.isFound(1 << 20, () -> snapshot.readPacked(block -> given.addAll(block.entries()))));
         }
         assertEquals(List.of(), given);
     }
@@ -124,7 +125,7 @@ class SplitSnapshotTest {
             Files.write(
                     file,
                     ByteBuffer.wrap(damaged).putInt(damaged.length - 4, value).array());
-            found += Damage.isFound(1 << 20, () -> PackedFile.read(file, 7, value, entry -> {})) ? 1 : 0;
+            found += Damage.isFound(1 << 20, () -> PackedFile.read(file, 7, value, block -> {})) ? 1 : 0;
         }
         assertTrue(found > rounds / 2 && found < rounds, found + " were damaged");
     }

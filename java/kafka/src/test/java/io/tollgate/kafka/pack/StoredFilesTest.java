@@ -20,8 +20,9 @@ class StoredFilesTest {
         SplitSnapshot snapshot = SplitSnapshot.open(snapshotFile());
         snapshot.checkSnapshot();
         Map<Long, String> loaded = new TreeMap<>();
-        snapshot.readPacked(entry -> loaded.put(entry.producerId(), line(entry, "packed")));
-        snapshot.readSnapshot(entry -> loaded.put(entry.producerId(), line(entry, "snapshot")));
+        snapshot.readPacked(block ->
+                block.entries().forEach(entry -> loaded.put(entry.producerId(), line(entry, "packed"))));
+        snapshot.readSnapshot(0, entry -> loaded.put(entry.producerId(), line(entry, "snapshot")));
 
         List<String> promised = Files.readAllLines(FOLDER.resolve("entries.txt")).stream()
                 .filter(line -> !line.startsWith("#"))
