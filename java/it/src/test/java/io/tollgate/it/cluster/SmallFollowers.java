@@ -30,37 +30,45 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A leader with a large heap takes a flood into one partition. Its followers have small heaps and
- * can refuse nobody, so only the last resort keeps them alive. The agent has no setting here. Each
- * test goes on with the log of the one before.
+ * can refuse nobody. One has no setting, and packs the whole flood. The other has a share so small
+ * that only the last resort keeps it within its bound. Each test goes on with the log of the one
+ * before.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SmallFollowers {
     private static final int LEADER = 1;
-    private static final int FOLLOWER = 2;
-    private static final int NEW_REPLICA = 3;
+    private static final int PACKS = 2;
+    private static final int FORGETS = 3;
+    private static final List<Integer> FOLLOWERS = List.of(PACKS, FORGETS);
     private static final String TOPIC = "flooded";
 
     private static final int SMALL_HEAP_MB = 128;
+    private static final String SMALL_SHARE = "0.003";
     private static final int ENTRY_BYTES = 440;
-    /** Three or six times the small heap. */
-    private static final int FLOOD = Size.of(3, 6) * (SMALL_HEAP_MB << 20) / ENTRY_BYTES;
+    /** Twice or six times the small heap. */
+    private static final int FLOOD = Size.of(2, 6) * (SMALL_HEAP_MB << 20) / ENTRY_BYTES;
     /**
-     * A batch of the flood has 76 bytes, so these fill the first segment and begin a second one.
+     * A batch of the flood has 76 bytes, so these fill the first segment and begin a second one. The
+     * first has more producers than Kafka's own snapshot may hold on a follower.
      */
-    private static final int BEFORE_SNAPSHOT = 40_000;
+    private static final int BEFORE_SNAPSHOT = 120_000;
 
-    private static final int FIRST_SEGMENT_BYTES = 2 << 20;
+    private static final int FIRST_SEGMENT_BYTES = 8 << 20;
     /** A follower appends up to 1 MiB at once. */
     private static final int ENTRIES_OF_A_FETCH = (1 << 20) / 76;
-    /** The last resort is at half of this heap, and a writer may add a little more. */
-    private static final long MOST_ENTRIES = (SMALL_HEAP_MB << 20) / 16 * 9 / ENTRY_BYTES + ENTRIES_OF_A_FETCH;
+    /** No packed entry is smaller. */
+    private static final int LEAST_PACKED_BYTES = 4;
 
     private static final long FIRST_PID = 1_000_000;
     /** The producer that writes last, and whose answer might have been lost. */
     private static final long LATEST_PID = 7;
+
+    private static final int SAMPLES = 500;
 
     private static final Progress PROGRESS = new Progress();
     private static final FaultyNetwork NETWORK = new FaultyNetwork();
@@ -71,13 +79,13 @@ class SmallFollowers {
     @BeforeAll
     static void start() throws Exception {
         cluster = BrokerCluster.build(3, SmallFollowers::node);
-        NETWORK.connect(FOLLOWER, cluster.node(FOLLOWER));
+        FOLLOWERS.forEach(id -> NETWORK.connect(id, cluster.node(id)));
         cluster.start();
         PROGRESS.tell("a leader and two followers of Kafka %s serve", BrokerCluster.VERSION);
         admin = cluster.admin();
-        NewTopic topic = new NewTopic(TOPIC, Map.of(0, List.of(LEADER, FOLLOWER)));
+        NewTopic topic = new NewTopic(TOPIC, Map.of(0, cluster.replicas(LEADER)));
         Topics.create(admin, topic.configs(Map.of("segment.bytes", Integer.toString(FIRST_SEGMENT_BYTES))), 1);
-        for (int id : List.of(FOLLOWER, NEW_REPLICA)) {
+        for (int id : FOLLOWERS) {
             WATCHES.put(id, new StateWatch(cluster.node(id)));
         }
     }
@@ -92,7 +100,12 @@ class SmallFollowers {
         node.heapMb(SMALL_HEAP_MB).property("replica.fetch.min.bytes", "1000000");
         // For the time that it leads and nobody can fetch from it.
         node.property("replica.lag.time.max.ms", "600000");
-        return id == FOLLOWER ? NETWORK.relayed(id, node) : node;
+        // A replica that was removed holds its entries until Kafka deletes its files.
+        node.property("log.segment.delete.delay.ms", "100").property("log.initial.task.delay.ms", "100");
+        if (id == FORGETS) {
+            node.property("producer.id.quota.heap.share", SMALL_SHARE);
+        }
+        return NETWORK.relayed(id, node);
     }
 
     @AfterAll
@@ -107,47 +120,40 @@ class SmallFollowers {
 
     @Test
     @Order(1)
-    void a_follower_stays_in_sync_under_a_flood_of_several_times_its_heap() throws Exception {
+    void followers_stay_in_sync_under_a_flood_of_several_times_their_heap() throws Exception {
         flood(FIRST_PID, BEFORE_SNAPSHOT);
-        awaitCaughtUp(FOLLOWER);
+        awaitCaughtUp(PACKS);
+        awaitCaughtUp(FORGETS);
         AlterConfigOp largeSegments =
                 new AlterConfigOp(new ConfigEntry("segment.bytes", ""), AlterConfigOp.OpType.DELETE);
         admin.incrementalAlterConfigs(
                         Map.of(new ConfigResource(ConfigResource.Type.TOPIC, TOPIC), List.of(largeSegments)))
                 .all()
                 .get();
-        flood(FIRST_PID + BEFORE_SNAPSHOT, FLOOD);
+        flood(FIRST_PID + BEFORE_SNAPSHOT, FLOOD - BEFORE_SNAPSHOT);
         send(LEADER, LATEST_PID);
-        awaitCaughtUp(FOLLOWER);
+        awaitCaughtUp(PACKS);
+        awaitCaughtUp(FORGETS);
 
         BrokerProcess leader = cluster.node(LEADER);
         assertEquals(0L, leader.attribute("kafka.server:type=ReplicaManager,name=IsrShrinksPerSec", "Count"));
-        assertEquals(0, Guarded.total(leader, "Forgotten"));
-        assertLastResort(FOLLOWER, 0);
-        report("a follower took the flood", FOLLOWER, 0);
+        Packing.assertNothingLost(leader);
+        for (int id : FOLLOWERS) {
+            assertState("took the flood", id, 0);
+        }
     }
 
-    @Test
+    /** Kafka then loads the snapshot of the first segment, and replays the rest of the flood. */
+    @ParameterizedTest
+    @ValueSource(ints = {PACKS, FORGETS})
     @Order(2)
-    void a_new_replica_catches_up_from_the_start() throws Exception {
-        cluster.reassign(admin, TOPIC, now -> List.of(LEADER, FOLLOWER, NEW_REPLICA));
-        awaitCaughtUp(NEW_REPLICA);
-        cluster.awaitInSync(admin, TOPIC);
-        assertLastResort(NEW_REPLICA, 0);
-        assertKnowsLatestProducer(NEW_REPLICA);
-        report("a new replica caught up", NEW_REPLICA, 0);
-    }
-
-    /** Kafka then loads the snapshot of the first segment, and replays all of the flood. */
-    @Test
-    @Order(3)
-    void a_follower_truncates_its_log() throws Exception {
-        BrokerProcess follower = cluster.node(FOLLOWER);
-        long end = endOffset(FOLLOWER);
+    void a_follower_truncates_its_log(int id) throws Exception {
+        BrokerProcess follower = cluster.node(id);
+        long end = endOffset(id);
         NETWORK.loseFetches(true);
-        lead(FOLLOWER);
-        send(FOLLOWER, -1);
-        assertEquals(end + 1, endOffset(FOLLOWER));
+        lead(id);
+        send(id, -1);
+        assertEquals(end + 1, endOffset(id));
         long forgotten = Guarded.total(follower, "ForgottenEarly");
         int logged = follower.log().length();
 
@@ -156,15 +162,31 @@ class SmallFollowers {
         // Two messages, so that the follower is behind until it has truncated its log.
         send(LEADER, -1);
         send(LEADER, -1);
-        awaitCaughtUp(FOLLOWER);
+        awaitCaughtUp(PACKS);
+        awaitCaughtUp(FORGETS);
         String log = follower.log().substring(logged);
         assertTrue(log.contains("Truncating to offset " + end), log);
         assertTrue(log.contains("Loading producer state from snapshot file"), log);
 
-        assertLastResort(FOLLOWER, forgotten);
-        cluster.awaitInSync(admin, TOPIC);
-        assertKnowsLatestProducer(FOLLOWER);
-        report("the follower truncated its log", FOLLOWER, forgotten);
+        assertState("truncated its log", id, forgotten);
+        assertRecognisesRetries(id);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {PACKS, FORGETS})
+    @Order(3)
+    void a_new_replica_catches_up_from_the_start(int id) throws Exception {
+        cluster.reassign(
+                admin,
+                TOPIC,
+                now -> now.stream().filter(replica -> replica != id).toList());
+        Eventually.assertEquals(0L, () -> Guarded.total(cluster.node(id), "PackedEntries"));
+        long forgotten = Guarded.total(cluster.node(id), "ForgottenEarly");
+
+        lead(LEADER);
+        awaitCaughtUp(id);
+        assertState("caught up from the start", id, forgotten);
+        assertRecognisesRetries(id);
     }
 
     private static void flood(long firstPid, int producerIds) throws Exception {
@@ -201,41 +223,73 @@ class SmallFollowers {
         });
     }
 
+    private static void assertState(String what, int id, long forgottenBefore) throws Exception {
+        BrokerProcess broker = cluster.node(id);
+        StateWatch watch = WATCHES.get(id);
+        long forgotten = Guarded.total(broker, "ForgottenEarly") - forgottenBefore;
+        PROGRESS.tell(
+                "a follower with a budget of %,d KiB %s: %,d IDs, at most %,d KiB of state, %,d forgotten early;"
+                        + " in all %s",
+                Guarded.total(broker, "HeapBudgetBytes") >> 10,
+                what,
+                FLOOD,
+                watch.mostBytes() >> 10,
+                forgotten,
+                Packing.describe(broker));
+        if (id == PACKS) {
+            assertAllKept(broker, watch);
+        } else {
+            assertLastResort(broker, watch, forgotten);
+        }
+        assertEquals(Outcome.RUNNING, broker.outcome());
+    }
+
+    private static void assertAllKept(BrokerProcess broker, StateWatch watch) throws Exception {
+        long budget = Guarded.total(broker, "HeapBudgetBytes");
+        Eventually.assertEquals(FLOOD + 1L, broker::producerIdCount);
+        Eventually.assertEquals(true, () -> Guarded.total(broker, "PackedEntries") >= FLOOD - budget / ENTRY_BYTES);
+        Eventually.assertEquals(true, () -> broker.log().contains("WARN Tollgate packs producers: "));
+        // A writer helps to pack only an eighth above the budget.
+        assertWithin(budget * 5 / 4, watch);
+        Packing.assertNothingLost(broker);
+    }
+
     /**
      * Asserts that the broker has forgotten most of the flood, stayed within its bound, and said
      * so.
      */
-    private static void assertLastResort(int id, long forgottenBefore) throws Exception {
-        BrokerProcess broker = cluster.node(id);
-        StateWatch watch = WATCHES.get(id);
+    private static void assertLastResort(BrokerProcess broker, StateWatch watch, long forgotten) throws Exception {
         long budget = Guarded.total(broker, "HeapBudgetBytes");
-        Eventually.assertEquals(true, () -> watch.mostBytes() > budget && watch.mostEntries() * ENTRY_BYTES > budget);
+        // The last resort is at two and a half budgets, and a writer may add a little more.
+        long bound = 3 * budget;
+        long mostEntries = bound / LEAST_PACKED_BYTES + ENTRIES_OF_A_FETCH;
         Eventually.assertEquals(true, () -> broker.log().contains("WARN Tollgate forgets active producers: "));
-        assertTrue(watch.mostBytes() <= MOST_ENTRIES * ENTRY_BYTES, watch.mostBytes() + " bytes");
-        assertTrue(watch.mostEntries() <= MOST_ENTRIES, watch.mostEntries() + " entries");
-        long forgotten = Guarded.total(broker, "ForgottenEarly") - forgottenBefore;
-        assertTrue(forgotten >= FLOOD - MOST_ENTRIES, "only " + forgotten + " entries were forgotten");
+        // One more budget is for the entries that are not packed yet.
+        assertWithin(bound + budget, watch);
+        assertTrue(watch.mostBytes() > budget, watch.mostBytes() + " bytes");
+        assertTrue(watch.mostEntries() <= mostEntries, watch.mostEntries() + " entries");
+        assertTrue(forgotten >= FLOOD - mostEntries, "only " + forgotten + " entries were forgotten");
         assertEquals(0, Guarded.total(broker, "Faults"));
-        assertEquals(Outcome.RUNNING, broker.outcome());
     }
 
-    /**
-     * The last resort takes the oldest entries. So as a leader, the broker finds this duplicate.
-     */
-    private static void assertKnowsLatestProducer(int id) throws Exception {
+    private static void assertWithin(long most, StateWatch watch) {
+        assertTrue(watch.mostBytes() > 0 && watch.mostBytes() <= most, watch.mostBytes() + " bytes");
+    }
+
+    /** Lets the follower lead for a while. The last resort leaves the newest entries. */
+    private static void assertRecognisesRetries(int id) throws Exception {
+        cluster.awaitInSync(admin, TOPIC);
         lead(id);
         long end = endOffset(id);
         send(id, LATEST_PID);
-        assertEquals(end, endOffset(id), "a batch that was sent again was stored again");
-    }
-
-    private static void report(String what, int id, long forgottenBefore) throws Exception {
-        PROGRESS.tell(
-                "%s: %,d producer IDs, at most %,d entries and %d MiB of producer state, %,d forgotten early",
-                what,
-                BEFORE_SNAPSHOT + FLOOD,
-                WATCHES.get(id).mostEntries(),
-                WATCHES.get(id).mostBytes() >> 20,
-                Guarded.total(cluster.node(id), "ForgottenEarly") - forgottenBefore);
+        if (id == PACKS) {
+            try (RawProducer raw = new RawProducer(cluster.node(id), "", 60_000)) {
+                for (long pid = FIRST_PID; pid < FIRST_PID + FLOOD; pid += FLOOD / SAMPLES) {
+                    assertEquals(Errors.NONE, raw.send(TOPIC, 1, pid).error());
+                }
+            }
+        }
+        assertEquals(end, endOffset(id), "batches that were sent again were stored again");
+        lead(LEADER);
     }
 }
