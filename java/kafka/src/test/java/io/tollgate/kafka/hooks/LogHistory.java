@@ -165,9 +165,14 @@ final class LogHistory {
 
     /** Kafka looks up all producers of such an append before it changes the first. */
     private String replicate(int count) throws Exception {
+        // Transactions count as open until the append ends, and the agent packs less meanwhile.
+        boolean hasTransactions = random.nextBoolean();
         List<RawBatch> batches = new ArrayList<>();
         while (batches.size() < count) {
-            batches.add(next(anyProducer()));
+            Producer producer = anyProducer();
+            if (hasTransactions || !producer.isTransactional) {
+                batches.add(next(producer));
+            }
         }
         return log.appendAsFollower(batches);
     }
