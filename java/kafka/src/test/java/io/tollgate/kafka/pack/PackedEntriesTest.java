@@ -33,6 +33,18 @@ class PackedEntriesTest {
         entries.forEach(entry -> model.put(entry.producerId(), entry));
     }
 
+    private void addBlocks(List<PackedEntry> entries) {
+        packed = packed.withBlocks(PackedEntries.EMPTY.with(entries).blocks());
+        entries.forEach(entry -> model.put(entry.producerId(), entry));
+    }
+
+    private void removeBlocks(Predicate<Block> goes) {
+        for (Block block : packed.blocks().stream().filter(goes).toList()) {
+            block.entries().forEach(entry -> model.remove(entry.producerId()));
+        }
+        packed = packed.withoutBlocks(goes);
+    }
+
     private void remove(Range range, Predicate<PackedEntry> goes) {
         Map<Long, PackedEntry> inRange = model.subMap(range.firstId(), true, range.lastId(), true);
         List<PackedEntry> asked = new ArrayList<>();
@@ -48,7 +60,7 @@ class PackedEntriesTest {
         LongSupplier ids = () -> random.nextInt(4) == 0 ? Entries.anyLong(random) : random.nextInt(atFirst + 600);
         for (int step = 1; step <= 400; step++) {
             long id = ids.getAsLong();
-            switch (random.nextInt(4)) {
+            switch (random.nextInt(6)) {
                 case 0 -> remove(new Range(id, id), entry -> true);
                 case 1 -> {
                     int keptOfHundred = random.nextInt(100);
@@ -56,6 +68,8 @@ class PackedEntriesTest {
                     remove(new Range(id, lastId), entry -> Math.floorMod(entry.hashCode(), 100) >= keptOfHundred);
                 }
                 case 2 -> add(Entries.plainOnes(random.nextInt(atFirst + 600), random.nextInt(400)));
+                case 3 -> addBlocks(Entries.plainOnes(random.nextInt(atFirst + 600), random.nextInt(400)));
+                case 4 -> removeBlocks(block -> block.firstId() >= id && block.firstId() <= id + 300);
                 default -> {
                     // In no order, and some IDs twice.
                     List<PackedEntry> entries = new ArrayList<>();
@@ -85,6 +99,19 @@ class PackedEntriesTest {
         add(List.of(Entries.plain(500, 7_000)));
         remove(new Range(0, 300), entry -> true);
         assertEquals(Entries.plainOnes(0, 1_000), Entries.of(earlier));
+    }
+
+    @Test
+    void stored_blocks_may_follow_the_run_or_overlap_it() {
+        int next = 0;
+        for (int step = 0; step < 300; step++) {
+            int first = next + random.nextInt(-2, 3);
+            int count = random.nextInt(1, random.nextBoolean() ? 20 : 500);
+            addBlocks(Entries.plainOnes(first, count));
+            next = first + count;
+        }
+        assertEquals(List.copyOf(model.values()), Entries.of(packed));
+        assertEquals(model.size(), packed.count());
     }
 
     @Test

@@ -136,6 +136,17 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Test
+    void a_block_expires_as_a_whole_only_if_each_of_its_entries_does() {
+        for (long timeMs : new long[] {Long.MIN_VALUE, NOW_MS}) {
+            map.clear();
+            map.addPacked(List.of(Entries.committed(1, 0), Entries.committed(2, timeMs)));
+            map.beginExpiry(NOW_MS, 1_000);
+            map.endExpiry();
+            assertEquals(Set.of(2L), map.keySet());
+        }
+    }
+
+    @Test
     void packed_entries_expire_by_kafkas_rule_and_leave_the_others_to_kafka() {
         long expirationMs = 1_000;
         // Kafka's subtraction overflows for the first time, so that entry never expires.
