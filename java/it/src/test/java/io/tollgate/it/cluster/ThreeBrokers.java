@@ -29,7 +29,8 @@ import org.junit.jupiter.api.TestMethodOrder;
  *
  * <p>The brokers have no default rate, so thousands of producers can start without a limit. Then
  * the default user gets a quota of 50 per hour through the Admin API. From then on, each of them
- * must pass on every broker, because a partition knows it.
+ * must pass on every broker, because a partition knows it. The brokers pack every entry that they
+ * can, so nearly every batch is checked against an entry that was packed.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ThreeBrokers {
@@ -66,6 +67,7 @@ class ThreeBrokers {
                 id -> Guarded.broker("cluster-" + id)
                         .kafka(BrokerCluster.VERSION)
                         .heapMb(384)
+                        .jvmArgument(Packing.ALL)
                         .users("app", "rogue", "mover", "alice", "bob")
                         .property(Guarded.MAX_THROTTLE, "20"));
         PROGRESS.tell("three brokers of Kafka %s serve", BrokerCluster.VERSION);
@@ -161,6 +163,13 @@ class ThreeBrokers {
         List<String> log = Log.read(cluster.node(1), TOPIC, PARTITIONS);
         Log.assertExactlyOnceInOrder(log, sent);
         PROGRESS.tell("%,d messages are in the log, once each and in order", log.size());
+        for (int id = 1; id <= NODES; id++) {
+            BrokerProcess node = cluster.node(id);
+            assertEquals(ACTIVE + REAL, node.producerIdCount());
+            Packing.awaitMostPacked(node);
+            assertTrue(Guarded.total(node, "Unpacked") >= ACTIVE, "broker " + id + " has used few packed entries");
+            PROGRESS.tell("broker %d since its start: %s", id, Packing.describe(node));
+        }
     }
 
     @Test
@@ -341,7 +350,7 @@ class ThreeBrokers {
         assertEquals(0.0, real.throttledMs());
         for (int id = 1; id <= NODES; id++) {
             BASE[id].assertUncharged(counts(id));
-            assertEquals(0, Guarded.total(cluster.node(id), "Faults"));
+            Packing.assertNothingLost(cluster.node(id));
         }
         return uncharged;
     }
