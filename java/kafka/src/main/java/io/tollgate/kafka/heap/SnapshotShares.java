@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 final class SnapshotShares {
     /** A split snapshot takes at most this part of what is free, so that some is left for others. */
     private static final int FREE_DIVISOR = 4;
-    /** The same while logs are loading. Nobody knows yet how many will follow. */
+    /** The same while logs load, of one budget. Nobody knows yet how many will follow. */
     private static final int FREE_DIVISOR_AT_LOAD = 64;
 
     /** A partition that moves to another disk has a log on each. */
@@ -79,11 +79,14 @@ final class SnapshotShares {
     synchronized long grant(ProducerState state, boolean isLoading) {
         Size size = Size.of(state);
         long before = held.getOrDefault(Partition.of(state), 0L);
-        long free = Math.max(0, capacity - (heldByAll - before));
+        long ofOthers = heldByAll - before;
+        long free = Math.max(0, capacity - ofOthers);
         long granted = size.entries();
         if (size.packedEntries() > 0 || granted > free || isLoading) {
             long most = Math.min(level, free / FREE_DIVISOR);
-            most = isLoading ? Math.min(most, Math.max(before, free / FREE_DIVISOR_AT_LOAD)) : most;
+            if (isLoading) {
+                most = Math.min(most, Math.max(before, (toShare - ofOthers) / FREE_DIVISOR_AT_LOAD));
+            }
             granted = Math.min(granted, Math.max(most, size.openTransactions()));
         }
         set(state, granted);
