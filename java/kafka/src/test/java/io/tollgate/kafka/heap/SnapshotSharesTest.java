@@ -22,7 +22,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The latest snapshots of all logs together hold no more than a broker without the agent can load. */
 class SnapshotSharesTest {
     private static final long BOUND = 2 * Simulation.BUDGET_BYTES / Limits.ENTRY_BYTES;
-    /** The logs that load first cannot know what the snapshots of the others hold. */
+    /**
+     * The logs that load first cannot know what the snapshots of the others hold. They may add one
+     * budget. A loading log also keeps a slice unpacked, which in this heap is as much again.
+     */
     private static final long EXCESS_OF_CRASH = BOUND;
 
     private static final int LOGS = 12;
@@ -118,11 +121,25 @@ class SnapshotSharesTest {
     }
 
     @Test
-    void a_start_after_a_crash_at_most_doubles_the_bound_if_it_loads_the_busy_logs_first() throws IOException {
+    void a_start_after_a_crash_adds_at_most_one_budget_if_it_loads_the_busy_logs_first() throws IOException {
         fillSnapshots();
         logs.subList(LOGS / 2, LOGS).forEach(log -> addProducers(log, Simulation.UNPACKED / LOGS));
         Collections.reverse(logs);
         crash();
+        assertTrue(held <= BOUND + Simulation.UNPACKED, "they hold " + held);
+    }
+
+    @Test
+    void many_small_logs_that_load_first_add_no_more(@TempDir Path folder) throws IOException {
+        fillSnapshots();
+        for (int i = 0; i < 60; i++) {
+            logs.add(0, new LogOnDisk(folder, "small-" + i));
+            logs.get(0).load(budget);
+            addProducers(logs.get(0), 50);
+        }
+        crash();
+        // Loads pack only an eighth above the budget.
+        assertTrue(held <= BOUND + Simulation.UNPACKED * 9 / 8, "they hold " + held);
     }
 
     @ParameterizedTest
