@@ -20,22 +20,28 @@ final class SortingReader {
     private static final double PLANNED_SHARE = 0.85;
 
     private static final int SAMPLES_FOR_RANGE = 256;
+    private static final int DIGIT_BITS = 13;
+    private static final int ROWS_FETCHED = 128;
 
     private final KafkaSnapshot snapshot;
     private final Consumer<PackedEntry> entries;
     private final byte[] rows;
+    private final byte[] fetched = new byte[ROWS_FETCHED * ENTRY_BYTES];
     /** The producer ID of each row, and then its key for the sort. */
-    private final long[] keys;
+    private long[] keys;
+    /** Each pass of the sort moves the keys here, and then the arrays change places. */
+    private long[] spare;
 
     private int size;
 
     SortingReader(KafkaSnapshot snapshot, long bufferBytes, Consumer<PackedEntry> entries) {
-        long fitting = Math.max(LEAST_ENTRIES, Math.min(MOST_ENTRIES, bufferBytes / (ENTRY_BYTES + Long.BYTES)));
+        long fitting = Math.max(LEAST_ENTRIES, Math.min(MOST_ENTRIES, bufferBytes / (ENTRY_BYTES + 2 * Long.BYTES)));
         int capacity = (int) Math.max(1, Math.min(fitting, snapshot.count()));
         this.snapshot = snapshot;
         this.entries = entries;
         this.rows = new byte[capacity * ENTRY_BYTES];
         this.keys = new long[capacity];
+        this.spare = new long[capacity];
     }
 
     void read() throws IOException {
@@ -85,12 +91,46 @@ final class SortingReader {
         for (int row = 0; row < size; row++) {
             keys[row] = ((keys[row] - lowest) >>> droppedBits) << INDEX_BITS | row;
         }
-        Arrays.sort(keys, 0, size);
-        ByteBuffer buffer = ByteBuffer.wrap(rows);
-        for (int i = 0; i < size; i++) {
-            int row = (int) keys[i] & (MOST_ENTRIES - 1);
-            entries.accept(KafkaSnapshot.get(buffer.position(row * ENTRY_BYTES)));
+        sortKeys(Long.SIZE - Long.numberOfLeadingZeros((highest - lowest) >>> droppedBits));
+        for (int from = 0; from < size; from += ROWS_FETCHED) {
+            handOver(from, Math.min(size, from + ROWS_FETCHED));
         }
         size = 0;
+    }
+
+    /** Each row misses the processor's cache. In a loop that only copies, those misses overlap. */
+    private void handOver(int from, int to) {
+        for (int i = from; i < to; i++) {
+            int row = (int) keys[i] & (MOST_ENTRIES - 1);
+            System.arraycopy(rows, row * ENTRY_BYTES, fetched, (i - from) * ENTRY_BYTES, ENTRY_BYTES);
+        }
+        ByteBuffer buffer = ByteBuffer.wrap(fetched);
+        for (int i = from; i < to; i++) {
+            entries.accept(KafkaSnapshot.get(buffer));
+        }
+    }
+
+    /** A radix sort. In a JVM that has just started, Arrays.sort takes five times as long. */
+    private void sortKeys(int idBits) {
+        for (int bit = 0; bit < idBits; bit += DIGIT_BITS) {
+            sortByDigit(INDEX_BITS + bit);
+        }
+    }
+
+    private void sortByDigit(int shift) {
+        int mask = (1 << DIGIT_BITS) - 1;
+        int[] starts = new int[mask + 2];
+        for (int i = 0; i < size; i++) {
+            starts[((int) (keys[i] >>> shift) & mask) + 1]++;
+        }
+        for (int digit = 1; digit <= mask; digit++) {
+            starts[digit] += starts[digit - 1];
+        }
+        long[] sorted = spare;
+        for (int i = 0; i < size; i++) {
+            sorted[starts[(int) (keys[i] >>> shift) & mask]++] = keys[i];
+        }
+        spare = keys;
+        keys = sorted;
     }
 }
