@@ -109,6 +109,32 @@
               <outputDirectory>${project.build.directory}</outputDirectory>
             </configuration>
           </execution>
+          <!-- The remote storage of Kafka's own tests, for TieredStorage. -->
+          <execution>
+            <id>remote-storage</id>
+            <phase>process-test-resources</phase>
+            <goals>
+              <goal>copy</goal>
+            </goals>
+            <configuration>
+              <artifactItems>
+                <artifactItem>
+                  <groupId>org.apache.kafka</groupId>
+                  <artifactId>kafka-storage</artifactId>
+                  <version>${kafka.version}</version>
+                  <classifier>test-fixtures</classifier>
+                  <outputDirectory>${project.build.directory}/remote-storage-${kafka.version}</outputDirectory>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>org.apache.kafka</groupId>
+                  <artifactId>kafka-storage</artifactId>
+                  <version>3.9.1</version>
+                  <classifier>test</classifier>
+                  <outputDirectory>${project.build.directory}/remote-storage-3.9.1</outputDirectory>
+                </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
       <!-- The oldest Kafka has other dependencies, so it needs a run of Maven of its own. -->
