@@ -1,5 +1,6 @@
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.platform.engine.DiscoverySelector;
@@ -15,17 +16,34 @@ import org.junit.platform.launcher.core.LauncherFactory;
  * ABORTED} or {@code SKIPPED}, then JUnit's unique ID. A class gets a line if its set-up or
  * clean-up fails, or if its ID was an argument. The console of JUnit 5.10, which Kafka 4.0's tests
  * need, can't run one case of a test with parameters again.
+ *
+ * <p>{@code -Dsuite.watch=FILE} also writes what {@link PackWatch} saw.
  */
 public final class RunTests {
-    private RunTests() {
-    }
+    private RunTests() {}
 
     /** @param arguments the file for the lines; then a class, or the unique IDs of tests */
     public static void main(String[] arguments) throws IOException {
+        String watchFile = System.getProperty("suite.watch");
+        PackWatch watch = new PackWatch();
+        if (watchFile != null) {
+            watch.start();
+        }
         try (PrintStream results = new PrintStream(arguments[0])) {
-            LauncherFactory.create().execute(LauncherDiscoveryRequestBuilder.request()
-                    .selectors(Arrays.stream(arguments).skip(1).map(RunTests::selector).toList())
-                    .configurationParameter("junit.jupiter.extensions.autodetection.enabled", "true").build(), new Results(results, List.of(arguments)));
+            LauncherFactory.create()
+                    .execute(
+                            LauncherDiscoveryRequestBuilder.request()
+                                    .selectors(Arrays.stream(arguments)
+                                            .skip(1)
+                                            .map(RunTests::selector)
+                                            .toList())
+                                    .configurationParameter("junit.jupiter.extensions.autodetection.enabled", "true")
+                                    .build(),
+                            new Results(results, List.of(arguments)),
+                            watch);
+        }
+        if (watchFile != null) {
+            watch.write(Path.of(watchFile));
         }
         // Kafka's tests leave threads behind.
         System.exit(0);
@@ -38,7 +56,9 @@ public final class RunTests {
     private record Results(PrintStream to, List<String> wanted) implements TestExecutionListener {
         @Override
         public void executionFinished(TestIdentifier test, TestExecutionResult result) {
-            if (test.isTest() || result.getStatus() != TestExecutionResult.Status.SUCCESSFUL || wanted.contains(test.getUniqueId())) {
+            if (test.isTest()
+                    || result.getStatus() != TestExecutionResult.Status.SUCCESSFUL
+                    || wanted.contains(test.getUniqueId())) {
                 to.println(result.getStatus() + " " + test.getUniqueId());
             }
             result.getThrowable().ifPresent(why -> {
