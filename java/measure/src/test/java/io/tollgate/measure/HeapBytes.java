@@ -39,7 +39,7 @@ class HeapBytes {
         try (Probed stock = Probed.stock(directory);
                 Probed guarded = Probed.guarded(directory)) {
             // What the first use of this code allocates belongs to no entry.
-            measure(stock, guarded, "warm-up", Shape.QUIET, MILLION / 2);
+            measure(stock, guarded, "warm-up", Shape.QUIET, MILLION / 5);
             for (Shape shape : Shape.values()) {
                 rows.add(measure(stock, guarded, shape.name(), shape, MILLION));
             }
@@ -62,27 +62,32 @@ class HeapBytes {
     }
 
     private static Row measure(Probed stock, Probed guarded, String topic, Shape shape, int entries) throws Exception {
-        Jmx.Live empty = fill(stock, topic, shape, entries);
-        double stockBytes = bytesAndExpire(stock, topic, empty) / entries;
-
+        double stockBytes = stockBytes(stock, topic, shape, entries) / entries;
         BrokerProcess broker = guarded.broker();
         setShare(broker, 0.25);
-        empty = fill(guarded, topic, shape, entries);
+        broker.createTopic(topic, 1);
+        fill(guarded, topic, shape, entries);
         packNearlyAll(broker, entries);
         long packed = Guarded.total(broker, "PackedEntries");
         long counted = Guarded.total(broker, "PackedBytes");
-        double packedBytes = bytesAndExpire(guarded, topic, empty) - (entries - packed) * stockBytes;
+        double packedBytes = bytesThatExpire(guarded, topic) - (entries - packed) * stockBytes;
         Eventually.assertEquals(0L, () -> Guarded.total(broker, "PackedEntries"));
         return new Row(shape, stockBytes, packedBytes / packed, (double) counted / packed);
     }
 
-    /** @return the heap before the entries came */
-    private static Jmx.Live fill(Probed side, String topic, Shape shape, int entries) throws Exception {
-        side.broker().createTopic(topic, 1);
-        Jmx.Live empty = live(side);
+    /** Kafka's map keeps its table after the expiry, so this compares with the empty log. */
+    private static double stockBytes(Probed stock, String topic, Shape shape, int entries) throws Exception {
+        stock.broker().createTopic(topic, 1);
+        double emptyMb = live(stock).withoutBytesMb();
+        fill(stock, topic, shape, entries);
+        double fullMb = live(stock).withoutBytesMb();
+        stock.probe().expire(topic, Probed.ALL_EXPIRED_MS);
+        return (fullMb - emptyMb) * MIB;
+    }
+
+    private static void fill(Probed side, String topic, Shape shape, int entries) throws Exception {
         side.probe().fill(topic, shape, entries);
         assertEquals(entries, side.broker().producerIdCount());
-        return empty;
     }
 
     /** Lowers the budget to a tenth more than all entries take when they are packed. */
@@ -94,17 +99,11 @@ class HeapBytes {
                 true, () -> Guarded.total(broker, "HeapUsedBytes") <= Guarded.total(broker, "HeapBudgetBytes"));
     }
 
-    /**
-     * KRaft takes byte arrays of 8 MiB now and then. So those are compared only over the moment of
-     * the expiry. Other objects are compared with the empty log, because a map keeps its table.
-     */
-    private static double bytesAndExpire(Probed side, String topic, Jmx.Live empty) throws Exception {
-        Jmx.Live full = live(side);
-        side.probe().expire(topic, Probed.ALL_EXPIRED_MS);
-        Jmx.Live expired = live(side);
-        double objectsMb = full.withoutBytesMb() - empty.withoutBytesMb();
-        double arraysMb = full.mb() - full.withoutBytesMb() - (expired.mb() - expired.withoutBytesMb());
-        return (objectsMb + arraysMb) * MIB;
+    /** Over the time of a fill, the rest of the heap changes by more than the packed entries take. */
+    private static double bytesThatExpire(Probed guarded, String topic) throws Exception {
+        double fullMb = live(guarded).mb();
+        guarded.probe().expire(topic, Probed.ALL_EXPIRED_MS);
+        return (fullMb - live(guarded).mb()) * MIB;
     }
 
     private static Jmx.Live live(Probed side) throws Exception {
