@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 /**
  * Keeps the latest snapshots of all logs within what a broker without the agent can load. Each log
  * writes its snapshot at a time of its own, so this class keeps an account of what each one holds.
- * After a crash, the logs that load first find no accounts, and may add up to one budget too much.
+ * After a crash, the logs that load first find no accounts, and may add about one budget too much.
  *
  * <p>Bounded: one account for each log. The limits stay when the budget is switched off,
  * because Kafka writes its last snapshots after that.
