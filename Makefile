@@ -287,7 +287,7 @@ test-heap-cost: engine-jni reports ## docs/cost.md: what packing costs, in about
 	$(IT) '-Dit.test=$(or $(TEST),$(HEAP_COSTS))' $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB))
 
 # HEAP_MB replaces the smallest heap that a short trial finds.
-test-heap-day: engine-jni reports ## docs/cost.md: PagerDuty's whole day, in half an hour; COUNT=2000000 only tries it
+test-heap-day: engine-jni reports ## docs/cost.md: PagerDuty's whole day, in a quarter of an hour; COUNT=2000000 only tries it
 	$(IT) -Dit.test=HeapDay $(if $(COUNT),-Dtollgate.day.producers=$(COUNT)) $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB))
 
 test-kafka-suite: engine-jni reports ## docs/kafka-suite.md: Kafka's own tests with the agent, in an hour; KAFKA=4.0.0 and CLASSES=a,b select some

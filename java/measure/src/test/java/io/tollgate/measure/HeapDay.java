@@ -35,6 +35,9 @@ class HeapDay {
 
     private static final int LEAST_HEAP_MB = 128;
     private static final int STEPS = 100;
+    /** This part of each step comes over the network. All of the day would take an hour. */
+    private static final int SENT_DIVISOR = 50;
+
     private static final int RETRIED_REQUESTS = 1_000;
     private static final double MIB = 1 << 20;
 
@@ -46,17 +49,18 @@ class HeapDay {
             heapMb = smallestHeapMb();
         }
         GcLog gcLog = new GcLog(directory.resolve("gc.log"));
-        try (BrokerProcess broker = broker(heapMb).jvmArgument(gcLog.option()).start();
-                DayFlood flood = new DayFlood(broker, PRODUCERS)) {
+        try (Probed probed = new Probed(broker(heapMb).jvmArgument(gcLog.option()), directory);
+                DayFlood flood = new DayFlood(probed.broker(), PRODUCERS)) {
+            BrokerProcess broker = probed.broker();
             gcLog.skipToNow();
-            double minutes = send(broker, flood);
+            double minutes = send(probed, flood);
             long retries = flood.retry(RETRIED_REQUESTS);
             GcLog.Pauses pauses = gcLog.read();
             assertEquals(flood.sent(), broker.producerIdCount());
             assertFits(broker);
             List<List<String>> table = List.of(
                     List.of(format("with %,d MiB of heap", heapMb), "guarded"),
-                    row("producers sent", flood.sent()),
+                    row("producers", flood.sent()),
                     row("minutes that this took", minutes),
                     row("entries in the end", broker.producerIdCount()),
                     row("packed entries", Guarded.total(broker, "PackedEntries")),
@@ -108,10 +112,12 @@ class HeapDay {
     }
 
     /** @return the minutes that it took */
-    private static double send(BrokerProcess broker, DayFlood flood) throws Exception {
+    private static double send(Probed probed, DayFlood flood) throws Exception {
+        BrokerProcess broker = probed.broker();
         long start = System.nanoTime();
         for (int step = 1; step <= STEPS; step++) {
-            flood.send(PRODUCERS * step / STEPS - flood.sent());
+            flood.send(PRODUCERS / STEPS / SENT_DIVISOR);
+            flood.replicate(probed.probe(), PRODUCERS * step / STEPS - flood.sent());
             assertFits(broker);
             ClientRun.tell(
                     "  %,d producers in %.0f s, %.2f bytes for each packed entry",

@@ -27,6 +27,7 @@ public final class LogProbe implements LogProbeMBean {
     private record Loaded(UnifiedLog log, Took took) {}
 
     private final Map<String, Loaded> logs = new ConcurrentHashMap<>();
+    private final Map<Integer, UnifiedLog> logsOfDay = new ConcurrentHashMap<>();
     /** By topic: the batches that its steady producers have written. */
     private final Map<String, Integer> steadyBatches = new ConcurrentHashMap<>();
 
@@ -45,6 +46,9 @@ public final class LogProbe implements LogProbeMBean {
     public static void loaded(Object log, Took took) {
         UnifiedLog loaded = (UnifiedLog) log;
         PROBE.logs.put(loaded.topicPartition().topic(), new Loaded(loaded, took));
+        if (loaded.topicPartition().topic().equals(Day.TOPIC)) {
+            PROBE.logsOfDay.put(loaded.topicPartition().partition(), loaded);
+        }
     }
 
     private UnifiedLog log(String topic) {
@@ -62,6 +66,16 @@ public final class LogProbe implements LogProbeMBean {
         OneShots oneShots = new OneShots(shape, log.logEndOffset());
         for (int left = producers; left > 0; left -= BATCHES_AT_ONCE) {
             log.appendAsFollower(oneShots.next(Math.min(left, BATCHES_AT_ONCE)), epoch(log));
+        }
+    }
+
+    @Override
+    public void replicate(Day day, long from, long to) {
+        for (long next = from; next < to; next += BATCHES_AT_ONCE) {
+            for (int partition = 0; partition < Day.PARTITIONS; partition++) {
+                UnifiedLog log = logsOfDay.get(partition);
+                log.appendAsFollower(day.fetched(partition, next, Math.min(to, next + BATCHES_AT_ONCE)), epoch(log));
+            }
         }
     }
 

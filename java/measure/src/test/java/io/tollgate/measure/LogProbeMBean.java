@@ -24,6 +24,9 @@ public interface LogProbeMBean {
     /** Appends the only batches of so many producers, as a follower does. */
     void fill(String topic, OneShots.Shape shape, int producers);
 
+    /** Appends the day's batches between two offsets to all its partitions, as a follower does. */
+    void replicate(Day day, long from, long to);
+
     Took roll(String topic) throws IOException;
 
     /** Runs Kafka's check for expired producers, with a clock that is so far ahead. */

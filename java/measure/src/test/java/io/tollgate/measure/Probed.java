@@ -29,7 +29,7 @@ final class Probed implements AutoCloseable {
     private JMXConnector connector;
     private LogProbeMBean probe;
 
-    private Probed(BrokerBuilder builder, Path directory) throws IOException, InterruptedException {
+    Probed(BrokerBuilder builder, Path directory) throws IOException, InterruptedException {
         broker = builder.asInProduction()
                 .jvmArgument(SecondAgent.option(ProbeAgent.class, directory))
                 .start();

@@ -1,0 +1,69 @@
+package io.tollgate.measure;
+
+import java.io.Serializable;
+import java.nio.ByteBuffer;
+import java.util.SplittableRandom;
+import java.util.zip.CRC32C;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/**
+ * The batches of PagerDuty's flood. Each producer writes one record to one of 20 partitions, and the
+ * records have the times of 4.2 million producers an hour. At each offset, each partition has a new
+ * producer.
+ */
+public record Day(long firstTimeMs) implements Serializable {
+    static final String TOPIC = "flooded";
+    static final int PARTITIONS = 20;
+    private static final long PER_HOUR = 4_200_000;
+    private static final long FIRST_ID = 1_000_000;
+
+    // Positions in a record batch.
+    private static final int LEADER_EPOCH_AT = 12;
+    private static final int CHECKSUM_AT = 17;
+    private static final int CHECKED_FROM = 21;
+    private static final int FIRST_TIME_AT = 27;
+    private static final int LAST_TIME_AT = 35;
+    private static final int PRODUCER_ID_AT = 43;
+
+    /** The last of so many producers gets the present time. */
+    static Day endingNow(long producers) {
+        return new Day(System.currentTimeMillis() - msFor(producers));
+    }
+
+    private static long msFor(long producers) {
+        return producers * 3_600_000 / PER_HOUR;
+    }
+
+    static ByteBuffer blankBatch() {
+        SimpleRecord record = new SimpleRecord(0, null, new byte[1]);
+        return MemoryRecords.withIdempotentRecords(Compression.NONE, 0, (short) 0, 0, record)
+                .buffer();
+    }
+
+    /** Makes a blank batch the one that this partition has at this offset. */
+    void fill(ByteBuffer batch, int partition, long offset) {
+        // Which partition gets which of the producers is a matter of chance.
+        int turn = new SplittableRandom(offset).nextInt(PARTITIONS);
+        long producer = offset * PARTITIONS + (partition + turn) % PARTITIONS;
+        long timeMs = firstTimeMs + msFor(producer);
+        batch.putLong(FIRST_TIME_AT, timeMs).putLong(LAST_TIME_AT, timeMs);
+        batch.putLong(PRODUCER_ID_AT, FIRST_ID + producer);
+        CRC32C checksum = new CRC32C();
+        checksum.update(batch.position(CHECKED_FROM));
+        batch.putInt(CHECKSUM_AT, (int) checksum.getValue());
+    }
+
+    /** A partition's batches from one offset up to, and without, another, as a follower fetches them. */
+    MemoryRecords fetched(int partition, long from, long to) {
+        ByteBuffer blank = blankBatch();
+        int size = blank.remaining();
+        ByteBuffer all = ByteBuffer.allocate((int) (to - from) * size);
+        for (long offset = from; offset < to; offset++) {
+            ByteBuffer batch = all.slice((int) (offset - from) * size, size).put(blank.rewind());
+            fill(batch.putLong(0, offset).putInt(LEADER_EPOCH_AT, 0), partition, offset);
+        }
+        return MemoryRecords.readableRecords(all);
+    }
+}
