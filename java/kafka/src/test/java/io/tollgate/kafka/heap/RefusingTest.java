@@ -31,7 +31,8 @@ class RefusingTest extends Simulation {
     private void assertNoLastResort() {
         assertEquals(0, budget.forgetter().early());
         assertTrue(shortestIdleMs >= MIN_IDLE, "idle for " + shortestIdleMs);
-        assertTrue(peak >= 2 * BUDGET && peak < 2.5 * BUDGET, "peak " + peak);
+        assertTrue(peakBytes >= 2 * BUDGET_BYTES, "peak " + peakBytes + " bytes");
+        assertTrue(peak < 2.5 * BUDGET, "peak " + peak);
     }
 
     @Test
