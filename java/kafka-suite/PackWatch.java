@@ -61,7 +61,9 @@ final class PackWatch implements TestExecutionListener {
         }
     }
 
-    /** The brokers of a JVM share one budget, so their values must not be added. -1 if none runs. */
+    /**
+     * The brokers of a JVM share one budget, so their values must not be added. -1 if none runs.
+     */
     private long highest(String attribute) throws JMException {
         long highest = -1;
         for (ObjectName bean : server.queryNames(new ObjectName("kafka.server:type=ProducerIds,*"), null)) {

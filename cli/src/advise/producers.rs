@@ -36,7 +36,8 @@ pub struct Producer {
     topic_since_s: u32,
     /// Of several partitions, the entry that stays longest. `None` if the broker has dropped all.
     pub entry: Option<Entry>,
-    /// In one partition: only the agent's file has the entry, so only a start with the agent loads it.
+    /// In one partition: only the agent's file has the entry, so only a start with the agent loads
+    /// it.
     pub is_packed: bool,
 }
 

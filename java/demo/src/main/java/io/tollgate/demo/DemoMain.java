@@ -14,7 +14,9 @@ import java.util.List;
  * ({@link RunMain}), so that both start with cold clients.
  */
 public final class DemoMain {
-    /** The guarded broker's flood may take so many times as long: the machine may be busier then. */
+    /**
+     * The guarded broker's flood may take so many times as long: the machine may be busier then.
+     */
     private static final int PATIENCE = 2;
 
     private static final String HELP = """

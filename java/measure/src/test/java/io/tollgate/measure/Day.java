@@ -9,9 +9,9 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * The batches of PagerDuty's flood. Each producer writes one record to one of 20 partitions, and the
- * records have the times of 4.2 million producers an hour. At each offset, each partition has a new
- * producer.
+ * The batches of PagerDuty's flood. Each producer writes one record to one of 20 partitions, and
+ * the records have the times of 4.2 million producers an hour. At each offset, each partition has a
+ * new producer.
  */
 public record Day(long firstTimeMs) implements Serializable {
     static final String TOPIC = "flooded";
@@ -55,7 +55,10 @@ public record Day(long firstTimeMs) implements Serializable {
         batch.putInt(CHECKSUM_AT, (int) checksum.getValue());
     }
 
-    /** A partition's batches from one offset up to, and without, another, as a follower fetches them. */
+    /**
+     * A partition's batches from one offset up to, and without, another, as a follower fetches
+     * them.
+     */
     MemoryRecords fetched(int partition, long from, long to) {
         ByteBuffer blank = blankBatch();
         int size = blank.remaining();

@@ -92,7 +92,10 @@ final class DayFlood implements AutoCloseable {
         }
     }
 
-    /** As {@link #send}, but inside the broker and as a follower does it, which is many times faster. */
+    /**
+     * As {@link #send}, but inside the broker and as a follower does it, which is many times
+     * faster.
+     */
     void replicate(LogProbeMBean probe, long producers) {
         long end = requests + producers / PARTITIONS;
         probe.replicate(day, requests, end);

@@ -21,7 +21,9 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Measures the heap of a one-shot producer's entry, and checks that PackedBytes tells the truth. */
+/**
+ * Measures the heap of a one-shot producer's entry, and checks that PackedBytes tells the truth.
+ */
 class HeapBytes {
     private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-cost TEST=HeapBytes");
     private static final double AIM_BYTES = 16;
@@ -99,7 +101,9 @@ class HeapBytes {
                 true, () -> Guarded.total(broker, "HeapUsedBytes") <= Guarded.total(broker, "HeapBudgetBytes"));
     }
 
-    /** Over the time of a fill, the rest of the heap changes by more than the packed entries take. */
+    /**
+     * Over the time of a fill, the rest of the heap changes by more than the packed entries take.
+     */
     private static double bytesThatExpire(Probed guarded, String topic) throws Exception {
         double fullMb = live(guarded).mb();
         guarded.probe().expire(topic, Probed.ALL_EXPIRED_MS);

@@ -16,7 +16,9 @@ import java.util.function.ToDoubleFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Measures the collector's pauses under a flood. Two brokers with the same heap take it in turns. */
+/**
+ * Measures the collector's pauses under a flood. Two brokers with the same heap take it in turns.
+ */
 class HeapCollector {
     private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-cost TEST=HeapCollector");
     private static final int HEAP_MB = 768;

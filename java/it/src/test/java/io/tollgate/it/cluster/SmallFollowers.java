@@ -53,8 +53,8 @@ class SmallFollowers {
     /** Twice or six times the small heap. */
     private static final int FLOOD = Size.of(2, 6) * (SMALL_HEAP_MB << 20) / ENTRY_BYTES;
     /**
-     * A batch of the flood has 76 bytes, so these fill the first segment and begin a second one. The
-     * first has more producers than Kafka's own snapshot may hold on a follower.
+     * A batch of the flood has 76 bytes, so these fill the first segment and begin a second one.
+     * The first has more producers than Kafka's own snapshot may hold on a follower.
      */
     private static final int BEFORE_SNAPSHOT = 120_000;
 

@@ -210,7 +210,9 @@ class TieredStorage {
                 cluster.node(NEW_REPLICA).producerIdCount(), FLOOD);
     }
 
-    /** After a crash, Kafka loads the snapshot at the start of the local log, and replays the rest. */
+    /**
+     * After a crash, Kafka loads the snapshot at the start of the local log, and replays the rest.
+     */
     private void restartWithUploadedSnapshot() throws Exception {
         BrokerProcess replica = cluster.node(NEW_REPLICA);
         String name = String.format(Locale.ROOT, "%020d.snapshot", offset(OffsetSpec.earliestLocal()));
@@ -220,7 +222,8 @@ class TieredStorage {
         replica.start();
         cluster.leadAsPreferred(admin, TOPIC);
         assertTrue(replica.log().contains("WARN " + Packing.LOST + " " + PARTITION));
-        // Beside the flood are two writers, and up to three producers of the remote tier's metadata.
+        // Beside the flood are two writers, and up to three producers of the remote tier's
+        // metadata.
         long others = replica.producerIdCount() + Guarded.total(replica, "Forgotten") - FLOOD;
         assertTrue(others >= 2 && others <= 5, "each entry is known or counted as forgotten, but " + others);
         progress.tell("with the uploaded snapshot it has %s", Packing.describe(replica));

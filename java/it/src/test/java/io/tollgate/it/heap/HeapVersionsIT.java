@@ -416,7 +416,8 @@ class HeapVersionsIT {
                 BatchSender neighbour = heap.connect(7)) {
             Stored paused = neighbour.send(FLOODED, 600_000, 0);
             TransactionalIds.await(flood.connection(), "job");
-            // Only the size of the open transactions can lead to a refusal then, and not their rate.
+            // Only the size of the open transactions can lead to a refusal then, and not their
+            // rate.
             heap.set(Heap.MIN_IDLE, SHORT_IDLE_MS);
 
             assertEquals(Errors.COORDINATOR_LOAD_IN_PROGRESS, openUntilRefused(flood));

@@ -26,7 +26,9 @@ public final class LastRecords extends AbstractMap<Long, LastRecord> {
         this.index = entries.index();
     }
 
-    /** @param log Kafka's UnifiedLog. Up to version 4.0 it is a Scala class, and returns a Scala map */
+    /**
+     * @param log Kafka's UnifiedLog. Up to version 4.0 it is a Scala class, and returns a Scala map
+     */
     public static Object of(Frozen entries, Object log) {
         Map<Long, LastRecord> map = new LastRecords(entries);
         return log.getClass().getName().startsWith("org.apache.") ? map : CollectionConverters.asScala(map);

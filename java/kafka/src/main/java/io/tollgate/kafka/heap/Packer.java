@@ -73,7 +73,8 @@ final class Packer {
     }
 
     /**
-     * Cuts the logs with most unpacked entries down to one level. The caller must hold no log's lock.
+     * Cuts the logs with most unpacked entries down to one level. The caller must hold no log's
+     * lock.
      *
      * @return how many entries it packed
      */

@@ -8,8 +8,8 @@ import io.tollgate.kafka.config.Settings;
 /**
  * The settings in force, for one heap.
  *
- * @param ofSnapshots the limits for Kafka's snapshots. A small share does not lower them, because it
- *     does not change what a broker without the agent can load
+ * @param ofSnapshots the limits for Kafka's snapshots. A small share does not lower them, because
+ *     it does not change what a broker without the agent can load
  * @param enforces false in mode observe, which changes nothing in Kafka
  */
 record Policy(Limits limits, Limits ofSnapshots, boolean enforces, long minIdleMs, KafkaLimits kafka) {

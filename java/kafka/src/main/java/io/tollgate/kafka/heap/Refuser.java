@@ -145,7 +145,9 @@ final class Refuser {
                 policy.limits(), usage.ofTransactionalIds(), policy.kafka().transactionalIdMs());
     }
 
-    /** This state is never packed or forgotten. So no rate of it is bearable once it is too much. */
+    /**
+     * This state is never packed or forgotten. So no rate of it is bearable once it is too much.
+     */
     private Terms forFixed(Limits limits, long bytesOfKind, long windowMs) {
         boolean isTooMuch = limits.isTooMuch(usage.fixed()) && bytesOfKind >= limits.budget() / BLAME_DIVISOR;
         return new Terms(windowMs, isTooMuch ? 0 : Terms.ANY, limits.reserve() / 2);

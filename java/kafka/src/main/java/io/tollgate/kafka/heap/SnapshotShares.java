@@ -16,7 +16,9 @@ import java.util.stream.Collectors;
  * because Kafka writes its last snapshots after that.
  */
 final class SnapshotShares {
-    /** A split snapshot takes at most this part of what is free, so that some is left for others. */
+    /**
+     * A split snapshot takes at most this part of what is free, so that some is left for others.
+     */
     private static final int FREE_DIVISOR = 4;
     /** The same while logs load, of one budget. Nobody knows yet how many will follow. */
     private static final int FREE_DIVISOR_AT_LOAD = 64;

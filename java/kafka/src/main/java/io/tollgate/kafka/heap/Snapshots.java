@@ -19,7 +19,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * the log's lock, unless it is still loading the log.
  */
 public final class Snapshots {
-    /** So many entries are packed at once. More would change too many blocks if their IDs scatter. */
+    /**
+     * So many entries are packed at once. More would change too many blocks if their IDs scatter.
+     */
     private static final int ENTRIES_IN_PART = 4_096;
 
     private static final int BLOCKS_IN_PART = 32;
@@ -36,9 +38,13 @@ public final class Snapshots {
     private final SnapshotShares shares = new SnapshotShares();
     /** The bytes that loads have reserved to sort their snapshots. */
     private final AtomicLong buffers = new AtomicLong();
-    /** A later change of the mode leaves packed entries in the heap, and a reload must keep them. */
+    /**
+     * A later change of the mode leaves packed entries in the heap, and a reload must keep them.
+     */
     private volatile boolean hasEnforced;
-    /** By the latest settings. Kafka writes its last snapshots after the broker's guard has stopped. */
+    /**
+     * By the latest settings. Kafka writes its last snapshots after the broker's guard has stopped.
+     */
     private volatile boolean enforces;
 
     Snapshots(HeapBudget budget, TrackedLogs logs) {
@@ -90,8 +96,8 @@ public final class Snapshots {
      * Loads a snapshot into the log's empty map, as packed entries.
      *
      * @param nowMs entries that have expired by then are left out
-     * @return the entries with an open transaction, which Kafka has to add. Null if Kafka is to read
-     *     the snapshot
+     * @return the entries with an open transaction, which Kafka has to add. Null if Kafka is to
+     *     read the snapshot
      * @throws DamagedException if Kafka's own file is corrupt. Nothing was loaded then
      */
     public List<PackedEntry> read(Object manager, Path file, long nowMs) throws IOException {
@@ -125,7 +131,9 @@ public final class Snapshots {
         return load.open;
     }
 
-    /** Half of what the state and other loads leave of the budget. Several threads may load at once. */
+    /**
+     * Half of what the state and other loads leave of the budget. Several threads may load at once.
+     */
     private long reserveBuffer() {
         long budgetBytes = budget.policy().ofSnapshots().budget();
         long free = budgetBytes - budget.usage().all() - buffers.get();

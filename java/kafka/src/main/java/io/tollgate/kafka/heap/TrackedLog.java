@@ -156,7 +156,9 @@ final class TrackedLog {
         }
     }
 
-    /** Packs the least recently used entries, until the log has no more unpacked than it may keep. */
+    /**
+     * Packs the least recently used entries, until the log has no more unpacked than it may keep.
+     */
     Packed pack(long keepEntries) {
         Packed packed = Packed.NOTHING;
         // Writers may add entries as fast as they are packed, so the work is fixed at the start.

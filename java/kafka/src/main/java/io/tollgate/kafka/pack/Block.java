@@ -3,8 +3,8 @@ package io.tollgate.kafka.pack;
 import java.util.List;
 
 /**
- * Up to {@value BlockFormat#MOST_ENTRIES} packed entries with neighbouring IDs. It never changes. Its
- * summary lets a search pass it by without decoding it.
+ * Up to {@value BlockFormat#MOST_ENTRIES} packed entries with neighbouring IDs. It never changes.
+ * Its summary lets a search pass it by without decoding it.
  */
 public final class Block {
     /** This object, its array's header and its place in a page, without compressed pointers. */
@@ -92,7 +92,9 @@ public final class Block {
         return producerId > lastId ? -1 : BlockFormat.indexOf(bytes, producerId);
     }
 
-    /** Whether it has an entry without transactions whose {@link PackedEntry#rank} is at most this. */
+    /**
+     * Whether it has an entry without transactions whose {@link PackedEntry#rank} is at most this.
+     */
     public boolean hasPlainUpTo(long rank) {
         return transactionalCount < count && lowestPlainRank <= rank;
     }

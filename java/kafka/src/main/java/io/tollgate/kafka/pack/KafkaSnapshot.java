@@ -28,8 +28,8 @@ record KafkaSnapshot(Path path, int count, Link link) {
     private static final int ENTRIES_IN_BUFFER = FileParts.BUFFER_BYTES / ENTRY_BYTES;
 
     /**
-     * Says that a {@link PackedFile} has further entries. It is the snapshot's first entry, with the
-     * producer ID -1, which no producer has, and the time 0. So Kafka drops it as expired.
+     * Says that a {@link PackedFile} has further entries. It is the snapshot's first entry, with
+     * the producer ID -1, which no producer has, and the time 0. So Kafka drops it as expired.
      *
      * @param checksum of that file
      * @param entries those that only that file has

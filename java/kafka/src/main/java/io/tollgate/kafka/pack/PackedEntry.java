@@ -47,8 +47,8 @@ public record PackedEntry(
     }
 
     /**
-     * Orders the entries of one kind, the longest idle first. An entry does not keep the offset of a
-     * transaction's marker, but it keeps the time that a broker gave the marker.
+     * Orders the entries of one kind, the longest idle first. An entry does not keep the offset of
+     * a transaction's marker, but it keeps the time that a broker gave the marker.
      */
     public long rank() {
         return isTransactional() ? lastTimeMs : lastOffset();

@@ -2,7 +2,9 @@ package io.tollgate.kafka.pack;
 
 import java.util.List;
 
-/** Neighbouring blocks. It never changes. Pages keep a change from copying the list of all blocks. */
+/**
+ * Neighbouring blocks. It never changes. Pages keep a change from copying the list of all blocks.
+ */
 record Page(List<Block> blocks, long firstId, long count, long heapBytes) {
     static final int MOST_BLOCKS = 128;
 

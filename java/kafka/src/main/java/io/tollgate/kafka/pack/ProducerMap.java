@@ -77,7 +77,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
                 return entry;
             }
         }
-        // Before the entry is unpacked, so that the owner cannot pack what Kafka is about to change.
+        // Before the entry is unpacked, so that the owner cannot pack what Kafka is about to
+        // change.
         owner.willUnpack();
         return unpack((Long) key);
     }

@@ -9,7 +9,10 @@ import java.util.List;
  * loads: first open transactions, then entries of transactional producers, then the newest.
  */
 final class Selection {
-    /** A sample may show too few entries above a rank. This margin keeps the newest within the limit. */
+    /**
+     * A sample may show too few entries above a rank. This margin keeps the newest within the
+     * limit.
+     */
     private static final double SAMPLE_MARGIN = 0.9;
 
     /** The newest entries of one kind. */

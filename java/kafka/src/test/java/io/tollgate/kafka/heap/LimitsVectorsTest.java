@@ -7,7 +7,9 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 
-/** The agent has the thresholds in tests/vectors/heap.csv. A test of the tool reads that file, too. */
+/**
+ * The agent has the thresholds in tests/vectors/heap.csv. A test of the tool reads that file, too.
+ */
 class LimitsVectorsTest {
     @ParameterizedTest
     @CsvFileSource(files = "../../tests/vectors/heap.csv", numLinesToSkip = 1)

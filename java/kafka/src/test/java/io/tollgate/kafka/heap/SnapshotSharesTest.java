@@ -19,7 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The latest snapshots of all logs together hold no more than a broker without the agent can load. */
+/**
+ * The latest snapshots of all logs together hold no more than a broker without the agent can load.
+ */
 class SnapshotSharesTest {
     private static final long BOUND = 2 * Simulation.BUDGET_BYTES / Limits.ENTRY_BYTES;
     /**

@@ -3,7 +3,9 @@ package io.tollgate.kafka.hooks;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/** A record batch as it is on the wire. Kafka's builders differ by version, and refuse odd values. */
+/**
+ * A record batch as it is on the wire. Kafka's builders differ by version, and refuse odd values.
+ */
 record RawBatch(Kind kind, long producerId, short epoch, int sequence, int records, long timeMs, int coordinatorEpoch) {
     static final int MOST_BYTES = 128;
     static final int MOST_RECORDS = 4;

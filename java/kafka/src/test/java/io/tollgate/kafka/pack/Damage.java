@@ -36,7 +36,9 @@ final class Damage {
         return damaged;
     }
 
-    /** Fails if the reader allocates more than it may, or throws anything but a DamagedException. */
+    /**
+     * Fails if the reader allocates more than it may, or throws anything but a DamagedException.
+     */
     static boolean isFound(long mostBytes, Reader reader) throws IOException {
         long before = THREADS.getCurrentThreadAllocatedBytes();
         boolean isFound = false;

@@ -144,7 +144,9 @@ class PackedEntriesTest {
         assertTrue(packed.heapBytes() <= 16 * packed.count(), packed.heapBytes() + " bytes");
     }
 
-    /** As HotSpot lays objects out without compressed pointers, which is the most that they take. */
+    /**
+     * As HotSpot lays objects out without compressed pointers, which is the most that they take.
+     */
     private static long realBytes(Object object) throws ReflectiveOperationException {
         int header = 16;
         if (object instanceof byte[] bytes) {
