@@ -249,7 +249,10 @@ public final class HeapBudget {
             pack(current);
             forget(current);
         }
-        snapshots.shares().update(logs.all());
+        // Below the budget each snapshot is whole, so there is nothing to share.
+        boolean isBelowBudget =
+                usage.packedEntries() == 0 && usage.all() <= current.limits().budget();
+        snapshots.shares().update(isBelowBudget ? List.of() : logs.all());
         steps.tick(current, jvm.nowMs());
         if (oldProducers.catchUp()) {
             return 0;
