@@ -45,6 +45,8 @@ class PackIT {
     private static BrokerProcess broker;
     private static Heap heap;
     private static long nextId = FIRST_ID;
+    /** From the first stop. After a crash, the logs that load first fit, and get no such file. */
+    private static byte[] stale;
 
     @BeforeAll
     static void flood() throws Exception {
@@ -98,6 +100,7 @@ class PackIT {
     @Order(3)
     void a_restart_loses_nothing() throws Exception {
         broker.stop();
+        stale = Files.readAllBytes(latestPackedFile(3));
         heap.startAgain(PARTITIONS);
         assertNothingIsLost();
     }
@@ -115,7 +118,6 @@ class PackIT {
     @Test
     @Order(5)
     void a_missing_a_damaged_and_a_stale_file_cost_only_their_own_entries() throws Exception {
-        byte[] stale = Files.readAllBytes(latestPackedFile(3));
         addProducers(100);
         broker.stop();
         Files.delete(latestPackedFile(1));
