@@ -150,8 +150,10 @@ class SmallFollowers {
     void a_follower_truncates_its_log(int id) throws Exception {
         BrokerProcess follower = cluster.node(id);
         long end = endOffset(id);
-        NETWORK.loseFetches(true);
+        // A new leader serves no offsets until its followers have confirmed its high watermark.
         lead(id);
+        NETWORK.loseFetches(true);
+        NETWORK.breakConnections();
         send(id, -1);
         assertEquals(end + 1, endOffset(id));
         long forgotten = Guarded.total(follower, "ForgottenEarly");
