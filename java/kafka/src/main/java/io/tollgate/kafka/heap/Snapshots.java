@@ -120,7 +120,7 @@ public final class Snapshots {
         }
         long bufferBytes = reserveBuffer();
         try {
-            snapshot.readSnapshot(bufferBytes, load::add);
+            snapshot.readSnapshot(bufferBytes, load::addBlock, load::add);
         } finally {
             buffers.addAndGet(-bufferBytes);
         }

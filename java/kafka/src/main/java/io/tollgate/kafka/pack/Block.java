@@ -56,6 +56,31 @@ public final class Block {
         lowestTransactionalRank = lowestTransactional;
     }
 
+    Block(PlainRows rows) {
+        long oldestMs = Long.MAX_VALUE;
+        long newestMs = Long.MIN_VALUE;
+        long lowestOffset = Long.MAX_VALUE;
+        long highestOffset = Long.MIN_VALUE;
+        for (int row = 0; row < rows.count(); row++) {
+            long timeMs = rows.timeMs(row);
+            long offset = rows.lastOffset(row);
+            oldestMs = Math.min(oldestMs, timeMs);
+            newestMs = Math.max(newestMs, timeMs);
+            lowestOffset = Math.min(lowestOffset, offset);
+            highestOffset = Math.max(highestOffset, offset);
+        }
+        bytes = BlockFormat.encode(rows);
+        count = rows.count();
+        firstId = rows.producerId(0);
+        lastId = rows.producerId(count - 1);
+        transactionalCount = 0;
+        oldestTimeMs = oldestMs;
+        newestTimeMs = newestMs;
+        lowestPlainRank = lowestOffset;
+        highestPlainRank = highestOffset;
+        lowestTransactionalRank = Long.MAX_VALUE;
+    }
+
     /**
      * A stored block, with each entry as Kafka would have loaded it from a snapshot. Most blocks of
      * a flood are so already, and keep their bytes.

@@ -48,6 +48,19 @@ final class BlockFormat {
         return Arrays.copyOf(out.bytes, out.length);
     }
 
+    /** The same bytes as for these entries in a list. */
+    static byte[] encode(PlainRows rows) {
+        Writer out = new Writer(rows.count());
+        out.unsigned(rows.count());
+        for (int row = 0; row < rows.count(); row++) {
+            out.unsigned(rows.producerId(row) - (row == 0 ? 0 : rows.producerId(row - 1)));
+        }
+        for (int row = 0; row < rows.count(); row++) {
+            out.plainEntry(rows, row);
+        }
+        return Arrays.copyOf(out.bytes, out.length);
+    }
+
     /** @throws DamagedException if the bytes are no block */
     static List<PackedEntry> decode(byte[] bytes) {
         Reader in = new Reader(bytes);
@@ -105,20 +118,37 @@ final class BlockFormat {
             long[] batches = entry.batches();
             for (int at = 0; at < batches.length; at += FIELDS) {
                 long delta = batches[at + OFFSET_DELTA];
-                if ((head & HAS_DELTAS) != 0) {
-                    signed(delta);
-                }
-                if ((head & HAS_SEQUENCES) != 0) {
-                    signed(sequenceGap(batches, at));
-                }
-                signed(batches[at + LAST_OFFSET] - offset - delta);
-                signed(batches[at + TIME] - timeMs);
-                offset = batches[at + LAST_OFFSET];
-                timeMs = batches[at + TIME];
+                batch(head, delta, sequenceGap(batches, at), batches[at + LAST_OFFSET], batches[at + TIME]);
             }
             if ((head & HAS_OWN_TIME) != 0) {
                 signed(entry.lastTimeMs() - timeMs);
             }
+        }
+
+        void plainEntry(PlainRows rows, int row) {
+            short epoch = rows.epoch(row);
+            long delta = rows.offsetDelta(row);
+            long sequenceGap = rows.lastSequence(row) - delta;
+            int head = 1 | (epoch != 0 ? HAS_EPOCH : 0);
+            head |= (delta != 0 ? HAS_DELTAS : 0) | (sequenceGap != 0 ? HAS_SEQUENCES : 0);
+            put(head);
+            if (epoch != 0) {
+                signed(epoch);
+            }
+            batch(head, delta, sequenceGap, rows.lastOffset(row), rows.timeMs(row));
+        }
+
+        private void batch(int head, long delta, long sequenceGap, long lastOffset, long batchTimeMs) {
+            if ((head & HAS_DELTAS) != 0) {
+                signed(delta);
+            }
+            if ((head & HAS_SEQUENCES) != 0) {
+                signed(sequenceGap);
+            }
+            signed(lastOffset - offset - delta);
+            signed(batchTimeMs - timeMs);
+            offset = lastOffset;
+            timeMs = batchTimeMs;
         }
 
         private int headOf(PackedEntry entry) {

@@ -21,9 +21,10 @@ final class SortingReader {
 
     private static final int SAMPLES_FOR_RANGE = 256;
     private static final int DIGIT_BITS = 13;
-    private static final int ROWS_FETCHED = 128;
+    private static final int ROWS_FETCHED = BlockFormat.MOST_ENTRIES;
 
     private final KafkaSnapshot snapshot;
+    private final Consumer<Block> blocks;
     private final Consumer<PackedEntry> entries;
     private final byte[] rows;
     private final byte[] fetched = new byte[ROWS_FETCHED * ENTRY_BYTES];
@@ -34,10 +35,11 @@ final class SortingReader {
 
     private int size;
 
-    SortingReader(KafkaSnapshot snapshot, long bufferBytes, Consumer<PackedEntry> entries) {
+    SortingReader(KafkaSnapshot snapshot, long bufferBytes, Consumer<Block> blocks, Consumer<PackedEntry> entries) {
         long fitting = Math.max(LEAST_ENTRIES, Math.min(MOST_ENTRIES, bufferBytes / (ENTRY_BYTES + 2 * Long.BYTES)));
         int capacity = (int) Math.max(1, Math.min(fitting, snapshot.count()));
         this.snapshot = snapshot;
+        this.blocks = blocks;
         this.entries = entries;
         this.rows = new byte[capacity * ENTRY_BYTES];
         this.keys = new long[capacity];
@@ -105,6 +107,11 @@ final class SortingReader {
             System.arraycopy(rows, row * ENTRY_BYTES, fetched, (i - from) * ENTRY_BYTES, ENTRY_BYTES);
         }
         ByteBuffer buffer = ByteBuffer.wrap(fetched);
+        PlainRows plain = to - from == ROWS_FETCHED ? PlainRows.of(buffer, ROWS_FETCHED) : null;
+        if (plain != null) {
+            blocks.accept(new Block(plain));
+            return;
+        }
         for (int i = from; i < to; i++) {
             entries.accept(KafkaSnapshot.get(buffer));
         }

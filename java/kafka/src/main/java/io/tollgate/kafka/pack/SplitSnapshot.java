@@ -77,9 +77,12 @@ public final class SplitSnapshot {
      * packed file, too.
      *
      * @param bufferBytes the heap that it may take to sort them
+     * @param blocks gets those that fill a block without a transaction
+     * @param entries gets the others
      */
-    public void readSnapshot(long bufferBytes, Consumer<PackedEntry> entries) throws IOException {
-        new SortingReader(snapshot, bufferBytes, entries).read();
+    public void readSnapshot(long bufferBytes, Consumer<Block> blocks, Consumer<PackedEntry> entries)
+            throws IOException {
+        new SortingReader(snapshot, bufferBytes, blocks, entries).read();
     }
 
     /**

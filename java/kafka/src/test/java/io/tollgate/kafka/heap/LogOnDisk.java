@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /** A {@link FakeLog} that writes, loads and replays as Kafka does. It keeps one snapshot. */
 final class LogOnDisk {
@@ -33,7 +34,9 @@ final class LogOnDisk {
             List<PackedEntry> forKafka = budget.snapshots().read(log, snapshot, 0);
             if (forKafka == null) {
                 forKafka = new ArrayList<>();
-                SplitSnapshot.open(snapshot).readSnapshot(0, forKafka::add);
+                Consumer<PackedEntry> load = forKafka::add;
+                SplitSnapshot.open(snapshot)
+                        .readSnapshot(0, block -> block.entries().forEach(load), load);
             }
             forKafka.forEach(this::add);
         }

@@ -4,10 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -29,7 +31,7 @@ class SortingReaderTest {
         Path file = folder.resolve("00000000000000000001.snapshot");
         KafkaSnapshot.write(file, null, written, false);
         List<PackedEntry> read = new ArrayList<>();
-        SplitSnapshot.open(file).readSnapshot(bufferBytes, read::add);
+        SplitSnapshot.open(file).readSnapshot(bufferBytes, block -> read.addAll(block.entries()), read::add);
         return read;
     }
 
@@ -60,6 +62,46 @@ class SortingReaderTest {
         List<PackedEntry> read = read(written, 0);
         read.sort(PackedEntry.BY_ID);
         assertEquals(written.stream().sorted(PackedEntry.BY_ID).toList(), read);
+    }
+
+    @Test
+    void a_block_from_the_file_is_the_one_that_its_entries_would_give() throws Exception {
+        Path file = folder.resolve("00000000000000000001.snapshot");
+        List<PackedEntry> written = random.longs(20_000)
+                .map(id -> id >> random.nextInt(40))
+                .distinct()
+                .sorted()
+                .mapToObj(this::anyEntry)
+                .toList();
+        KafkaSnapshot.write(file, null, written, false);
+        List<Block> blocks = new ArrayList<>();
+        List<PackedEntry> read = new ArrayList<>();
+        SplitSnapshot.open(file).readSnapshot(1L << 40, blocks::add, read::add);
+
+        assertTrue(blocks.size() > 20 && read.size() > 2_000, blocks.size() + " blocks");
+        for (Block block : blocks) {
+            read.addAll(block.entries());
+            Block expected = new Block(block.entries());
+            for (Field field : Block.class.getDeclaredFields()) {
+                field.setAccessible(true);
+                assertTrue(Objects.deepEquals(field.get(expected), field.get(block)), field.getName());
+            }
+        }
+        read.sort(PackedEntry.BY_ID);
+        assertEquals(written, read);
+    }
+
+    /** One in 200 has a part in a transaction. */
+    private PackedEntry anyEntry(long id) {
+        int odd = random.nextInt(600);
+        long timeMs = random.nextLong() >> random.nextInt(64);
+        long[] batch = {anyInt(), random.nextLong(Long.MAX_VALUE) >> random.nextInt(64), anyInt(), timeMs};
+        return new PackedEntry(
+                id, (short) anyInt(), odd == 0 ? 7 : -1, timeMs, odd == 1 ? 7 : -1, odd == 2 ? new long[0] : batch);
+    }
+
+    private int anyInt() {
+        return random.nextBoolean() ? 0 : random.nextInt() >> random.nextInt(32);
     }
 
     @Test

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,7 +45,8 @@ class SplitSnapshotTest {
             snapshot.readPacked(block ->
                     block.entries().forEach(entry -> assertNull(entries.put(entry.producerId(), entry))));
         }
-        snapshot.readSnapshot(0, entry -> entries.put(entry.producerId(), entry));
+        Consumer<PackedEntry> load = entry -> entries.put(entry.producerId(), entry);
+        snapshot.readSnapshot(0, block -> block.entries().forEach(load), load);
         return List.copyOf(entries.values());
     }
 

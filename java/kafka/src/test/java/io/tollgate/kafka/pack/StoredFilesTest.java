@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -22,7 +23,8 @@ class StoredFilesTest {
         Map<Long, String> loaded = new TreeMap<>();
         snapshot.readPacked(block ->
                 block.entries().forEach(entry -> loaded.put(entry.producerId(), line(entry, "packed"))));
-        snapshot.readSnapshot(0, entry -> loaded.put(entry.producerId(), line(entry, "snapshot")));
+        Consumer<PackedEntry> load = entry -> loaded.put(entry.producerId(), line(entry, "snapshot"));
+        snapshot.readSnapshot(0, block -> block.entries().forEach(load), load);
 
         List<String> promised = Files.readAllLines(FOLDER.resolve("entries.txt")).stream()
                 .filter(line -> !line.startsWith("#"))
