@@ -32,10 +32,14 @@ final class Transactional {
 
     /** Waits for the coordinator, and fences an earlier producer with this ID. */
     static Transactional start(BatchSender client, String id) throws Exception {
+        return start(client, id, 1);
+    }
+
+    static Transactional start(BatchSender client, String id, int partitions) throws Exception {
         TransactionalIds.await(client.connection(), id);
         InitProducerIdResponseData granted = ask(client, id);
         assertEquals(Errors.NONE, Errors.forCode(granted.errorCode()));
-        return new Transactional(client, id, granted, 1);
+        return new Transactional(client, id, granted, partitions);
     }
 
     static InitProducerIdResponseData ask(BatchSender client, String id) throws IOException {
@@ -48,8 +52,12 @@ final class Transactional {
 
     /** Waits until the markers of the transaction before are written. */
     void begin() throws Exception {
-        Eventually.assertEquals(
-                Errors.NONE, () -> transaction.add(FLOODED, 0, partitions).error());
+        Eventually.assertEquals(Errors.NONE, this::add);
+    }
+
+    /** Tells the coordinator of the partitions, once. */
+    Errors add() throws IOException {
+        return transaction.add(FLOODED, 0, partitions).error();
     }
 
     Stored send() throws IOException {

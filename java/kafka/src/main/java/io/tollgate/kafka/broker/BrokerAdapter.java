@@ -78,6 +78,9 @@ public interface BrokerAdapter {
      */
     Presence presence(Batch batch);
 
+    /** Whether the batch's producer has an open transaction in its partition. Takes that lock, too. */
+    boolean isInTransaction(Batch batch);
+
     /**
      * Whether the request can be left unanswered now and be handled later, see {@link #resubmit}.
      */

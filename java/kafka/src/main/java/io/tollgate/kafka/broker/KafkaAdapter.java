@@ -210,21 +210,32 @@ final class KafkaAdapter implements BrokerAdapter {
     @Override
     public Presence presence(Batch batch) {
         String topic = topic(batch);
-        if (topic == null) {
-            return Presence.NOT_LED;
-        }
-        Option<Partition> partition =
-                apis.replicaManager().onlinePartition(new TopicPartition(topic, batch.partition()));
-        if (partition.isEmpty()) {
-            return Presence.NOT_LED;
-        }
-        Option<?> log = leaderLog(partition.get());
-        if (log.isEmpty()) {
+        Object log = leaderLog(topic, batch.partition());
+        if (log == null) {
             return Presence.NOT_LED;
         }
         // In internal topics, transactions leave producer IDs that nobody has charged.
-        boolean isCharged = !Topic.isInternal(topic) && logs.hasProducer(log.get(), batch.producerId());
+        boolean isCharged = !Topic.isInternal(topic) && logs.hasProducer(log, batch.producerId());
         return isCharged ? Presence.PRESENT : Presence.ABSENT;
+    }
+
+    @Override
+    public boolean isInTransaction(Batch batch) {
+        Object log = leaderLog(topic(batch), batch.partition());
+        return log != null && logs.hasOpenTransaction(log, batch.producerId());
+    }
+
+    /** @return null if this broker does not lead such a partition */
+    private Object leaderLog(String topic, int number) {
+        if (topic == null) {
+            return null;
+        }
+        Option<Partition> partition = apis.replicaManager().onlinePartition(new TopicPartition(topic, number));
+        if (partition.isEmpty()) {
+            return null;
+        }
+        Option<?> log = leaderLog(partition.get());
+        return log.isEmpty() ? null : log.get();
     }
 
     /**

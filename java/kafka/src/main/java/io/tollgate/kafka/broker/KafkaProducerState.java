@@ -4,6 +4,7 @@ import io.tollgate.kafka.pack.ProducerMap;
 import java.io.File;
 import java.lang.reflect.Field;
 import java.util.Map;
+import java.util.function.LongPredicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.storage.internals.log.ProducerStateManager;
@@ -106,9 +107,9 @@ public final class KafkaProducerState implements ProducerState {
     }
 
     @Override
-    public void removeVerifications(long beforeMs) {
+    public void removeVerifications(long beforeMs, LongPredicate stays) {
         if (!verifications.isEmpty()) {
-            KafkaVerifications.remove(verifications, beforeMs);
+            KafkaVerifications.remove(verifications, beforeMs, stays);
         }
     }
 }

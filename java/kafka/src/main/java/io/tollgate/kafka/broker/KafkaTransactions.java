@@ -4,6 +4,8 @@ import io.tollgate.kafka.broker.BrokerAdapter.Presence;
 import io.tollgate.kafka.compat.Acls;
 import io.tollgate.kafka.compat.Quotas;
 import io.tollgate.kafka.compat.Requests;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.function.IntFunction;
 import kafka.server.KafkaApis;
@@ -13,6 +15,7 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopicCollection;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTransaction;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
@@ -121,6 +124,40 @@ final class KafkaTransactions implements TransactionAdapter {
                 ? offsets.data().transactionalId()
                 : ((AddPartitionsToTxnRequest) body).data().v3AndBelowTransactionalId();
         return apis.txnCoordinator().handleDescribeTransactions(id).transactionTimeoutMs();
+    }
+
+    @Override
+    public int addedPartitions(Object request) {
+        if (!(requests.body(request) instanceof AddPartitionsToTxnRequest add)) {
+            return 1;
+        }
+        int count = countPartitions(add.data().v3AndBelowTopics());
+        for (AddPartitionsToTxnTransaction transaction : add.data().transactions()) {
+            count += transaction.verifyOnly() ? 0 : countPartitions(transaction.topics());
+        }
+        return count;
+    }
+
+    private static int countPartitions(AddPartitionsToTxnTopicCollection topics) {
+        int count = 0;
+        for (AddPartitionsToTxnTopic topic : topics) {
+            count += topic.partitions().size();
+        }
+        return count;
+    }
+
+    @Override
+    public List<Opening> openings(Object request) {
+        List<Opening> openings = new ArrayList<>();
+        if (requests.body(request) instanceof AddPartitionsToTxnRequest add) {
+            for (AddPartitionsToTxnTopic topic : add.data().v3AndBelowTopics()) {
+                // A hostile client may name a partition a million times.
+                for (int partition : new HashSet<>(topic.partitions())) {
+                    openings.add(new Opening(add.data().v3AndBelowProducerId(), topic.name(), partition));
+                }
+            }
+        }
+        return openings;
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.broker;
 
 import io.tollgate.kafka.pack.ProducerMap;
+import java.util.function.LongPredicate;
 
 /**
  * What one log keeps about its producers, without a Kafka type. Only the last three methods need
@@ -34,6 +35,10 @@ public interface ProducerState {
     /** Tells Kafka's metric ProducerIdCount that the agent has added or removed entries. */
     void publishCount();
 
-    /** Removes the verifications that began before this time of the wall clock. */
-    void removeVerifications(long beforeMs);
+    /**
+     * Removes the verifications that began before this time of the wall clock.
+     *
+     * @param stays is asked for their producer IDs
+     */
+    void removeVerifications(long beforeMs, LongPredicate stays);
 }

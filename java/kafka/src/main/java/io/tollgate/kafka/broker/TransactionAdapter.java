@@ -13,7 +13,7 @@ public interface TransactionAdapter {
     /**
      * The transactional ID that a request for a producer ID would create here. Null if it names
      * none, the coordinator has it already, the coordinator is loading or on another broker, or the
-     * user may not use it.
+     * broker denies the request.
      *
      * <p>Takes locks, so the caller must hold none.
      */
@@ -35,7 +35,7 @@ public interface TransactionAdapter {
      * What the broker knows of the producer ID of a request that adds. PRESENT: something was added
      * to a transaction of it before, or one of the partitions has state for it. NOT_LED: Kafka
      * refuses the request, because the transaction has another coordinator or another producer ID,
-     * or because the user lacks a permission.
+     * because the user lacks a permission, or because a partition does not exist.
      *
      * <p>Takes locks, so the caller must hold none.
      */
@@ -48,6 +48,12 @@ public interface TransactionAdapter {
      * <p>Takes locks, so the caller must hold none.
      */
     int timeoutMs(Object request);
+
+    /** How many partitions a request adds at most. Also of one that a broker sends for clients. */
+    int addedPartitions(Object request);
+
+    /** The partitions that a client's request adds. */
+    List<Opening> openings(Object request);
 
     /** The topics of the partitions that a request adds. */
     List<String> topics(Object request);

@@ -3,6 +3,7 @@ package io.tollgate.kafka.guard;
 import io.tollgate.kafka.broker.Batch;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.BrokerAdapter.Presence;
+import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.config.Clock;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.Mode;
@@ -26,10 +27,13 @@ import java.util.List;
  *   <li>The request has no producer ID: pass.
  *   <li>The engine knows the producer ID, and none of its batches was refused recently: pass. This
  *       is one native call, without allocation in Java. Once a layer period the engine records the
- *       ID again, and may wait for memory then.
+ *       ID again, and may wait for memory then. But while open transactions endanger the heap, a
+ *       transactional request goes on.
  *   <li>From here on, only the batches count that the user may write ({@link Produce}).
  *   <li>A batch would overtake one that was refused ({@link RefusedBatches}): refuse, without a
  *       charge.
+ *   <li>It would open a transaction in further partitions, and the heap has no room for this
+ *       client's: refuse.
  *   <li>One of its partitions has the producer ID, or another replica here has or had it in a topic
  *       that the user may write to: remember it without a charge, and pass. So nobody is charged
  *       again after a restart or a leader move.
@@ -109,7 +113,7 @@ final class ProduceGuard implements AutoCloseable {
         String user = broker.user(request);
         boolean mayOvertake = producerId == BrokerAdapter.SEVERAL || refused.contains(user, producerId);
         boolean isFree = hasWaited || mode.get() == Mode.OFF;
-        if (!mayOvertake && (isFree || quota.isKnown(user, producerId, nowMs))) {
+        if (!mayOvertake && (isFree || quota.isKnown(user, producerId, nowMs) && !needsRoomToOpen(request))) {
             return false;
         }
         Produce produce = Produce.read(broker, request);
@@ -118,6 +122,10 @@ final class ProduceGuard implements AutoCloseable {
             refuse(produce, refuse, nowMs);
         }
         return verdict != Verdict.PASS;
+    }
+
+    private boolean needsRoomToOpen(Object request) {
+        return heap.limitsOpenings() && broker.isTransactional(request);
     }
 
     private Verdict decide(Produce produce, boolean isFree, long nowMs) {
@@ -136,7 +144,13 @@ final class ProduceGuard implements AutoCloseable {
     /** Charges the user for each producer ID that is new to the engine and to this broker. */
     private Verdict charge(Produce produce, long nowMs) {
         String user = produce.user();
-        Applicant applicant = new Applicant(user, quota.source(produce.client()), produce.isTransactional());
+        Applicant applicant =
+                new Applicant(user, quota.source(produce.client()), produce.isTransactional());
+        int waitToOpenMs =
+                needsRoomToOpen(produce.request()) ? heap.openInLogs(applicant, openings(produce), nowMs) : 0;
+        if (waitToOpenMs > 0) {
+            return new Refuse(Cause.HEAP, waitToOpenMs);
+        }
         newTransactionalIds.rememberPaid(user, nowMs);
         List<NewProducer> producers = rememberOldOnes(produce, applicant, nowMs);
         for (NewProducer producer : producers) {
@@ -156,6 +170,15 @@ final class ProduceGuard implements AutoCloseable {
             heap.admit(applicant, producer.id, producer.entries, nowMs);
         }
         return Verdict.PASS;
+    }
+
+    private List<Opening> openings(Produce produce) {
+        return produce.writes().stream()
+                .filter(write -> write.presence() == Presence.ABSENT
+                        || write.presence() == Presence.PRESENT && !broker.isInTransaction(write.batch()))
+                .map(write -> new Opening(
+                        write.batch().producerId(), write.topic(), write.batch().partition()))
+                .toList();
     }
 
     private int chargeQuota(Produce produce, long producerId, long nowMs) {

@@ -22,6 +22,7 @@ import io.tollgate.kafka.report.ThrottleLog;
  *
  * <p>The decision on a request that adds:
  * <ol>
+ *   <li>Open transactions endanger the heap, and it has no room for this client's: refuse.
  *   <li>The engine knows the producer ID: pass.
  *   <li>This broker does not coordinate the transaction, or the user lacks a permission: pass, and
  *       Kafka refuses it.
@@ -94,10 +95,28 @@ final class TransactionGuard {
 
     /** @return true if the request was refused */
     boolean interceptAdd(Object request, long nowMs) {
+        int partitions = transactions.addedPartitions(request);
         long producerId = transactions.producerId(request);
-        if (producerId == BrokerAdapter.NONE) {
+        if (producerId != BrokerAdapter.NONE
+                && (refuseOpenings(request, nowMs) || refuseNewProducer(request, producerId, nowMs))) {
+            return true;
+        }
+        heap.expectPartitions(partitions);
+        return false;
+    }
+
+    private boolean refuseOpenings(Object request, long nowMs) {
+        if (!heap.limitsOpenings() || transactions.presence(request) == Presence.NOT_LED) {
             return false;
         }
+        Client client = broker.client(request);
+        Applicant applicant = new Applicant(broker.user(request), quota.source(client), true);
+        int throttleMs = heap.openInCoordinator(applicant, transactions.openings(request), nowMs);
+        return throttleMs > 0
+                && refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);
+    }
+
+    private boolean refuseNewProducer(Object request, long producerId, long nowMs) {
         String user = broker.user(request);
         if (quota.isKnown(user, producerId, nowMs)) {
             return false;
@@ -146,11 +165,12 @@ final class TransactionGuard {
     }
 
     /**
-     * @return true if the abort was answered; only for a producer ID that was never admitted here
+     * @return true if the abort was answered; only for a producer that may have been refused here
      */
     boolean interceptEnd(Object request, long nowMs) {
         long producerId = transactions.emptyAbort(request);
-        if (producerId == BrokerAdapter.NONE || quota.isKnown(broker.user(request), producerId, nowMs)) {
+        if (producerId == BrokerAdapter.NONE
+                || quota.isKnown(broker.user(request), producerId, nowMs) && !heap.limitsOpenings()) {
             return false;
         }
         transactions.confirmAbort(request);

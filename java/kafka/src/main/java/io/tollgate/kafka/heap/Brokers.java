@@ -1,10 +1,8 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.HeapAdapter;
-import io.tollgate.kafka.broker.HeapAdapter.TransactionalIds;
 import io.tollgate.kafka.broker.ProducerState;
-import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.log.AgentLog;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
@@ -17,7 +15,6 @@ final class Brokers {
     record Broker(HeapAdapter adapter, UnaryOperator<String> clients) {}
 
     private final List<Broker> all = new CopyOnWriteArrayList<>();
-    private volatile boolean countsTransactionalIds = true;
 
     void add(Broker broker) {
         all.add(broker);
@@ -47,27 +44,8 @@ final class Brokers {
         return replicas;
     }
 
-    /**
-     * None if this Kafka keeps them in an unknown way. The rest of the budget works all the same.
-     */
-    TransactionalIds transactionalIds() {
-        long count = 0;
-        long nameBytes = 0;
-        try {
-            for (Broker broker : countsTransactionalIds ? all : List.<Broker>of()) {
-                TransactionalIds ids = broker.adapter.transactionalIds();
-                count += ids.count();
-                nameBytes += ids.nameBytes();
-            }
-        } catch (ReflectiveOperationException | ClassCastException e) {
-            countsTransactionalIds = false;
-            Part.TRANSACTIONAL_IDS_IN_BUDGET.switchOff();
-            AgentLog.error(
-                    "Tollgate does not count transactional IDs for the heap's budget: unsupported Kafka version (" + e
-                            + "). Only a quota limits them",
-                    null);
-        }
-        return new TransactionalIds(count, nameBytes);
+    List<Coordinator> coordinators() {
+        return all.stream().map(broker -> broker.adapter.coordinator()).toList();
     }
 
     String clients(String user) {

@@ -22,9 +22,6 @@ final class Forgetter {
     private static final double AFTER_IDLE = 0.95;
     private static final double AFTER_LAST_RESORT = 0.9;
 
-    /** However short the idle time, Kafka needs a verification until it has appended the batch. */
-    private static final long LEAST_VERIFICATION_MS = 5_000;
-
     /** The level sinks in these shares of the room, so that the smallest topics pay last. */
     private static final double[] LEVELS = {1, 0.25, 0};
 
@@ -136,7 +133,7 @@ final class Forgetter {
     void removeIdleVerifications(Policy policy) {
         for (TrackedLog log : logs.open()) {
             if (log.size().verifications() > 0) {
-                log.removeIdleVerifications(Math.max(policy.minIdleMs(), LEAST_VERIFICATION_MS), jvm.wallMs());
+                log.removeIdleVerifications(Math.max(policy.minIdleMs(), policy.verificationMs()), jvm.wallMs());
             }
         }
     }

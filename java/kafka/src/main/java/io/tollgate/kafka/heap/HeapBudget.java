@@ -39,6 +39,8 @@ public final class HeapBudget {
     private final Forgetter forgetter;
     private final Refuser refuser;
     private final Snapshots snapshots;
+    private final Coordinators coordinators;
+    private final LogTransactions transactions;
     private final StepLog steps = new StepLog(this::situation);
 
     private volatile Policy policy = Policy.OFF;
@@ -55,8 +57,10 @@ public final class HeapBudget {
         this.oldProducers = new OldProducers(jvm, logs);
         this.packer = new Packer(logs, usage);
         this.forgetter = new Forgetter(logs, usage, jvm, oldProducers::record);
-        this.refuser = new Refuser(usage, this::wake);
+        this.refuser = new Refuser(usage, this::wake, jvm.secret());
         this.snapshots = new Snapshots(this, logs);
+        this.coordinators = new Coordinators(brokers, logs, usage, this::wake);
+        this.transactions = new LogTransactions(this::policy, jvm, logs, packer, refuser, this::wake);
     }
 
     /** If a JVM has several brokers, the settings that came last hold for all. */
@@ -140,13 +144,13 @@ public final class HeapBudget {
 
     /** Kafka has added an entry. It holds the log's lock, unless it is still loading the log. */
     public void added(Object manager, long producerId) {
+        Policy current = policy;
         if (!oldProducers.isOn()) {
             return;
         }
         TrackedLog log = logs.of(manager);
         long entries = log.countAdded();
         oldProducers.added(log, producerId);
-        Policy current = policy;
         if (!current.isOn() || entries == 0) {
             return;
         }
@@ -241,11 +245,12 @@ public final class HeapBudget {
         Policy current = policy;
         long nowMs = jvm.nowMs();
         logs.open().forEach(TrackedLog::count);
+        Jvm.Reading reading = jvm.afterCollection();
         if (current.isOn()) {
             if (nowMs - markedMs >= current.markMs()) {
                 mark(current, nowMs);
             }
-            count(current, nowMs);
+            count(current, reading, nowMs);
             pack(current);
             forget(current);
         }
@@ -260,9 +265,15 @@ public final class HeapBudget {
         if (!current.isOn()) {
             return COUNT_MS;
         }
-        long countMs = usage.all() > current.limits().budget() ? COUNT_OVER_BUDGET_MS : COUNT_MS;
-        countMs = Packer.hasFixedRoom() ? COUNT_IN_TESTS_MS : countMs;
-        return Math.min(countMs, markedMs + current.markMs() - jvm.nowMs());
+        long dueInMs = countMs(current);
+        return Math.min(dueInMs, markedMs + current.markMs() - jvm.nowMs());
+    }
+
+    private long countMs(Policy current) {
+        if (Packer.hasFixedRoom()) {
+            return COUNT_IN_TESTS_MS;
+        }
+        return usage.all() > current.limits().budget() ? COUNT_OVER_BUDGET_MS : COUNT_MS;
     }
 
     private void mark(Policy current, long nowMs) {
@@ -271,6 +282,7 @@ public final class HeapBudget {
         markedMs = nowMs;
         for (TrackedLog log : logs.open()) {
             log.observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), current.minIdleMs());
+            log.endReverifications(nowMs - current.verificationMs());
         }
         refuser.sweep(current, nowMs);
         snapshots.shares().sweep(logs.all());
@@ -279,9 +291,9 @@ public final class HeapBudget {
         }
     }
 
-    private void count(Policy current, long nowMs) {
-        usage.setTransactionalIds(brokers.transactionalIds());
-        boolean isHeapNearlyFull = pressure.observe(jvm.afterCollection(), nowMs);
+    private void count(Policy current, Jvm.Reading reading, long nowMs) {
+        coordinators.update(current, nowMs);
+        boolean isHeapNearlyFull = pressure.observe(reading, nowMs);
         packer.update(isHeapNearlyFull, nowMs);
         refuser.update(current, isHeapNearlyFull, nowMs);
     }
@@ -361,7 +373,7 @@ public final class HeapBudget {
         return "producer state has reached " + Words.megabytes(usedBytes) + ", and its budget is "
                 + Words.megabytes(budget)
                 + " of " + Words.megabytes(jvm.heapBytes()) + " of heap. "
-                + Words.holders(logs.all(), usage.ofTransactionalIds()) + " "
+                + Words.holders(logs.all(), usage.ofCoordinator()) + " "
                 + Words.culprits(refuser.shares(current, jvm.nowMs()), leastToBlame, brokers::clients);
     }
 
@@ -390,6 +402,14 @@ public final class HeapBudget {
 
     public Snapshots snapshots() {
         return snapshots;
+    }
+
+    public LogTransactions transactions() {
+        return transactions;
+    }
+
+    Coordinators coordinators() {
+        return coordinators;
     }
 
     OldProducers oldProducers() {

@@ -1,6 +1,8 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.broker.ObjectSizes;
+import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.Brokers.Broker;
@@ -9,13 +11,14 @@ import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
 import java.util.Collection;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
  * What one broker's guard asks of the {@link HeapBudget}: whether the heap has room for a new
- * producer. Nothing here runs for a known producer.
+ * producer. A known producer asks only while open transactions endanger the heap.
  */
 public final class HeapGuard implements AutoCloseable {
     /** Turns may come much faster. But a client that has few retries would use them up. */
@@ -27,7 +30,6 @@ public final class HeapGuard implements AutoCloseable {
 
     private final long maxThrottleMs;
     private final AtomicLong refusals = new AtomicLong();
-    private final AtomicLong admittedBytes = new AtomicLong();
 
     /**
      * @param adapter null if this Kafka lacks what the budget needs; everything passes then
@@ -118,8 +120,48 @@ public final class HeapGuard implements AutoCloseable {
         if (!policy.isOn()) {
             return 0;
         }
-        long forId = budget.refuser().waitMsForTransactionalId(policy, applicant, id, nowMs);
+        long forId = budget.refuser().waitMsForTransactionalId(policy, applicant, bytesOf(id), nowMs);
         return forId > 0 ? refuse(policy, forId, nowMs) : waitMs(applicant, 1, nowMs);
+    }
+
+    private static long bytesOf(String transactionalId) {
+        return ObjectSizes.HERE.transactionalId() + ObjectSizes.ofText(transactionalId);
+    }
+
+    /** Whether known producers need room to open a transaction, too. It allocates nothing. */
+    public boolean limitsOpenings() {
+        return budget.refuser().limitsOpenings() && budget.policy().isOn();
+    }
+
+    /** The same for transactions in further partitions of this broker. It takes the room. */
+    public int openInLogs(Applicant applicant, List<Opening> openings, long nowMs) {
+        return open(applicant, openings, ObjectSizes.HERE.openTransaction(), nowMs);
+    }
+
+    /** The same for partitions that a client adds to its transaction at this coordinator. */
+    public int openInCoordinator(Applicant applicant, List<Opening> openings, long nowMs) {
+        // A partition is paid apart here and in its log. No log has a negative number.
+        List<Opening> apart = openings.stream()
+                .map(one -> new Opening(one.producerId(), one.topic(), ~one.partition()))
+                .toList();
+        return open(applicant, apart, budget.usage().withTakeover(ObjectSizes.HERE.partition()), nowMs);
+    }
+
+    private int open(Applicant applicant, List<Opening> openings, long bytesEach, long nowMs) {
+        Policy policy = budget.policy();
+        if (!policy.isOn()) {
+            return 0;
+        }
+        return refuse(policy, budget.refuser().open(policy, applicant, openings, bytesEach, nowMs), nowMs);
+    }
+
+    /** A request has passed that may add so many partitions to transactions at this coordinator. */
+    public void expectPartitions(int count) {
+        Policy policy = budget.policy();
+        if (policy.isOn()) {
+            budget.coordinators().expectPartitions(policy, count);
+            budget.refuser().checkOpenings(policy);
+        }
     }
 
     private int refuse(Policy policy, long waitMs, long nowMs) {
@@ -140,25 +182,14 @@ public final class HeapGuard implements AutoCloseable {
         Policy policy = budget.policy();
         if (policy.isOn()) {
             budget.refuser().admit(policy, applicant, producerId, entries, nowMs);
-            if (applicant.isTransactional()) {
-                expectVerifications(policy, entries);
-            }
-        }
-    }
-
-    /** Kafka tells of no new verification. So the budget counts again after many may have come. */
-    private void expectVerifications(Policy policy, int count) {
-        if (admittedBytes.addAndGet((long) count * Limits.VERIFICATION_BYTES)
-                > policy.limits().budget() / 32) {
-            admittedBytes.set(0);
-            budget.wake();
         }
     }
 
     public void admitTransactionalId(Applicant applicant, String id, long nowMs) {
         Policy policy = budget.policy();
         if (policy.isOn()) {
-            budget.refuser().admitTransactionalId(policy, applicant, id, nowMs);
+            budget.refuser().admitTransactionalId(policy, applicant, bytesOf(id), nowMs);
+            budget.coordinators().expectId(policy, bytesOf(id));
         }
     }
 

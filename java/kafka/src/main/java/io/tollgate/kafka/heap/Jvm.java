@@ -5,6 +5,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** The heap and the clocks. Tests bring their own. */
 public interface Jvm {
@@ -33,6 +34,11 @@ public interface Jvm {
 
     /** Only to compare with the times that brokers write into Kafka's state. */
     long wallMs();
+
+    /** A number that no client can guess. */
+    default long secret() {
+        return 0;
+    }
 
     static Jvm real() {
         return new Jvm() {
@@ -67,6 +73,11 @@ public interface Jvm {
             @Override
             public long wallMs() {
                 return System.currentTimeMillis();
+            }
+
+            @Override
+            public long secret() {
+                return ThreadLocalRandom.current().nextLong();
             }
         };
     }

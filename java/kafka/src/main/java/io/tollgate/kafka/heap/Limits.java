@@ -1,5 +1,7 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.broker.ObjectSizes;
+
 /**
  * The bytes of producer state from which each step comes.
  *
@@ -10,12 +12,8 @@ package io.tollgate.kafka.heap;
 record Limits(long budget, long danger, long lastResort) {
     static final Limits NONE = new Limits(0, 0, 0);
 
-    /** An unpacked entry with five batches, which is the most that Kafka keeps. */
-    static final int ENTRY_BYTES = 440;
-
-    static final int VERIFICATION_BYTES = 127;
-    /** Without its name. */
-    static final int TRANSACTIONAL_ID_BYTES = 400;
+    static final int ENTRY_BYTES = ObjectSizes.HERE.entry();
+    static final int VERIFICATION_BYTES = ObjectSizes.HERE.verification();
 
     /**
      * With the default share: a quarter, a half and five eighths of the heap. Larger shares and
@@ -54,6 +52,11 @@ record Limits(long budget, long danger, long lastResort) {
     /** Whether state that cannot go endangers the heap by itself. */
     boolean isTooMuch(long fixedBytes) {
         return fixedBytes >= Math.max(budget, danger - budget / 2);
+    }
+
+    /** Whether that state has grown on, although new producers are refused. */
+    boolean isFarTooMuch(long fixedBytes) {
+        return isTooMuch(fixedBytes - reserve() / 4);
     }
 
     /** For a heap that is nearly full: a flood is refused from the budget on. */

@@ -64,7 +64,7 @@ final class Packer {
         if (FIXED_ROOM != null) {
             return FIXED_ROOM;
         }
-        long left = Math.min(limits.budget() + addedRoom.get(), limits.danger()) - usage.firm();
+        long left = Math.min(limits.budget() + addedRoom.get(), limits.danger()) - usage.firm() - usage.forTakeover();
         return Math.max(limits.budget() / LEAST_ROOM_DIVISOR, isHeapNearlyFull ? 0 : left);
     }
 

@@ -13,7 +13,7 @@ import io.tollgate.kafka.config.Settings;
  * @param enforces false in mode observe, which changes nothing in Kafka
  */
 record Policy(Limits limits, Limits ofSnapshots, boolean enforces, long minIdleMs, KafkaLimits kafka) {
-    static final Policy OFF = new Policy(Limits.NONE, Limits.NONE, false, 0, new KafkaLimits(0, 0, 0));
+    static final Policy OFF = new Policy(Limits.NONE, Limits.NONE, false, 0, KafkaLimits.DEFAULTS);
 
     private static final double LEAST_SHARE_FOR_SNAPSHOTS = 0.25;
     private static final int MARKS_IN_MIN_IDLE = 16;
@@ -41,6 +41,11 @@ record Policy(Limits limits, Limits ofSnapshots, boolean enforces, long minIdleM
     /** For how long a new entry takes room that cannot be freed. */
     long windowMs() {
         return Math.max(minIdleMs, LEAST_WINDOW_MS);
+    }
+
+    /** For how long Kafka may need a verification: its request waits, and is then under way. */
+    long verificationMs() {
+        return 2 * kafka.requestMs();
     }
 
     /** The time between two marks of an {@link IdleClock}. */

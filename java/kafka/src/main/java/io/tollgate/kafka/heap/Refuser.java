@@ -1,12 +1,14 @@
 package io.tollgate.kafka.heap;
 
-import io.tollgate.kafka.broker.HeapAdapter.TransactionalIds;
+import io.tollgate.kafka.broker.ObjectSizes;
+import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.heap.Admission.Share;
 import io.tollgate.kafka.heap.Admission.Terms;
 import io.tollgate.kafka.heap.Admission.Ticket;
 import io.tollgate.kafka.heap.Tickets.Slot;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 
 /**
  * Tells three {@link Admission admissions} what the heap bears now. Each is for one kind of state,
@@ -19,6 +21,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class Refuser {
     /** A kind of state that cannot go is refused only if it takes this part of the budget. */
     private static final int BLAME_DIVISOR = 8;
+    /** The same for the transactions of known producers. */
+    private static final int BLAME_KNOWN_DIVISOR = 4;
 
     private final Usage usage;
     private final Runnable wakeBudget;
@@ -26,6 +30,7 @@ final class Refuser {
     private final Admission transactions = new Admission();
     private final Admission transactionalIds = new Admission();
     private final Tickets tickets = new Tickets();
+    private final PaidOpenings paid;
     private final AtomicBoolean wantsRoom = new AtomicBoolean();
 
     // Only for the thread that calls update:
@@ -39,8 +44,10 @@ final class Refuser {
 
     private volatile boolean isHeapNearlyFull;
     private volatile boolean isOutOfIdleEntries;
+    private volatile boolean limitsOpenings;
 
-    Refuser(Usage usage, Runnable wakeBudget) {
+    Refuser(Usage usage, Runnable wakeBudget, long secret) {
+        this.paid = new PaidOpenings(secret);
         this.usage = usage;
         this.wakeBudget = wakeBudget;
     }
@@ -53,6 +60,44 @@ final class Refuser {
         recentBytes = recentlyAdded.get(nowMs, policy.windowMs());
         settledBytes = usage.firm() - recentBytes;
         this.isHeapNearlyFull = isHeapNearlyFull;
+        checkOpenings(policy);
+    }
+
+    /** Call it when open transactions may have grown. Any thread may. */
+    void checkOpenings(Policy policy) {
+        Limits limits = policy.limits();
+        boolean isDue = limits.isFarTooMuch(usage.fixedAhead())
+                && usage.ofTransactions() >= limits.budget() / BLAME_KNOWN_DIVISOR;
+        // Each produce request reads it.
+        if (isDue != limitsOpenings) {
+            limitsOpenings = isDue;
+        }
+    }
+
+    /** Whether known producers need room, too, to open a transaction in a further partition. */
+    boolean limitsOpenings() {
+        return limitsOpenings;
+    }
+
+    /**
+     * Asks for that room, and takes it if there is some.
+     *
+     * @param bytesEach what one of them takes
+     * @return 0, or how long the client has to wait
+     */
+    long open(Policy policy, Applicant who, List<Opening> openings, long bytesEach, long nowMs) {
+        List<Opening> unpaid =
+                openings.stream().filter(one -> !paid.contains(one)).toList();
+        if (unpaid.isEmpty()) {
+            return 0;
+        }
+        long bytes = unpaid.size() * bytesEach;
+        long waitMs = transactions.waitMs(who.user(), who.source(), bytes, forTransactions(policy), nowMs);
+        if (waitMs == 0) {
+            transactions.admit(who.user(), who.source(), bytes, forTransactions(policy), nowMs);
+            unpaid.forEach(one -> paid.add(one, policy.limits(), nowMs));
+        }
+        return waitMs;
     }
 
     /** Whether a transactional producer has found no room since the last call. */
@@ -69,6 +114,7 @@ final class Refuser {
         entries.sweep(policy.windowMs(), nowMs);
         transactions.sweep(policy.kafka().transactionMs(), nowMs);
         transactionalIds.sweep(policy.kafka().transactionalIdMs(), nowMs);
+        paid.sweep(policy.kafka().transactionMs(), nowMs);
     }
 
     /** @return 0 if a new producer may add so many entries; otherwise how long it has to wait */
@@ -109,13 +155,22 @@ final class Refuser {
         }
     }
 
-    long waitMsForTransactionalId(Policy policy, Applicant who, String id, long nowMs) {
-        return transactionalIds.waitMs(who.user(), who.source(), bytesOf(id), forTransactionalIds(policy), nowMs);
+    /** A producer has a verification in a partition that has no entry for it. */
+    void addVerification(Policy policy, Slot producer, long nowMs) {
+        if (producer.forTransactions() != null) {
+            transactions.add(producer.forTransactions(), Limits.VERIFICATION_BYTES, forTransactions(policy), nowMs);
+        }
     }
 
-    void admitTransactionalId(Policy policy, Applicant who, String id, long nowMs) {
-        transactionalIds.admit(who.user(), who.source(), bytesOf(id), forTransactionalIds(policy), nowMs);
-        usage.addTransactionalId(bytesOf(id));
+    /** An ID counts once for each broker that may have to load it. */
+    long waitMsForTransactionalId(Policy policy, Applicant who, long idBytes, long nowMs) {
+        return transactionalIds.waitMs(
+                who.user(), who.source(), usage.withTakeover(idBytes), forTransactionalIds(policy), nowMs);
+    }
+
+    void admitTransactionalId(Policy policy, Applicant who, long idBytes, long nowMs) {
+        transactionalIds.admit(
+                who.user(), who.source(), usage.withTakeover(idBytes), forTransactionalIds(policy), nowMs);
     }
 
     private long packedBytes(int entries) {
@@ -123,11 +178,7 @@ final class Refuser {
     }
 
     private static long openBytes(int entries) {
-        return (long) entries * Limits.ENTRY_BYTES;
-    }
-
-    private static long bytesOf(String transactionalId) {
-        return Limits.TRANSACTIONAL_ID_BYTES + TransactionalIds.bytesOf(transactionalId);
+        return (long) entries * ObjectSizes.HERE.openTransaction();
     }
 
     private Terms forEntries(Policy policy) {
@@ -149,7 +200,7 @@ final class Refuser {
      * This state is never packed or forgotten. So no rate of it is bearable once it is too much.
      */
     private Terms forFixed(Limits limits, long bytesOfKind, long windowMs) {
-        boolean isTooMuch = limits.isTooMuch(usage.fixed()) && bytesOfKind >= limits.budget() / BLAME_DIVISOR;
+        boolean isTooMuch = limits.isTooMuch(usage.fixedAhead()) && bytesOfKind >= limits.budget() / BLAME_DIVISOR;
         return new Terms(windowMs, isTooMuch ? 0 : Terms.ANY, limits.reserve() / 2);
     }
 
@@ -169,6 +220,8 @@ final class Refuser {
     }
 
     long withoutAccount() {
-        return entries.withoutAccount() + transactions.withoutAccount() + transactionalIds.withoutAccount();
+        return Stream.of(entries, transactions, transactionalIds)
+                .mapToLong(Admission::withoutAccount)
+                .sum();
     }
 }

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.pack.PackedEntries;
 
@@ -12,10 +13,15 @@ record Size(long unpackedEntries, long packedEntries, long packedBytes, long ope
     static final Size NOTHING = new Size(0, 0, 0, 0, 0);
 
     static Size of(ProducerState state) {
+        return of(state, 0);
+    }
+
+    /** @param reverified the agent's own notes about verifications, which count as further ones */
+    static Size of(ProducerState state, int reverified) {
         int open = state.openTransactions();
         int unpacked = Math.max(0, state.producers().unpackedCount() - open);
         PackedEntries packed = state.producers().packed();
-        return new Size(unpacked, packed.count(), packed.heapBytes(), open, state.verifications());
+        return new Size(unpacked, packed.count(), packed.heapBytes(), open, state.verifications() + reverified);
     }
 
     long entries() {
@@ -28,7 +34,7 @@ record Size(long unpackedEntries, long packedEntries, long packedBytes, long ope
 
     /** Open transactions and verifications, which cannot be packed. */
     long transactionBytes() {
-        return openTransactions * Limits.ENTRY_BYTES + verifications * Limits.VERIFICATION_BYTES;
+        return openTransactions * ObjectSizes.HERE.openTransaction() + verifications * Limits.VERIFICATION_BYTES;
     }
 
     long all() {

@@ -9,7 +9,9 @@ import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntries.Range;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.Ranks;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
@@ -61,6 +63,12 @@ final class TrackedLog {
     /** Guarded by the lock. */
     private final IdleClock clock = new IdleClock();
 
+    /**
+     * When requests last found a verification that was there already, by producer ID. Kafka's own
+     * time is that of the first request. Guarded by the lock.
+     */
+    private final Map<Long, Long> reverifiedMs = new HashMap<>();
+
     /** As {@link #usage} has it. It changes only under this object's monitor. */
     private volatile Size size = Size.NOTHING;
     /** Guarded by this. */
@@ -103,7 +111,7 @@ final class TrackedLog {
 
     /** Reports the log's size to the usage. Does not need the log's lock. */
     synchronized Size count() {
-        Size counted = isReleased ? Size.NOTHING : Size.of(state);
+        Size counted = isReleased ? Size.NOTHING : Size.of(state, reverifiedMs.size());
         usage.replace(size, counted);
         size = counted;
         return counted;
@@ -202,8 +210,24 @@ final class TrackedLog {
         synchronized (lock) {
             Mark idle = clock.before(minIdleMs, wallMs);
             if (idle != null) {
-                state.removeVerifications(idle.wallMs());
+                state.removeVerifications(idle.wallMs(), reverifiedMs::containsKey);
                 count();
+            }
+        }
+    }
+
+    /** A request needs a verification that is there already. It stays until Kafka has appended. */
+    void reverified(long producerId, long nowMs) {
+        synchronized (lock) {
+            reverifiedMs.put(producerId, nowMs);
+        }
+    }
+
+    /** The requests from before this time have ended. */
+    void endReverifications(long beforeMs) {
+        if (size.verifications() > 0) {
+            synchronized (lock) {
+                reverifiedMs.values().removeIf(timeMs -> timeMs < beforeMs);
             }
         }
     }

@@ -1,11 +1,11 @@
 package io.tollgate.kafka.heap;
 
-import io.tollgate.kafka.broker.HeapAdapter.TransactionalIds;
+import io.tollgate.kafka.broker.Coordinator.Bytes;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The bytes of all producer state. Each log reports its size when the agent has changed it or heard
- * of a new entry. Other changes, such as the end of a transaction, show after the next tick.
+ * of new state. Other changes, such as the end of a transaction, show after the next tick.
  */
 final class Usage {
     /** Until so many entries are packed, their mean says little. */
@@ -16,17 +16,20 @@ final class Usage {
     private final AtomicLong unpacked = new AtomicLong();
     private final AtomicLong packed = new AtomicLong();
     private final AtomicLong packedEntries = new AtomicLong();
-    private final AtomicLong ofTransactions = new AtomicLong();
-    private final AtomicLong ofTransactionalIds = new AtomicLong();
+    private final AtomicLong transactionsInLogs = new AtomicLong();
+    private final AtomicLong transactionsInCoordinator = new AtomicLong();
+    private final AtomicLong announced = new AtomicLong();
+    private final AtomicLong transactionalIds = new AtomicLong();
     private final AtomicLong everAdded = new AtomicLong();
     private volatile long latestBytesPerEntry;
+    private volatile double takeoverFactor = 1;
 
     /** A log has changed. */
     void replace(Size before, Size after) {
         add(unpacked, after.unpackedBytes() - before.unpackedBytes());
         add(packed, after.packedBytes() - before.packedBytes());
         add(packedEntries, after.packedEntries() - before.packedEntries());
-        add(ofTransactions, after.transactionBytes() - before.transactionBytes());
+        add(transactionsInLogs, after.transactionBytes() - before.transactionBytes());
     }
 
     /** All request threads share the sums, and most changes touch only one. */
@@ -42,11 +45,20 @@ final class Usage {
     }
 
     void addTransactionalId(long bytes) {
-        ofTransactionalIds.addAndGet(bytes);
+        transactionalIds.addAndGet(bytes);
     }
 
-    void setTransactionalIds(TransactionalIds ids) {
-        ofTransactionalIds.set(ids.count() * Limits.TRANSACTIONAL_ID_BYTES + ids.nameBytes());
+    /** Requests name partitions that the coordinator may add. Only refusals rest on that. */
+    void announcePartitions(long bytes, long mostBytes) {
+        announced.updateAndGet(sum -> Math.min(sum + bytes, mostBytes));
+    }
+
+    /** @param takeoverFactor by which this would grow if the broker led all that it replicates */
+    void setCoordinator(Bytes measured, double takeoverFactor) {
+        transactionalIds.set(measured.ofIds());
+        transactionsInCoordinator.set(measured.ofTransactions());
+        announced.set(0);
+        this.takeoverFactor = takeoverFactor;
     }
 
     /** What the entries took that were packed last. */
@@ -77,17 +89,41 @@ final class Usage {
         return packedEntries.get();
     }
 
-    /** Open transactions and verifications. */
-    long ofTransactions() {
-        return ofTransactions.get();
+    long ofCoordinator() {
+        return transactionalIds.get() + transactionsInCoordinator.get();
     }
 
+    /** What so many bytes in this coordinator stand for, with those of the other coordinators. */
+    long withTakeover(long bytes) {
+        return (long) (bytes * takeoverFactor);
+    }
+
+    /**
+     * The room that stays free for the state of other coordinators. It is a guess, so it may lead
+     * to packing and to refusals, but never to forgetting.
+     */
+    long forTakeover() {
+        long own = ofCoordinator();
+        return withTakeover(own) - own;
+    }
+
+    /** Open transactions and verifications, after a takeover. */
+    long ofTransactions() {
+        return transactionsInLogs.get() + withTakeover(transactionsInCoordinator.get()) + announced.get();
+    }
+
+    /** After a takeover. */
     long ofTransactionalIds() {
-        return ofTransactionalIds.get();
+        return withTakeover(transactionalIds.get());
     }
 
     /** State that can be neither packed nor forgotten. */
     long fixed() {
+        return transactionsInLogs.get() + ofCoordinator();
+    }
+
+    /** The same with what is likely to come. */
+    long fixedAhead() {
         return ofTransactions() + ofTransactionalIds();
     }
 

@@ -16,7 +16,8 @@ import java.util.Map;
 
 /**
  * Called by Kafka's logs and their producer state. Public only because Kafka's packages call it. No
- * method throws unless it says so, and none runs for a producer whose entry is unpacked.
+ * method throws unless it says so, and none runs for a producer whose entry is unpacked, except
+ * at the start of a transaction.
  */
 public final class HeapCallbacks {
     /** The header of a record batch. */
@@ -89,6 +90,22 @@ public final class HeapCallbacks {
     public static void added(Object manager, long producerId) {
         try {
             BUDGET.added(manager, producerId);
+        } catch (Throwable e) {
+            BUDGET.addFault(e);
+        }
+    }
+
+    public static void began(Object manager) {
+        try {
+            BUDGET.transactions().began(manager);
+        } catch (Throwable e) {
+            BUDGET.addFault(e);
+        }
+    }
+
+    public static void verifies(Object manager, long producerId, boolean isNew) {
+        try {
+            BUDGET.transactions().verifies(manager, producerId, isNew);
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }

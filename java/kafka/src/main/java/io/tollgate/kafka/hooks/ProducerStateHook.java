@@ -1,7 +1,10 @@
 package io.tollgate.kafka.hooks;
 
 import static net.bytebuddy.matcher.ElementMatchers.isConstructor;
+import static net.bytebuddy.matcher.ElementMatchers.named;
+import static net.bytebuddy.matcher.ElementMatchers.takesArgument;
 
+import io.tollgate.kafka.broker.KafkaCoordinator;
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.KafkaHeap;
 import io.tollgate.kafka.broker.KafkaProducerState;
@@ -9,19 +12,26 @@ import io.tollgate.kafka.broker.KafkaVerifications;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
+import net.bytebuddy.description.method.MethodDescription;
+import net.bytebuddy.matcher.ElementMatcher;
 
 /**
  * Replaces the map in which a log keeps its entries, so that each of Kafka's look-ups finds the
- * packed ones. It also tells the heap's budget of new entries, expiry and truncations.
+ * packed ones. It also tells the heap's budget of new entries, transactions, verifications, expiry
+ * and truncations.
  */
 final class ProducerStateHook extends HeapHook {
     static final String MANAGER = "org.apache.kafka.storage.internals.log.ProducerStateManager";
     static final String ENTRY = "org.apache.kafka.storage.internals.log.ProducerStateEntry";
     private static final String BATCH = "org.apache.kafka.storage.internals.log.BatchMetadata";
+    private static final String APPEND = "org.apache.kafka.storage.internals.log.ProducerAppendInfo";
+    private static final String TRANSACTIONS = "ongoingTxns";
     private static final String PRODUCERS = "producers";
     private static final String VERIFICATIONS = "verificationStates";
+    private static final String VERIFY = "maybeCreateVerificationStateEntry";
 
     @Override
     public List<String> owners() {
@@ -35,17 +45,31 @@ final class ProducerStateHook extends HeapHook {
         manager.field(PRODUCERS, "java.util.Map");
         manager.field("producerIdCount", "int");
         manager.field("producerStateManagerConfig", MANAGER + "Config");
-        manager.field("ongoingTxns", "java.util.TreeMap");
+        manager.field(TRANSACTIONS, "java.util.TreeMap");
         checkEntry(manager.other(ENTRY), manager.other(BATCH));
         List<AsmVisitorWrapper> advice = new ArrayList<>(List.of(
                 Advice.to(CreatedAdvice.class).on(isConstructor()),
                 Advice.to(AddedAdvice.class)
                         .on(manager.method("addProducerId", "(J" + CompatibilityCheck.descriptor(ENTRY) + ")V")),
+                Advice.to(UpdateAdvice.class)
+                        .on(manager.method("update", "(" + CompatibilityCheck.descriptor(APPEND) + ")V")),
                 Advice.to(ExpireAdvice.class).on(manager.method("removeExpiredProducers", "(J)V")),
                 Advice.to(TruncateAdvice.class).on(manager.method("truncateAndReload", "(JJJ)V")),
                 Advice.to(TruncateFullyAdvice.class).on(manager.method("truncateFullyAndStartAt", "(J)V"))));
         advice.addAll(SnapshotAdvice.on(manager));
+        if (manager.hasField(VERIFICATIONS)) {
+            advice.add(Advice.to(VerifyAdvice.class).on(verification(manager)));
+        }
         return advice;
+    }
+
+    /** Its further parameters differ between versions. */
+    private static ElementMatcher<MethodDescription> verification(KafkaClassFile manager) throws Unsupported {
+        ElementMatcher<MethodDescription> method = named(VERIFY).and(takesArgument(0, long.class));
+        if (manager.methods(method).isEmpty()) {
+            throw new Unsupported(MANAGER + "." + VERIFY + " is missing");
+        }
+        return method;
     }
 
     /** Packing would lose a field that the agent does not know. */
@@ -101,6 +125,40 @@ final class ProducerStateHook extends HeapHook {
         }
     }
 
+    /** Runs for each batch with a producer ID, so it only compares two numbers. */
+    private static final class UpdateAdvice {
+        @Advice.OnMethodEnter(suppress = Throwable.class)
+        static int enter(@Advice.FieldValue(TRANSACTIONS) TreeMap<?, ?> open) {
+            return open.size();
+        }
+
+        @Advice.OnMethodExit(suppress = Throwable.class)
+        static void exit(
+                @Advice.This Object manager,
+                @Advice.Enter int before,
+                @Advice.FieldValue(TRANSACTIONS) TreeMap<?, ?> open) {
+            if (open.size() > before) {
+                HeapCallbacks.began(manager);
+            }
+        }
+    }
+
+    private static final class VerifyAdvice {
+        @Advice.OnMethodEnter(suppress = Throwable.class)
+        static int enter(@Advice.FieldValue(VERIFICATIONS) Map<?, ?> verifications) {
+            return verifications.size();
+        }
+
+        @Advice.OnMethodExit(suppress = Throwable.class)
+        static void exit(
+                @Advice.This Object manager,
+                @Advice.Enter int before,
+                @Advice.FieldValue(VERIFICATIONS) Map<?, ?> verifications,
+                @Advice.Argument(0) long producerId) {
+            HeapCallbacks.verifies(manager, producerId, verifications.size() > before);
+        }
+    }
+
     private static final class TruncateAdvice {
         @Advice.OnMethodEnter(suppress = Throwable.class)
         static void enter(@Advice.This Object manager, @Advice.Argument(1) long endOffset) {
@@ -117,8 +175,8 @@ final class ProducerStateHook extends HeapHook {
 
     @Override
     public List<Class<?>> adapters(KafkaClassFile manager) throws Unsupported {
-        List<Class<?>> adapters =
-                new ArrayList<>(List.of(KafkaProducerState.class, KafkaEntries.class, KafkaHeap.class));
+        List<Class<?>> adapters = new ArrayList<>(
+                List.of(KafkaProducerState.class, KafkaEntries.class, KafkaHeap.class, KafkaCoordinator.class));
         if (manager.hasField(VERIFICATIONS)) {
             manager.field(VERIFICATIONS, "java.util.Map");
             adapters.add(KafkaVerifications.class);

@@ -74,6 +74,11 @@ public abstract class FakeBroker implements BrokerAdapter {
     }
 
     @Override
+    public boolean isInTransaction(Batch batch) {
+        return false;
+    }
+
+    @Override
     public boolean canResubmit(Object request) {
         return false;
     }

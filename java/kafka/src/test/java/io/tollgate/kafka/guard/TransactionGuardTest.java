@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.kafka.broker.Batch;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.FakeBroker;
+import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.broker.TransactionAdapter;
 import io.tollgate.kafka.log.Lines;
 import java.util.ArrayList;
@@ -81,6 +82,16 @@ class TransactionGuardTest extends GuardRig<TransactionGuardTest.FakeCoordinator
         @Override
         public int timeoutMs(Object request) {
             return 900_000;
+        }
+
+        @Override
+        public int addedPartitions(Object request) {
+            return 1;
+        }
+
+        @Override
+        public List<Opening> openings(Object request) {
+            return List.of(new Opening((Long) request, "t", 0));
         }
 
         @Override

@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 
 /**
  * A log's producer state. It is its own manager and its own lock. Its entries pack badly, and all
@@ -79,6 +80,10 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     public boolean has(long producerId) {
         return entries.containsKey(producerId);
+    }
+
+    boolean isOpen(long producerId) {
+        return open.contains(producerId);
     }
 
     int entries() {
@@ -152,8 +157,8 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     }
 
     @Override
-    public void removeVerifications(long beforeMs) {
-        verifications.values().removeIf(timeMs -> timeMs < beforeMs);
+    public void removeVerifications(long beforeMs, LongPredicate stays) {
+        verifications.entrySet().removeIf(one -> one.getValue() < beforeMs && !stays.test(one.getKey()));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ProducerState;
 
@@ -7,7 +8,7 @@ import io.tollgate.kafka.broker.ProducerState;
  * A JVM and a broker around {@link FakeLog}s. Its heap has a budget of {@value #BUDGET} packed
  * entries.
  */
-public final class FakeMachine implements Jvm, HeapAdapter {
+public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public static final int BUDGET = 10_000;
     static final long HEAP_BYTES = 4L * BUDGET * FakeLog.PACKED_BYTES;
 
@@ -19,6 +20,8 @@ public final class FakeMachine implements Jvm, HeapAdapter {
     Reading staleReading;
     /** What they take, in packed entries. */
     public volatile long transactionalIds;
+    /** The partitions of the coordinators' topic that this broker leads. */
+    int coordinated = 1;
 
     public HeapBudget budget() {
         return new HeapBudget(this, manager -> (FakeLog) manager);
@@ -61,7 +64,17 @@ public final class FakeMachine implements Jvm, HeapAdapter {
     }
 
     @Override
-    public TransactionalIds transactionalIds() {
-        return new TransactionalIds(0, FakeLog.PACKED_BYTES * transactionalIds);
+    public Coordinator coordinator() {
+        return this;
+    }
+
+    @Override
+    public Count count() {
+        return new Count(coordinated, transactionalIds);
+    }
+
+    @Override
+    public Bytes measure(boolean freesTables) {
+        return new Bytes(FakeLog.PACKED_BYTES * transactionalIds, 0);
     }
 }

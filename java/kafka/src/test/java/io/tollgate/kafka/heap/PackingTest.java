@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.broker.ObjectSizes;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -76,11 +77,12 @@ class PackingTest extends Simulation {
 
     @Test
     void open_transactions_stay_unpacked_and_do_not_keep_others_from_being_packed() {
-        LongStream.range(0, UNPACKED / 2).forEach(id -> write(log, id, () -> log.beginTransaction(id)));
+        long open = BUDGET_BYTES / 2 / ObjectSizes.HERE.openTransaction();
+        LongStream.range(0, open).forEach(id -> write(log, id, () -> log.beginTransaction(id)));
         fill(log, UNPACKED, BUDGET / 3);
         idle(MINUTE);
         assertTrue(budget.usage().all() <= BUDGET_BYTES);
-        assertTrue(LongStream.range(0, UNPACKED / 2).noneMatch(log.producers().packed()::contains));
+        assertTrue(LongStream.range(0, open).noneMatch(log.producers().packed()::contains));
     }
 
     @Test

@@ -16,4 +16,15 @@ public class Kafka35Logs implements Logs {
             return unified.producerStateManager().lastEntry(producerId).isPresent();
         }
     }
+
+    @Override
+    public boolean hasOpenTransaction(Object log, long producerId) {
+        UnifiedLog unified = (UnifiedLog) log;
+        synchronized ((Object) LOCK.get(unified)) {
+            return unified.producerStateManager()
+                    .lastEntry(producerId)
+                    .map(entry -> entry.currentTxnFirstOffset().isPresent())
+                    .orElse(false);
+        }
+    }
 }

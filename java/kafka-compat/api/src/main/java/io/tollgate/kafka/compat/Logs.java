@@ -7,4 +7,7 @@ public interface Logs {
      * caller must hold no lock of its own.
      */
     boolean hasProducer(Object log, long producerId);
+
+    /** The same for an open transaction of that producer. */
+    boolean hasOpenTransaction(Object log, long producerId);
 }

@@ -1,0 +1,32 @@
+package io.tollgate.kafka.broker;
+
+/**
+ * The bytes of Kafka's objects, with their places in Kafka's maps. RealSizesIT compares them with
+ * class histograms.
+ *
+ * @param entry with five batches, which is the most that Kafka keeps
+ * @param openTransaction such an entry, and what its log keeps for the transaction
+ * @param transactionalId without its name
+ * @param partition of an open transaction, on its coordinator
+ * @param sensor of a client quota, without the client's names
+ */
+public record ObjectSizes(
+        int pointer, int entry, int openTransaction, int verification, int transactionalId, int partition, int sensor) {
+    public static final ObjectSizes COMPRESSED = new ObjectSizes(4, 440, 600, 127, 400, 80, 1_500);
+    /** With ZGC, or from 32 GB of heap on. */
+    public static final ObjectSizes UNCOMPRESSED = new ObjectSizes(8, 528, 720, 160, 560, 104, 2_100);
+
+    /** HotSpot sets this property only if it compresses pointers. */
+    public static final ObjectSizes HERE =
+            System.getProperty("java.vm.compressedOopsMode") != null ? COMPRESSED : UNCOMPRESSED;
+
+    /** Java takes two bytes for each character if one of them is outside Latin-1. */
+    public static int ofText(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) > 0xff) {
+                return 2 * text.length();
+            }
+        }
+        return text.length();
+    }
+}
