@@ -200,7 +200,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapUsedBytes:'
     name: tollgate_heap_used_bytes
     type: GAUGE
-    help: "Producer state as the budget counts it: entries, packed or not, verifications and transactional IDs."
+    help: "Producer state as the budget counts it: entries, packed or not, transactions, verifications and transactional IDs."
   - pattern: '^kafka.server<type=ProducerIds><>PackedEntries:'
     name: tollgate_packed_entries
     type: GAUGE
@@ -237,6 +237,14 @@ rules:
     name: tollgate_heap_shared_accounts_total
     type: COUNTER
     help: "Times that the budget had no room to count a user or an address by itself."
+  - pattern: '^kafka.server<type=ProducerIds><>ClientSensorBytes:'
+    name: tollgate_client_sensor_bytes
+    type: GAUGE
+    help: "The heap that the sensors of Kafka's own client quotas take. HeapUsedBytes does not count them."
+  - pattern: '^kafka.server<type=ProducerIds><>ExpiredClientSensors:'
+    name: tollgate_expired_client_sensors_total
+    type: COUNTER
+    help: "Idle sensors of client quotas that went sooner than Kafka would let them. No quota gets weaker by that."
   - pattern: '^kafka.server<type=ProducerIds><>Faults:'
     name: tollgate_faults_total
     type: COUNTER

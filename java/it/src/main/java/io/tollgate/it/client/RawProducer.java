@@ -42,7 +42,6 @@ public final class RawProducer implements AutoCloseable {
     private static final short API_VERSIONS_VERSION = 3;
     private static final short SASL_HANDSHAKE_VERSION = 1;
     private static final short SASL_AUTHENTICATE_VERSION = 2;
-    private static final String CLIENT_ID = "raw";
     private static final byte[] ANY_VALUE = new byte[8];
 
     /**
@@ -55,6 +54,7 @@ public final class RawProducer implements AutoCloseable {
 
     private final Socket socket = new Socket();
     private final DataInputStream in;
+    private String clientId = "raw";
     private int correlation;
     /** Correlation ID of the last request that was answered, or that gets no answer. */
     private int answered;
@@ -99,6 +99,11 @@ public final class RawProducer implements AutoCloseable {
                 new ApiVersionsRequestData()
                         .setClientSoftwareName(softwareName)
                         .setClientSoftwareVersion(softwareVersion));
+    }
+
+    /** From now on the requests have this client ID, as those of a new KafkaProducer would. */
+    public void setClientId(String clientId) {
+        this.clientId = clientId;
     }
 
     private void logIn(String user) throws IOException {
@@ -214,7 +219,7 @@ public final class RawProducer implements AutoCloseable {
     }
 
     void write(ApiKeys api, short version, ApiMessage body) throws IOException {
-        RequestHeader header = new RequestHeader(api, version, CLIENT_ID, ++correlation);
+        RequestHeader header = new RequestHeader(api, version, clientId, ++correlation);
         ByteBuffer request = RequestUtils.serialize(header.data(), header.headerVersion(), body, version);
         byte[] frame = new byte[4 + request.remaining()];
         ByteBuffer.wrap(frame).putInt(request.remaining()).put(request);

@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.agent.QuotaAdmin;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.SaslUsers;
 import io.tollgate.it.broker.Topics;
 import io.tollgate.it.client.BatchSender;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -29,6 +31,7 @@ record Heap(BrokerProcess broker) {
     static final String SHARE = "producer.id.quota.heap.share";
     static final String MIN_IDLE = "producer.id.quota.min.idle.ms";
     static final int ENTRY_BYTES = 440;
+    static final int UNCOMPRESSED_ENTRY_BYTES = 528;
     /** In budgets, unless the share is large. */
     static final double LAST_RESORT = 2.5;
     /** A byte each for the ID, the flags, the offset and the time. Floods take a little more. */
@@ -41,6 +44,11 @@ record Heap(BrokerProcess broker) {
 
     long get(String attribute) throws Exception {
         return Guarded.total(broker, attribute);
+    }
+
+    /** Sets a quota of Kafka's own. A null name stands for the default of that kind. */
+    void setClientQuota(String kind, String name, String key, double value) throws Exception {
+        new QuotaAdmin(broker).alter(Collections.singletonMap(kind, name), key, value);
     }
 
     /** The unpacked entries that fit into so many budgets. */

@@ -17,4 +17,6 @@ public interface HeapAdapter {
     int replicasIfLeader(ProducerState log);
 
     Coordinator coordinator();
+
+    QuotaSensors sensors();
 }

@@ -58,6 +58,7 @@ final class KafkaAdapter implements BrokerAdapter {
     private final Logs logs;
     private final Quotas quotas;
     private final Acls acls;
+    private final KafkaSensors sensors;
 
     KafkaAdapter(
             KafkaApis apis,
@@ -72,7 +73,8 @@ final class KafkaAdapter implements BrokerAdapter {
         this.records = records;
         this.topicIds = topicIds;
         this.logs = logs;
-        this.quotas = quotas;
+        this.sensors = new KafkaSensors(apis, requests);
+        this.quotas = new SparingQuotas(quotas, sensors);
         this.acls = acls;
     }
 
@@ -337,6 +339,6 @@ final class KafkaAdapter implements BrokerAdapter {
 
     @Override
     public HeapAdapter heap() {
-        return new KafkaHeap(apis);
+        return new KafkaHeap(apis, sensors);
     }
 }

@@ -9,10 +9,12 @@ import scala.Option;
 public final class KafkaHeap implements HeapAdapter {
     private final KafkaApis apis;
     private final Coordinator coordinator;
+    private final QuotaSensors sensors;
 
-    KafkaHeap(KafkaApis apis) {
+    KafkaHeap(KafkaApis apis, QuotaSensors sensors) {
         this.apis = apis;
         this.coordinator = new KafkaCoordinator(apis);
+        this.sensors = sensors;
     }
 
     @Override
@@ -43,5 +45,10 @@ public final class KafkaHeap implements HeapAdapter {
     @Override
     public Coordinator coordinator() {
         return coordinator;
+    }
+
+    @Override
+    public QuotaSensors sensors() {
+        return sensors;
     }
 }

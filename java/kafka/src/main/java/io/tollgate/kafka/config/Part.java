@@ -22,7 +22,8 @@ public enum Part {
     USER_QUOTAS,
     HEAP_BUDGET,
     TRANSACTIONAL_IDS_IN_BUDGET,
-    EXPIRED_PRODUCERS;
+    EXPIRED_PRODUCERS,
+    CLIENT_SENSORS;
 
     private volatile boolean isOff;
 

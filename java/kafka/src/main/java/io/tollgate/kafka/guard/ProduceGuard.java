@@ -145,7 +145,7 @@ final class ProduceGuard implements AutoCloseable {
     private Verdict charge(Produce produce, long nowMs) {
         String user = produce.user();
         Applicant applicant =
-                new Applicant(user, quota.source(produce.client()), produce.isTransactional());
+                heap.applicant(produce.request(), user, quota.source(produce.client()), produce.isTransactional());
         int waitToOpenMs =
                 needsRoomToOpen(produce.request()) ? heap.openInLogs(applicant, openings(produce), nowMs) : 0;
         if (waitToOpenMs > 0) {

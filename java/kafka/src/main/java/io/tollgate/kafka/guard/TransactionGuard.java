@@ -76,7 +76,7 @@ final class TransactionGuard {
         }
         String user = broker.user(request);
         Client client = broker.client(request);
-        Applicant applicant = new Applicant(user, quota.source(client), true);
+        Applicant applicant = heap.applicant(request, user, quota.source(client), true);
         short errorCode = RefusalCode.COORDINATOR_LOAD_IN_PROGRESS;
         int throttleMs = heap.waitMsForTransactionalId(applicant, transactionalId, nowMs);
         if (throttleMs > 0) {
@@ -133,7 +133,7 @@ final class TransactionGuard {
         }
         newIds.rememberPaid(user, nowMs);
         Client client = broker.client(request);
-        Applicant applicant = new Applicant(user, quota.source(client), true);
+        Applicant applicant = heap.applicant(request, user, quota.source(client), true);
         int throttleMs = heap.waitMs(applicant, 1, nowMs);
         if (throttleMs > 0) {
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);

@@ -26,8 +26,6 @@ public final class HeapBudget {
     private static final long COUNT_IN_TESTS_MS = 20;
     /** Writers forget only this part of the budget above the last resort, as they hold a lock. */
     private static final int HELP_DIVISOR = 8;
-    /** The log names no user unless all users together added this part of the budget, packed. */
-    private static final int BLAME_DIVISOR = 30_000;
 
     private final Jvm jvm;
     private final Faults faults = new Faults();
@@ -41,7 +39,9 @@ public final class HeapBudget {
     private final Snapshots snapshots;
     private final Coordinators coordinators;
     private final LogTransactions transactions;
-    private final StepLog steps = new StepLog(this::situation);
+    private final Sensors sensors;
+    private final Situation situation;
+    private final StepLog steps;
 
     private volatile Policy policy = Policy.OFF;
     private volatile Ticker ticker;
@@ -61,6 +61,9 @@ public final class HeapBudget {
         this.snapshots = new Snapshots(this, logs);
         this.coordinators = new Coordinators(brokers, logs, usage, this::wake);
         this.transactions = new LogTransactions(this::policy, jvm, logs, packer, refuser, this::wake);
+        this.situation = new Situation(jvm, brokers, logs, usage, refuser);
+        this.steps = new StepLog(situation);
+        this.sensors = new Sensors(usage, jvm, steps, this::wake);
     }
 
     /** If a JVM has several brokers, the settings that came last hold for all. */
@@ -95,6 +98,7 @@ public final class HeapBudget {
 
     synchronized void join(Broker broker) {
         brokers.add(broker);
+        sensors.watch(broker.adapter().sensors());
     }
 
     public synchronized void startThread() {
@@ -105,6 +109,7 @@ public final class HeapBudget {
 
     synchronized void leave(Broker broker) {
         brokers.remove(broker);
+        sensors.unwatch(broker.adapter().sensors());
         stopIfUnused();
     }
 
@@ -254,6 +259,7 @@ public final class HeapBudget {
             pack(current);
             forget(current);
         }
+        sensors.tick(current);
         // Below the budget each snapshot is whole, so there is nothing to share.
         boolean isBelowBudget =
                 usage.packedEntries() == 0 && usage.all() <= current.limits().budget();
@@ -265,7 +271,7 @@ public final class HeapBudget {
         if (!current.isOn()) {
             return COUNT_MS;
         }
-        long dueInMs = countMs(current);
+        long dueInMs = Math.min(countMs(current), sensors.dueInMs(current));
         return Math.min(dueInMs, markedMs + current.markMs() - jvm.nowMs());
     }
 
@@ -366,17 +372,6 @@ public final class HeapBudget {
         }
     }
 
-    private String situation(long usedBytes) {
-        Policy current = policy;
-        long budget = current.limits().budget();
-        long leastToBlame = Math.max(budget / BLAME_DIVISOR, refuser.recentBytes() / 10);
-        return "producer state has reached " + Words.megabytes(usedBytes) + ", and its budget is "
-                + Words.megabytes(budget)
-                + " of " + Words.megabytes(jvm.heapBytes()) + " of heap. "
-                + Words.holders(logs.all(), usage.ofCoordinator()) + " "
-                + Words.culprits(refuser.shares(current, jvm.nowMs()), leastToBlame, brokers::clients);
-    }
-
     /** For the line at the broker's start. */
     @Override
     public String toString() {
@@ -410,6 +405,10 @@ public final class HeapBudget {
 
     Coordinators coordinators() {
         return coordinators;
+    }
+
+    Sensors sensors() {
+        return sensors;
     }
 
     OldProducers oldProducers() {

@@ -53,6 +53,8 @@ public final class HeapGuard implements AutoCloseable {
                 "ForgottenIdleSeconds", () -> Math.floorDiv(budget.forgetter().latestIdleMs(), 1_000L));
         beans.attribute("HeapRefusals", refusals::get);
         beans.attribute("HeapSharedAccounts", budget.refuser()::withoutAccount);
+        beans.attribute("ClientSensorBytes", budget.usage()::sensors);
+        beans.attribute("ExpiredClientSensors", budget.sensors()::expired);
     }
 
     public void start(Settings settings) {
@@ -96,6 +98,12 @@ public final class HeapGuard implements AutoCloseable {
      */
     public boolean hasSeen(long producerId, Collection<String> requested, Predicate<String> mayWrite) {
         return budget.oldProducers().contains(producerId, requested, mayWrite);
+    }
+
+    /** @param source the number of the client's address, as in the quota */
+    public Applicant applicant(Object request, String user, long source, boolean isTransactional) {
+        int sensorBytes = broker == null ? 0 : broker.adapter().sensors().bytesAddedBy(request);
+        return new Applicant(user, source, isTransactional, sensorBytes);
     }
 
     /**

@@ -59,6 +59,11 @@ record Limits(long budget, long danger, long lastResort) {
         return isTooMuch(fixedBytes - reserve() / 4);
     }
 
+    /** From here on, the sensors of client quotas endanger the heap. They give way to producers. */
+    long forSensors(long producerBytes) {
+        return Math.max(budget / 8, Math.min(budget / 2, danger - producerBytes));
+    }
+
     /** For a heap that is nearly full: a flood is refused from the budget on. */
     Limits withoutRoomAboveBudget() {
         return new Limits(budget, budget, budget);

@@ -11,9 +11,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /**
- * Tells three {@link Admission admissions} what the heap bears now. Each is for one kind of state,
+ * Tells four {@link Admission admissions} what the heap bears now. Each is for one kind of state,
  * and its window is the time for which that state stays: entries until they are idle, open
- * transactions until they time out, and transactional IDs for days.
+ * transactions until they time out, transactional IDs for days, and sensors for a quota's window.
  *
  * <p>A refusal can cost a transactional producer records. So it passes while idle entries could
  * make room for it, and the budget is asked to forget those.
@@ -29,6 +29,7 @@ final class Refuser {
     private final Admission entries = new Admission();
     private final Admission transactions = new Admission();
     private final Admission transactionalIds = new Admission();
+    private final Admission sensors = new Admission();
     private final Tickets tickets = new Tickets();
     private final PaidOpenings paid;
     private final AtomicBoolean wantsRoom = new AtomicBoolean();
@@ -114,11 +115,19 @@ final class Refuser {
         entries.sweep(policy.windowMs(), nowMs);
         transactions.sweep(policy.kafka().transactionMs(), nowMs);
         transactionalIds.sweep(policy.kafka().transactionalIdMs(), nowMs);
+        sensors.sweep(policy.kafka().quotaWindowMs(), nowMs);
         paid.sweep(policy.kafka().transactionMs(), nowMs);
     }
 
     /** @return 0 if a new producer may add so many entries; otherwise how long it has to wait */
     long waitMs(Policy policy, Applicant who, int count, long nowMs) {
+        long forSensors = who.sensorBytes() == 0
+                ? 0
+                : sensors.waitMs(who.user(), who.source(), who.sensorBytes(), forSensors(policy), nowMs);
+        return Math.max(forSensors, waitMsForState(policy, who, count, nowMs));
+    }
+
+    private long waitMsForState(Policy policy, Applicant who, int count, long nowMs) {
         long waitMs = entries.waitMs(who.user(), who.source(), packedBytes(count), forEntries(policy), nowMs);
         if (!who.isTransactional()) {
             return waitMs;
@@ -137,6 +146,13 @@ final class Refuser {
                 ? transactions.admit(who.user(), who.source(), openBytes(count), forTransactions(policy), nowMs)
                 : null;
         tickets.put(new Slot(producerId, forEntries, forTransactions));
+        admitSensors(policy, who, nowMs);
+    }
+
+    private void admitSensors(Policy policy, Applicant who, long nowMs) {
+        if (who.sensorBytes() > 0) {
+            sensors.admit(who.user(), who.source(), who.sensorBytes(), forSensors(policy), nowMs);
+        }
     }
 
     /** @return null unless the producer was admitted here lately */
@@ -171,6 +187,7 @@ final class Refuser {
     void admitTransactionalId(Policy policy, Applicant who, long idBytes, long nowMs) {
         transactionalIds.admit(
                 who.user(), who.source(), usage.withTakeover(idBytes), forTransactionalIds(policy), nowMs);
+        admitSensors(policy, who, nowMs);
     }
 
     private long packedBytes(int entries) {
@@ -204,8 +221,20 @@ final class Refuser {
         return new Terms(windowMs, isTooMuch ? 0 : Terms.ANY, limits.reserve() / 2);
     }
 
+    private Terms forSensors(Policy policy) {
+        long reserve = policy.limits().forSensors(usage.all()) / 2;
+        return new Terms(policy.kafka().quotaWindowMs(), limitsSensors(policy) ? 0 : Terms.ANY, reserve);
+    }
+
+    boolean limitsSensors(Policy policy) {
+        return usage.sensors() >= policy.limits().forSensors(usage.all());
+    }
+
     /** Who added what, of the kind of state that takes most of the heap. */
     List<Share> shares(Policy policy, long nowMs) {
+        if (limitsSensors(policy)) {
+            return sensors.shares(policy.kafka().quotaWindowMs(), nowMs);
+        }
         long ofEntries = usage.unpacked() + usage.packed();
         if (usage.ofTransactionalIds() > Math.max(ofEntries, usage.ofTransactions())) {
             return transactionalIds.shares(policy.kafka().transactionalIdMs(), nowMs);
@@ -220,7 +249,7 @@ final class Refuser {
     }
 
     long withoutAccount() {
-        return Stream.of(entries, transactions, transactionalIds)
+        return Stream.of(entries, transactions, transactionalIds, sensors)
                 .mapToLong(Admission::withoutAccount)
                 .sum();
     }

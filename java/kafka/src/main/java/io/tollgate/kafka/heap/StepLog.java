@@ -4,25 +4,27 @@ import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.AgentLog;
 import java.util.EnumMap;
 import java.util.Map;
-import java.util.function.LongFunction;
 
 /**
  * Writes one line when a step begins, and one when it ends. A step ends when it has not been needed
  * for the least idle time, so a flood that comes in waves gets no more lines than a steady one.
  */
 final class StepLog {
-    /** In the order of the JMX attribute HeapStep. Packing harms nobody, so it has the value 0. */
+    /** Each has its value of the JMX attribute HeapStep. Those that harm nobody have 0. */
     enum Step {
-        PACK("pack", "producers", "entries"),
-        FORGET_IDLE("forget", "idle producers", "entries"),
-        REFUSE("refuse", "new producers", "requests"),
-        LAST_RESORT("forget", "active producers", "entries");
+        PACK(0, "pack", "producers", "entries"),
+        EXPIRE_SENSORS(0, "expire", "idle sensors of client quotas", "sensors"),
+        FORGET_IDLE(1, "forget", "idle producers", "entries"),
+        REFUSE(2, "refuse", "new producers", "requests"),
+        LAST_RESORT(3, "forget", "active producers", "entries");
 
+        private final int number;
         private final String verb;
         private final String whom;
         private final String unit;
 
-        Step(String verb, String whom, String unit) {
+        Step(int number, String verb, String whom, String unit) {
+            this.number = number;
             this.verb = verb;
             this.whom = whom;
             this.unit = unit;
@@ -50,16 +52,15 @@ final class StepLog {
         }
     }
 
-    private final LongFunction<String> situation;
+    private final Situation situation;
     private final Map<Step, UnderWay> steps = new EnumMap<>(Step.class);
 
-    /** @param situation how much state there is, and whose it is. It takes no log's lock */
-    StepLog(LongFunction<String> situation) {
+    StepLog(Situation situation) {
         this.situation = situation;
     }
 
     /**
-     * @param usedBytes the producer state before the step
+     * @param usedBytes the producer state before the step, or the sensors
      * @param count the entries that were packed or forgotten, or the requests that were refused
      * @param idleMs of the youngest entry that was forgotten
      */
@@ -93,14 +94,19 @@ final class StepLog {
     }
 
     private String beginning(Step step, Policy policy, long usedBytes, long idleMs) {
+        String why =
+                step == Step.EXPIRE_SENSORS ? situation.ofSensors(usedBytes) : situation.ofProducers(policy, usedBytes);
         if (!policy.enforces()) {
-            return "Tollgate in mode observe would " + step.verb + " " + step.whom + ": " + situation.apply(usedBytes)
+            return "Tollgate in mode observe would " + step.verb + " " + step.whom + ": " + why
                     + " Mode observe does not protect the heap. Set " + Setting.MODE.key + " = enforce";
         }
         String meaning = switch (step) {
             case PACK ->
                 " Packing loses nothing, and no client notices it. If a client creates producers in a loop,"
                         + " let it keep them open, before the packed state fills the budget, too";
+            case EXPIRE_SENSORS ->
+                " No quota gets weaker by that, but the metrics of idle clients go. If a client creates producers"
+                        + " in a loop, let it keep them open, or give them all one client.id";
             case FORGET_IDLE ->
                 " Packing no longer makes enough room. The fullest topics keep idle producers for "
                         + (idleMs == NO_IDLE_TIME
@@ -119,7 +125,7 @@ final class StepLog {
                         + " Let clients keep their producers open, and give all brokers the agent and the"
                         + " same heap";
         };
-        return "Tollgate " + step.verb + "s " + step.whom + ": " + situation.apply(usedBytes) + meaning;
+        return "Tollgate " + step.verb + "s " + step.whom + ": " + why + meaning;
     }
 
     /** Ends the steps that are no longer needed. */
@@ -148,6 +154,6 @@ final class StepLog {
 
     /** The number of the highest step under way, or 0. */
     synchronized long highest() {
-        return steps.keySet().stream().mapToLong(Step::ordinal).max().orElse(0);
+        return steps.keySet().stream().mapToLong(step -> step.number).max().orElse(0);
     }
 }

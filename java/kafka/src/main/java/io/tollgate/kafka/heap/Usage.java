@@ -20,6 +20,7 @@ final class Usage {
     private final AtomicLong transactionsInCoordinator = new AtomicLong();
     private final AtomicLong announced = new AtomicLong();
     private final AtomicLong transactionalIds = new AtomicLong();
+    private final AtomicLong sensors = new AtomicLong();
     private final AtomicLong everAdded = new AtomicLong();
     private volatile long latestBytesPerEntry;
     private volatile double takeoverFactor = 1;
@@ -59,6 +60,16 @@ final class Usage {
         transactionsInCoordinator.set(measured.ofTransactions());
         announced.set(0);
         this.takeoverFactor = takeoverFactor;
+    }
+
+    /** @return the new sum */
+    long addSensors(long bytes) {
+        return sensors.addAndGet(bytes);
+    }
+
+    /** The sensors of client quotas. They are no producer state, so no other sum has them. */
+    long sensors() {
+        return sensors.get();
     }
 
     /** What the entries took that were packed last. */

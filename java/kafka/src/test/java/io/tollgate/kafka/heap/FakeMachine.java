@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.broker.QuotaSensors;
 
 /**
  * A JVM and a broker around {@link FakeLog}s. Its heap has a budget of {@value #BUDGET} packed
@@ -22,6 +23,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public volatile long transactionalIds;
     /** The partitions of the coordinators' topic that this broker leads. */
     int coordinated = 1;
+
+    final FakeSensors sensors = new FakeSensors();
 
     public HeapBudget budget() {
         return new HeapBudget(this, manager -> (FakeLog) manager);
@@ -76,5 +79,10 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     @Override
     public Bytes measure(boolean freesTables) {
         return new Bytes(FakeLog.PACKED_BYTES * transactionalIds, 0);
+    }
+
+    @Override
+    public QuotaSensors sensors() {
+        return sensors;
     }
 }

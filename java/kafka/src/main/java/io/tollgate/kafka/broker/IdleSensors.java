@@ -1,0 +1,115 @@
+package io.tollgate.kafka.broker;
+
+import io.tollgate.kafka.broker.QuotaSensors.Swept;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.MetricName;
+import org.apache.kafka.common.metrics.KafkaMetric;
+import org.apache.kafka.common.metrics.MetricConfig;
+import org.apache.kafka.common.metrics.Metrics;
+import org.apache.kafka.common.metrics.Sensor;
+
+/**
+ * Removes sensors of client quotas with Kafka's own call, but as soon as they decide nothing. Kafka
+ * makes a new one when their client comes back. Not thread-safe.
+ */
+final class IdleSensors {
+    private static final Set<String> GROUPS = Set.of("Produce", "Fetch", "Request", "ControllerMutation");
+    private static final String THROTTLE_TIME = "throttle-time";
+    private static final String TOKENS = "tokens";
+    private static final Set<String> METRICS =
+            Set.of("byte-rate", "request-time", "mutation-rate", TOKENS, THROTTLE_TIME);
+    /** Beside a quota's sensor {@code Produce-TAGS} stands {@code ProduceThrottleTime-TAGS}. */
+    private static final String IN_THROTTLE_NAME = "ThrottleTime";
+
+    private final Metrics registry;
+    private final Map<?, ?> sensors;
+    private Iterator<?> round = Collections.emptyIterator();
+
+    IdleSensors(Metrics registry) throws ReflectiveOperationException {
+        this.registry = registry;
+        this.sensors = (Map<?, ?>) Reflection.get(registry, "sensors");
+        Reflection.field(Sensor.class, "metrics");
+        Reflection.field(Sensor.class, "lastRecordTime");
+    }
+
+    /** Whether Kafka has this metric for each client. */
+    static boolean isOfClient(MetricName name) {
+        return GROUPS.contains(name.group()) && METRICS.contains(name.name());
+    }
+
+    /** See {@link QuotaSensors#removeIdle}. */
+    Swept remove(int most, long wallMs) throws ReflectiveOperationException {
+        if (!round.hasNext()) {
+            round = sensors.values().iterator();
+        }
+        long removed = 0;
+        for (int i = 0; i < most && round.hasNext(); i++) {
+            removed += removeIfIdle((Sensor) round.next(), wallMs);
+        }
+        return new Swept(removed, !round.hasNext());
+    }
+
+    /**
+     * Takes the sensor's lock as Kafka's own expiry does.
+     *
+     * @return how many sensors have gone
+     */
+    private int removeIfIdle(Sensor sensor, long wallMs) throws ReflectiveOperationException {
+        String group;
+        synchronized (sensor) {
+            List<KafkaMetric> metrics = metricsOf(sensor);
+            // A sensor without a metric is being made.
+            if (metrics.isEmpty()
+                    || !metrics.stream().allMatch(metric -> isOfClient(metric.metricName()))
+                    || registry.getSensor(sensor.name()) != sensor) {
+                return 0;
+            }
+            group = metrics.get(0).metricName().group();
+            long idleMs = wallMs - (Long) Reflection.get(sensor, "lastRecordTime");
+            if (metrics.get(0).metricName().name().equals(THROTTLE_TIME)) {
+                // It only reports. But each request of an active client would make it again.
+                String ofQuota = group + sensor.name().substring(group.length() + IN_THROTTLE_NAME.length());
+                if (registry.getSensor(ofQuota) != null) {
+                    return 0;
+                }
+                registry.removeSensor(sensor.name());
+                return 1;
+            }
+            if (!metrics.stream().allMatch(metric -> decidesNothing(metric, idleMs))) {
+                return 0;
+            }
+            registry.removeSensor(sensor.name());
+        }
+        Sensor ofThrottles =
+                registry.getSensor(group + IN_THROTTLE_NAME + sensor.name().substring(group.length()));
+        return 1 + (ofThrottles == null ? 0 : removeIfIdle(ofThrottles, wallMs));
+    }
+
+    private static List<KafkaMetric> metricsOf(Sensor sensor) throws ReflectiveOperationException {
+        return ((Map<?, ?>) Reflection.get(sensor, "metrics"))
+                .values().stream().map(KafkaMetric.class::cast).toList();
+    }
+
+    /** Whether a new sensor would decide the same: all samples have passed, and no debt is left. */
+    private static boolean decidesNothing(KafkaMetric metric, long idleMs) {
+        MetricConfig config = metric.config();
+        if (config.quota() == null) {
+            return true;
+        }
+        // The oldest sample may reach into the window.
+        if (idleMs <= (config.samples() + 1) * config.timeWindowMs()) {
+            return false;
+        }
+        if (!metric.metricName().name().equals(TOKENS)) {
+            return true;
+        }
+        double full = config.samples()
+                * (config.timeWindowMs() / 1_000.0)
+                * config.quota().bound();
+        return (Double) metric.metricValue() >= full;
+    }
+}

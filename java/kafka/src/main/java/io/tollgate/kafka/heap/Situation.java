@@ -1,0 +1,43 @@
+package io.tollgate.kafka.heap;
+
+/** Says for the log what the heap holds, and whose that is. It takes no log's lock. */
+final class Situation {
+    /** The log names no user unless all users together added this part of the budget, packed. */
+    private static final int BLAME_DIVISOR = 30_000;
+
+    private final Jvm jvm;
+    private final Brokers brokers;
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final Refuser refuser;
+
+    Situation(Jvm jvm, Brokers brokers, TrackedLogs logs, Usage usage, Refuser refuser) {
+        this.jvm = jvm;
+        this.brokers = brokers;
+        this.logs = logs;
+        this.usage = usage;
+        this.refuser = refuser;
+    }
+
+    /** @param usedBytes the producer state before the step */
+    String ofProducers(Policy policy, long usedBytes) {
+        long budget = policy.limits().budget();
+        long leastToBlame = Math.max(budget / BLAME_DIVISOR, refuser.recentBytes() / 10);
+        String takeover = usage.forTakeover() > budget / 16
+                ? Words.megabytes(usage.forTakeover())
+                        + " stay free for transactional IDs that this broker may have to take over. "
+                : "";
+        String sensors = refuser.limitsSensors(policy)
+                ? "Active sensors of client quotas take another " + Words.megabytes(usage.sensors()) + ". "
+                : "";
+        String culprits = Words.culprits(refuser.shares(policy, jvm.nowMs()), leastToBlame, brokers::clients);
+        return "producer state has reached " + Words.megabytes(usedBytes) + ", and its budget is "
+                + Words.megabytes(budget) + " of " + Words.megabytes(jvm.heapBytes()) + " of heap. " + takeover
+                + sensors + Words.holders(logs.all(), usage.ofCoordinator()) + " " + culprits;
+    }
+
+    String ofSensors(long usedBytes) {
+        return "they have reached " + Words.megabytes(usedBytes) + " of " + Words.megabytes(jvm.heapBytes())
+                + " of heap, because Kafka keeps them for each client ID for an hour.";
+    }
+}

@@ -1,0 +1,88 @@
+package io.tollgate.kafka.heap;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Producers that number their client IDs, on a broker with a quota by client ID. */
+class SensorsTest extends Simulation {
+    /** So many sensors fill a budget. */
+    private static final int SENSORS = (int) (BUDGET_BYTES / FakeSensors.BYTES);
+
+    private static final String EXPIRES = "Tollgate expires idle sensors of client quotas: ";
+
+    private final List<FakeLog> events = topic("events", 1);
+    private long clients;
+    private long mostSensors;
+
+    /** Its batches reach no log, so that only the sensors grow. */
+    private boolean produceAs(String user, String clientId) {
+        boolean passes = produce(guard.applicant(clientId, user, 1, false), events, (log, id) -> {});
+        if (passes) {
+            machine.sensors.record(clientId, machine.wallMs());
+        }
+        mostSensors = Math.max(mostSensors, machine.sensors.count());
+        return passes;
+    }
+
+    private long flood(int producers) {
+        long refused = 0;
+        for (int i = 0; i < producers; i++) {
+            refused += produceAs("leak", "producer-" + clients++) ? 0 : 1;
+        }
+        // A real sensor wakes the budget's thread.
+        budget.tick();
+        return refused;
+    }
+
+    @Test
+    void below_their_share_all_sensors_stay() {
+        flood(SENSORS / 5);
+        idle(30 * MINUTE);
+        assertEquals(SENSORS / 5, machine.sensors.count());
+        assertEquals(List.of(), lines(""));
+    }
+
+    @Test
+    void a_flood_whose_active_sensors_fit_is_not_refused() {
+        run(10 * MINUTE, second -> assertEquals(0, flood(SENSORS / 40)));
+        assertTrue(mostSensors < SENSORS / 2, mostSensors + " sensors");
+        assertEquals(clients - machine.sensors.count(), budget.sensors().expired());
+        assertEquals(1, lines(EXPIRES).size());
+        assertEquals(0, budget.steps().highest());
+    }
+
+    @Test
+    void a_faster_one_is_refused_and_those_who_add_no_sensor_pass() {
+        long[] refused = {0};
+        run(2 * MINUTE, second -> {
+            refused[0] += flood(SENSORS / 8);
+            assertTrue(produceAs("leak", "one name"));
+            assertTrue(second % 10 > 0 || produceAs("neighbour", "job-" + second));
+        });
+        assertTrue(refused[0] > 0);
+        assertTrue(mostSensors < 0.75 * SENSORS, mostSensors + " sensors");
+        String line = lines("Tollgate refuses new producers").get(0);
+        assertTrue(line.contains("sensors of client quotas") && line.contains("user leak"), line);
+    }
+
+    @Test
+    void sensors_give_way_to_producer_state() {
+        flood(SENSORS / 5);
+        machine.transactionalIds = 2 * BUDGET;
+        idle(MINUTE);
+        assertTrue(machine.sensors.count() <= SENSORS / 16, machine.sensors.count() + " sensors");
+    }
+
+    @Test
+    void mode_observe_removes_none_and_says_so() {
+        guard.change(settings(Map.of("producer.id.quota.mode", "observe")));
+        run(MINUTE, second -> assertEquals(0, flood(SENSORS / 8)));
+        assertEquals(clients, machine.sensors.count());
+        assertEquals(
+                1, lines("Tollgate in mode observe would expire idle sensors").size());
+    }
+}
