@@ -8,11 +8,13 @@ import scala.Option;
 /** What takes heap in a Kafka broker of any supported version, beside the entries of its logs. */
 public final class KafkaHeap implements HeapAdapter {
     private final KafkaApis apis;
+    private final KafkaMetadata metadata;
     private final Coordinator coordinator;
     private final QuotaSensors sensors;
 
     KafkaHeap(KafkaApis apis, QuotaSensors sensors) {
         this.apis = apis;
+        this.metadata = new KafkaMetadata(apis);
         this.coordinator = new KafkaCoordinator(apis);
         this.sensors = sensors;
     }
@@ -24,7 +26,9 @@ public final class KafkaHeap implements HeapAdapter {
             return NO_LEADER;
         }
         Option<Object> leader = partition.leaderReplicaIdOpt();
-        boolean takesWrites = leader.isDefined() && (Integer) leader.get() >= 0 && !partition.isUnderMinIsr();
+        boolean takesWrites = leader.isDefined()
+                && (Integer) leader.get() >= 0
+                && (partition.isLeader() ? !partition.isUnderMinIsr() : metadata.hasEnoughInSync(partition));
         return takesWrites ? partition.getLeaderEpoch() : NO_LEADER;
     }
 

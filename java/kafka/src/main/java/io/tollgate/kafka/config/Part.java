@@ -23,7 +23,8 @@ public enum Part {
     HEAP_BUDGET,
     TRANSACTIONAL_IDS_IN_BUDGET,
     EXPIRED_PRODUCERS,
-    CLIENT_SENSORS;
+    CLIENT_SENSORS,
+    METADATA;
 
     private volatile boolean isOff;
 

@@ -1,0 +1,74 @@
+package io.tollgate.kafka.broker;
+
+import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.log.AgentLog;
+import java.util.Collection;
+import java.util.Optional;
+import kafka.cluster.Partition;
+import kafka.server.KafkaApis;
+import scala.Option;
+
+/**
+ * What a broker has heard of the whole cluster. It works by reflection, because the cache has other
+ * types in nearly each version. If that fails, all partitions exist and take writes.
+ */
+final class KafkaMetadata {
+    private interface Question {
+        boolean ask(Object cache) throws ReflectiveOperationException;
+    }
+
+    private final KafkaApis apis;
+    /** Kafka 4.0 has replaced this method. */
+    private volatile String partitionQuery = "getPartitionInfo";
+
+    KafkaMetadata(KafkaApis apis) {
+        this.apis = apis;
+    }
+
+    /** For a follower, whose own partition knows no replicas in sync. */
+    boolean hasEnoughInSync(Partition partition) {
+        return ask(cache -> {
+            Object state = valueOf(stateOf(cache, partition));
+            Object log = valueOf(Reflection.call(partition, "log"));
+            if (state == null || log == null) {
+                return false;
+            }
+            int wanted = (Integer) Reflection.get(Reflection.call(log, "config"), "minInSyncReplicas");
+            int replicas =
+                    (Integer) Reflection.call(Reflection.call(partition, "assignmentState"), "replicationFactor");
+            return ((Collection<?>) Reflection.call(state, "isr")).size() >= Math.min(wanted, replicas);
+        });
+    }
+
+    private Object stateOf(Object cache, Partition partition) throws ReflectiveOperationException {
+        try {
+            return Reflection.call(cache, partitionQuery, partition.topic(), partition.partitionId());
+        } catch (NoSuchMethodException since40) {
+            partitionQuery = "getLeaderAndIsr";
+            return Reflection.call(cache, partitionQuery, partition.topic(), partition.partitionId());
+        }
+    }
+
+    /** @return null if it is empty */
+    private static Object valueOf(Object optional) {
+        if (optional instanceof Optional<?> java) {
+            return java.orElse(null);
+        }
+        Option<?> scala = (Option<?>) optional;
+        return scala.isEmpty() ? null : scala.get();
+    }
+
+    private boolean ask(Question question) {
+        try {
+            return Part.METADATA.isOff() || question.ask(Reflection.get(apis, "metadataCache"));
+        } catch (ReflectiveOperationException | ClassCastException | LinkageError e) {
+            Part.METADATA.switchOff();
+            AgentLog.error(
+                    "Tollgate cannot read the cluster's metadata: unsupported Kafka version (" + e
+                            + "). A follower may take producers for idle while too few replicas are in sync, and a"
+                            + " transaction may be charged for partitions that do not exist",
+                    null);
+            return true;
+        }
+    }
+}
