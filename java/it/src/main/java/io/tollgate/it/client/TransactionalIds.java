@@ -63,8 +63,12 @@ public final class TransactionalIds {
      * that paused for longer than the window: the coordinator knows them, and the quota does not.
      */
     public static void createUnseen(BrokerProcess broker, String prefix, int count) throws Exception {
+        createUnseen(broker, "", prefix, count);
+    }
+
+    public static void createUnseen(BrokerProcess broker, String user, String prefix, int count) throws Exception {
         Guarded.setMode(broker, "off");
-        try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
+        try (RawProducer raw = new RawProducer(broker, user, 20_000)) {
             for (int i = 0; i < count; i++) {
                 await(raw, prefix + "-" + i);
             }

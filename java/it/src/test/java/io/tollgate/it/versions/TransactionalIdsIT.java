@@ -13,6 +13,7 @@ import io.tollgate.it.client.Producers;
 import io.tollgate.it.client.RawProducer;
 import io.tollgate.it.client.TransactionalIds;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +26,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -52,7 +56,7 @@ class TransactionalIdsIT {
     @BeforeParameterizedClassInvocation
     static void start(KafkaVersion version) throws Exception {
         broker = version.guarded("transactional")
-                .users("flood", "neighbour", "writer", "observed", "brief", "forbidden")
+                .users("flood", "neighbour", "writer", "observed", "brief", "denied", "forbidden")
                 .property(
                         "authorizer.class.name",
                         version.zooKeeper()
@@ -60,7 +64,9 @@ class TransactionalIdsIT {
                                 : "org.apache.kafka.metadata.authorizer.StandardAuthorizer")
                 .property(
                         "super.users",
-                        "User:ANONYMOUS;User:admin;User:flood;User:neighbour;User:writer;User:observed;User:brief")
+                        "User:ANONYMOUS;User:admin;User:flood;User:neighbour;User:writer;User:observed;User:brief;"
+                                + "User:denied")
+                .property("unstable.api.versions.enable", "true")
                 .property(Guarded.RATE, Integer.toString(QUOTA))
                 .property(Guarded.MAX_THROTTLE, "50")
                 .start();
@@ -90,6 +96,51 @@ class TransactionalIdsIT {
 
     private static Errors ask(RawProducer raw, String id) throws IOException {
         return Errors.forCode(TransactionalIds.ask(raw, id).errorCode());
+    }
+
+    @Test
+    void what_kafka_denies_costs_no_quota() throws Exception {
+        TransactionalIds.createUnseen(broker, SaslUsers.ADMIN, "unseen", 1);
+        try (RawProducer raw = connect("denied")) {
+            OldTransaction transaction = OldTransaction.of(raw, "unseen-0");
+            for (int i = 0; i < 2 * QUOTA; i++) {
+                assertEquals(
+                        Errors.INVALID_TRANSACTION_TIMEOUT.code(),
+                        TransactionalIds.ask(raw, "endless-" + i, (short) 4, Integer.MAX_VALUE)
+                                .errorCode());
+                if (hasTwoPhaseCommit()) {
+                    assertEquals(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, askForTwoPhases(raw, "prepared-" + i));
+                }
+            }
+            assertEquals(
+                    Errors.UNKNOWN_TOPIC_OR_PARTITION,
+                    transaction.add("nowhere", 0).error());
+            assertEquals(0, Guarded.of(broker, "denied", "Admitted"));
+
+            broker.createTopic("somewhere", 1);
+            assertEquals(
+                    Errors.UNKNOWN_TOPIC_OR_PARTITION,
+                    transaction.add("somewhere", 1).error());
+            assertEquals(0, Guarded.of(broker, "denied", "Admitted"));
+            assertEquals(Errors.NONE, transaction.add("somewhere", 0).error());
+            assertEquals(1, Guarded.of(broker, "denied", "Admitted"));
+        }
+        assertEquals("none", broker.attribute(Guarded.TOTALS, "PartsOffNames"));
+    }
+
+    private static boolean hasTwoPhaseCommit() {
+        return broker.kafkaVersion().compareTo("4.1") > 0;
+    }
+
+    /** This broker has not switched that on. */
+    private static Errors askForTwoPhases(RawProducer raw, String id) throws IOException {
+        short version = 6;
+        InitProducerIdRequestData request = new InitProducerIdRequestData()
+                .setTransactionalId(id)
+                .setTransactionTimeoutMs(60_000)
+                .setEnable2Pc(true);
+        ByteBuffer answer = raw.call(ApiKeys.INIT_PRODUCER_ID, version, request);
+        return Errors.forCode(new InitProducerIdResponseData(new ByteBufferAccessor(answer), version).errorCode());
     }
 
     @Test

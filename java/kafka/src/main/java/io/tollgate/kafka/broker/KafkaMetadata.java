@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.Optional;
 import kafka.cluster.Partition;
 import kafka.server.KafkaApis;
+import org.apache.kafka.common.TopicPartition;
 import scala.Option;
 
 /**
@@ -23,6 +24,10 @@ final class KafkaMetadata {
 
     KafkaMetadata(KafkaApis apis) {
         this.apis = apis;
+    }
+
+    boolean exists(String topic, int partition) {
+        return ask(cache -> (Boolean) Reflection.call(cache, "contains", new TopicPartition(topic, partition)));
     }
 
     /** For a follower, whose own partition knows no replicas in sync. */

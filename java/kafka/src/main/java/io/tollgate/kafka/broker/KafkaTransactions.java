@@ -47,7 +47,11 @@ final class KafkaTransactions implements TransactionAdapter {
      */
     private static final String EMPTY = "Empty";
 
+    /** From this version on a request for a producer ID may ask for two-phase commit. */
+    private static final short INIT_HAS_TWO_PHASES = 6;
+
     private final KafkaApis apis;
+    private final KafkaMetadata metadata;
     private final Requests requests;
     private final Quotas quotas;
     private final Acls acls;
@@ -55,6 +59,7 @@ final class KafkaTransactions implements TransactionAdapter {
 
     KafkaTransactions(KafkaApis apis, Requests requests, Quotas quotas, Acls acls, BrokerAdapter broker) {
         this.apis = apis;
+        this.metadata = new KafkaMetadata(apis);
         this.requests = requests;
         this.quotas = quotas;
         this.acls = acls;
@@ -69,7 +74,28 @@ final class KafkaTransactions implements TransactionAdapter {
         }
         short error = apis.txnCoordinator().handleDescribeTransactions(id).errorCode();
         boolean isNew = error == Errors.TRANSACTIONAL_ID_NOT_FOUND.code();
-        return isNew && acls.mayWrite(apis, requests.context(request), id) ? id : null;
+        return isNew && acls.mayWrite(apis, requests.context(request), id) && acceptsTerms(request, id) ? id : null;
+    }
+
+    /** Whether Kafka accepts the timeout, or the wish for two-phase commit. */
+    private boolean acceptsTerms(Object request, String id) {
+        InitProducerIdRequest init = (InitProducerIdRequest) requests.body(request);
+        if (!hasTwoPhases(init)) {
+            int timeoutMs = init.data().transactionTimeoutMs();
+            return timeoutMs > 0 && timeoutMs <= apis.config().getInt("transaction.max.timeout.ms");
+        }
+        AclOperation operation = AclOperation.valueOf("TWO_PHASE_COMMIT");
+        return apis.config().getBoolean("transaction.two.phase.commit.enable")
+                && acls.allows(apis, requests.context(request), operation, ResourceType.TRANSACTIONAL_ID, id, false);
+    }
+
+    /** By reflection, because Kafka has it only since 4.1. */
+    private static boolean hasTwoPhases(InitProducerIdRequest init) {
+        try {
+            return init.version() >= INIT_HAS_TWO_PHASES && (Boolean) Reflection.call(init.data(), "enable2Pc");
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     @Override
@@ -171,7 +197,7 @@ final class KafkaTransactions implements TransactionAdapter {
                 .toList();
     }
 
-    /** Kafka adds nothing of a request if it denies a part of it. */
+    /** Kafka adds nothing of a request if it denies a part of it, or does not know a partition. */
     private boolean mayAdd(Object request) {
         RequestContext client = requests.context(request);
         AbstractRequest body = requests.body(request);
@@ -187,6 +213,9 @@ final class KafkaTransactions implements TransactionAdapter {
         for (AddPartitionsToTxnTopic topic : data.v3AndBelowTopics()) {
             boolean isDenied = Topic.isInternal(topic.name()) || !broker.mayWrite(request, topic.name());
             if (isDenied && !topic.partitions().isEmpty()) {
+                return false;
+            }
+            if (!topic.partitions().stream().allMatch(partition -> metadata.exists(topic.name(), partition))) {
                 return false;
             }
         }
