@@ -55,6 +55,21 @@ public final class BrokerBuilder {
         return this;
     }
 
+    /**
+     * Kafka's own values for what the harness makes smaller, and the JVM options of Kafka's start
+     * script. The log cleaner then takes 128 MiB of the heap.
+     */
+    public BrokerBuilder kafkaDefaults() {
+        jvmArgument("-XX:MaxGCPauseMillis=20")
+                .jvmArgument("-XX:InitiatingHeapOccupancyPercent=35")
+                .jvmArgument("-XX:+ExplicitGCInvokesConcurrent");
+        return property("log.cleaner.dedupe.buffer.size", "134217728")
+                .property("offsets.topic.num.partitions", "50")
+                .property("transaction.state.log.num.partitions", "50")
+                .property("num.network.threads", "3")
+                .property("num.io.threads", "8");
+    }
+
     public BrokerBuilder heapMb(int heapMb) {
         this.heapMb = heapMb;
         return this;

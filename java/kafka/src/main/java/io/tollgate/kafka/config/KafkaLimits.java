@@ -7,6 +7,7 @@ import java.util.Objects;
  * Kafka's own settings on which the heap's budget depends.
  *
  * @param cleanerBytes the heap that the log cleaner takes at the start, whether it works or not
+ * @param cleanerThreads each has an equal part of those bytes
  * @param transactionalIdMs for how long a coordinator keeps an idle transactional ID
  * @param transactionMs for how long a transaction can stay open
  * @param requestMs for how long a broker waits for another one's answer
@@ -14,6 +15,7 @@ import java.util.Objects;
  */
 public record KafkaLimits(
         long cleanerBytes,
+        long cleanerThreads,
         long transactionalIdMs,
         long transactionMs,
         long requestMs,
@@ -24,6 +26,7 @@ public record KafkaLimits(
         boolean hasCleaner = !text(properties, "log.cleaner.enable").equalsIgnoreCase("false");
         return new KafkaLimits(
                 hasCleaner ? whole(properties, "log.cleaner.dedupe.buffer.size", 128L << 20) : 0,
+                whole(properties, "log.cleaner.threads", 1),
                 whole(properties, "transactional.id.expiration.ms", 7 * 86_400_000L),
                 whole(properties, "transaction.max.timeout.ms", 900_000),
                 whole(properties, "request.timeout.ms", 30_000),

@@ -24,6 +24,7 @@ public enum Part {
     TRANSACTIONAL_IDS_IN_BUDGET,
     EXPIRED_PRODUCERS,
     CLIENT_SENSORS,
+    CLEANER_BUFFER,
     METADATA;
 
     private volatile boolean isOff;

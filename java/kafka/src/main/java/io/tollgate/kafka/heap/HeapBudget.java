@@ -40,6 +40,7 @@ public final class HeapBudget {
     private final Coordinators coordinators;
     private final LogTransactions transactions;
     private final Sensors sensors;
+    private final CleanerBuffer cleanerBuffer;
     private final Situation situation;
     private final StepLog steps;
 
@@ -61,6 +62,7 @@ public final class HeapBudget {
         this.snapshots = new Snapshots(this, logs);
         this.coordinators = new Coordinators(brokers, logs, usage, this::wake);
         this.transactions = new LogTransactions(this::policy, jvm, logs, packer, refuser, this::wake);
+        this.cleanerBuffer = new CleanerBuffer(jvm);
         this.situation = new Situation(jvm, brokers, logs, usage, refuser);
         this.steps = new StepLog(situation);
         this.sensors = new Sensors(usage, jvm, steps, this::wake);
@@ -111,6 +113,11 @@ public final class HeapBudget {
         brokers.remove(broker);
         sensors.unwatch(broker.adapter().sensors());
         stopIfUnused();
+    }
+
+    /** Kafka begins to load a log, or a segment of it. */
+    public void willLoad() {
+        cleanerBuffer.hold(policy);
     }
 
     /** Kafka has loaded a log's state, and guards it with this lock from now on. */
@@ -401,6 +408,10 @@ public final class HeapBudget {
 
     public LogTransactions transactions() {
         return transactions;
+    }
+
+    public CleanerBuffer cleanerBuffer() {
+        return cleanerBuffer;
     }
 
     Coordinators coordinators() {

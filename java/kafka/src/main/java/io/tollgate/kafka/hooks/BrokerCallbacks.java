@@ -138,6 +138,7 @@ public final class BrokerCallbacks {
         String lack = HeapHook.lack(kafka, broker.properties());
         if (lack == null) {
             checkExpiry(kafka);
+            checkCleaner(kafka);
             return broker.heap();
         }
         Part.HEAP_BUDGET.switchOff();
@@ -155,6 +156,19 @@ public final class BrokerCallbacks {
             AgentLog.error(
                     "Tollgate does not recognise producers that Kafka drops at a start: unsupported Kafka version ("
                             + lack + "). Producers whose records have old times are charged again",
+                    null);
+        }
+    }
+
+    private static void checkCleaner(ClassLoader kafka) {
+        String lack = new CleanerHook().lack(kafka);
+        if (lack == null) {
+            HeapCallbacks.BUDGET.cleanerBuffer().expectCleaner();
+        } else {
+            Part.CLEANER_BUFFER.switchOff();
+            AgentLog.error(
+                    "Tollgate does not keep room for the log cleaner's buffer: unsupported Kafka version (" + lack
+                            + "). With less than 512 MB of heap, a start after a flood can run out of memory",
                     null);
         }
     }

@@ -12,6 +12,7 @@ import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.Jvm;
 import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.ProducerMap;
+import java.nio.ByteBuffer;
 import java.util.Map;
 
 /**
@@ -58,7 +59,11 @@ public final class HeapCallbacks {
             Map<String, ?> properties = KafkaSettings.properties(config);
             ClassLoader kafka = config.getClass().getClassLoader();
             if (HookTransformer.hasZooKeeper(properties) && HeapHook.willGuard(kafka, properties)) {
-                BUDGET.configure(Settings.read(properties));
+                Settings settings = Settings.read(properties);
+                if (new CleanerHook().lack(kafka) == null) {
+                    BUDGET.cleanerBuffer().expectCleaner();
+                }
+                BUDGET.configure(settings);
                 BUDGET.startThread();
             }
         } catch (Settings.Refused | TollgateNativeException e) {
@@ -70,7 +75,17 @@ public final class HeapCallbacks {
 
     /** @return the map in which a new manager is to keep its entries */
     public static Map<?, ?> created(Object manager) {
+        try {
+            BUDGET.willLoad();
+        } catch (Throwable e) {
+            BUDGET.addFault(e);
+        }
         return KafkaEntries.newMap(new MapOwner(manager));
+    }
+
+    /** @return null if the log cleaner is to allocate its buffer */
+    public static ByteBuffer cleanerBuffer(int bytes) {
+        return BUDGET.cleanerBuffer().take(bytes);
     }
 
     public static void opened(Object log, Object manager, Object lock) {

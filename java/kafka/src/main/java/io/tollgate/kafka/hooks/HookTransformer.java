@@ -35,7 +35,8 @@ public final class HookTransformer implements ClassFileTransformer {
             new ExpiryHook(),
             new LogHook(),
             new ReplayHook(),
-            new LogManagerHook());
+            new LogManagerHook(),
+            new CleanerHook());
 
     /** With slashes, as the JVM names a class. */
     private static final Set<String> OWNERS = HOOKS.stream()

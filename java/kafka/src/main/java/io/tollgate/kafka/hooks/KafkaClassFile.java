@@ -2,6 +2,7 @@ package io.tollgate.kafka.hooks;
 
 import static net.bytebuddy.matcher.ElementMatchers.fieldType;
 import static net.bytebuddy.matcher.ElementMatchers.hasDescriptor;
+import static net.bytebuddy.matcher.ElementMatchers.isConstructor;
 import static net.bytebuddy.matcher.ElementMatchers.named;
 import static net.bytebuddy.matcher.ElementMatchers.takesArgument;
 
@@ -81,6 +82,12 @@ final class KafkaClassFile {
         return declared(name, descriptor, true);
     }
 
+    ElementMatcher<MethodDescription> constructor(String descriptor) throws Hook.Unsupported {
+        ElementMatcher<MethodDescription> matcher = isConstructor().and(hasDescriptor(descriptor));
+        require(methods(matcher).isEmpty() ? List.of(name() + descriptor) : List.of());
+        return matcher;
+    }
+
     private ElementMatcher.Junction<MethodDescription> declared(String name, String descriptor, boolean isStatic)
             throws Hook.Unsupported {
         require(CompatibilityCheck.notDeclared(type, name, descriptor, isStatic));
@@ -106,12 +113,24 @@ final class KafkaClassFile {
 
     /** Requires that an object of the class has these fields, and no others. */
     void onlyFields(String... names) throws Hook.Unsupported {
-        List<String> declared = type.getDeclaredFields().stream()
+        requireFields(Set.copyOf(fields()).equals(Set.of(names)));
+    }
+
+    /** The same, but some of them may be missing. */
+    void noFieldsBut(String... names) throws Hook.Unsupported {
+        requireFields(Set.of(names).containsAll(fields()));
+    }
+
+    private List<String> fields() {
+        return type.getDeclaredFields().stream()
                 .filter(field -> !field.isStatic())
                 .map(field -> field.getName())
                 .toList();
-        if (!Set.copyOf(declared).equals(Set.of(names))) {
-            throw new Hook.Unsupported(name() + " has the fields " + declared);
+    }
+
+    private void requireFields(boolean areKnown) throws Hook.Unsupported {
+        if (!areKnown) {
+            throw new Hook.Unsupported(name() + " has the fields " + fields());
         }
     }
 

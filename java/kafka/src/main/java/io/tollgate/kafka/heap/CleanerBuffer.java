@@ -1,0 +1,59 @@
+package io.tollgate.kafka.heap;
+
+import io.tollgate.kafka.config.KafkaLimits;
+import java.lang.ref.SoftReference;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Takes the log cleaner's buffers before the logs load, and hands them to the cleaner. Kafka would
+ * ask for them afterwards, each in one piece. By then a small heap may have no such piece left,
+ * although most of it is free, because G1 does not move large objects.
+ *
+ * <p>The references are soft. So a load that needs the room gets it, and a buffer that no cleaner
+ * takes does not stay.
+ */
+public final class CleanerBuffer {
+    private final Jvm jvm;
+
+    // Guarded by this:
+    private final Deque<SoftReference<ByteBuffer>> held = new ArrayDeque<>();
+    private boolean isExpected;
+    private boolean isSettled;
+
+    CleanerBuffer(Jvm jvm) {
+        this.jvm = jvm;
+    }
+
+    /** The cleaner of this Kafka will call {@link #take}. */
+    public synchronized void expectCleaner() {
+        isExpected = true;
+    }
+
+    /** Kafka begins to load a log, or a segment of it. */
+    synchronized void hold(Policy policy) {
+        if (isExpected && !isSettled && policy.enforces()) {
+            isSettled = true;
+            KafkaLimits kafka = policy.kafka();
+            boolean fits = kafka.cleanerBytes() > 0 && kafka.cleanerBytes() + jvm.workingBytes() <= jvm.heapBytes();
+            for (int thread = 0; fits && thread < kafka.cleanerThreads(); thread++) {
+                int bytes = (int) Math.min(kafka.cleanerBytes() / kafka.cleanerThreads(), Integer.MAX_VALUE);
+                held.add(new SoftReference<>(ByteBuffer.allocate(bytes)));
+            }
+        }
+        // The collector drops a soft reference that nobody has used for a while.
+        held.forEach(SoftReference::get);
+    }
+
+    /** @return null if the cleaner has to allocate its buffer itself */
+    public synchronized ByteBuffer take(int bytes) {
+        isSettled = true;
+        ByteBuffer buffer = held.isEmpty() ? null : held.remove().get();
+        if (buffer != null && buffer.capacity() != bytes) {
+            held.clear();
+            return null;
+        }
+        return buffer;
+    }
+}

@@ -1,0 +1,58 @@
+package io.tollgate.kafka.hooks;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import net.bytebuddy.asm.Advice;
+import net.bytebuddy.asm.AsmVisitorWrapper;
+
+/** Gives the log cleaner the buffer that the budget has held for it. The budget works without. */
+final class CleanerHook extends HeapHook {
+    @Override
+    public List<String> owners() {
+        return List.of("org.apache.kafka.storage.internals.log.SkimpyOffsetMap");
+    }
+
+    @Override
+    public List<AsmVisitorWrapper> advice(KafkaClassFile map) throws Unsupported {
+        map.field("bytes", "java.nio.ByteBuffer");
+        map.field("slots", "int");
+        map.field("bytesPerEntry", "int");
+        // A further field might depend on the size, too.
+        map.noFieldsBut(
+                "bytesPerEntry",
+                "bytes",
+                "digest",
+                "hashSize",
+                "slots",
+                "hash1",
+                "hash2",
+                "entries",
+                "lookups",
+                "probes",
+                "lastOffset");
+        return List.of(Advice.to(BufferAdvice.class).on(map.constructor("(ILjava/lang/String;)V")));
+    }
+
+    private static final class BufferAdvice {
+        @Advice.OnMethodEnter(suppress = Throwable.class)
+        static ByteBuffer enter(@Advice.Argument(value = 0, readOnly = false) int size) {
+            ByteBuffer held = HeapCallbacks.cleanerBuffer(size);
+            if (held != null) {
+                size = 0;
+            }
+            return held;
+        }
+
+        @Advice.OnMethodExit
+        static void exit(
+                @Advice.Enter ByteBuffer held,
+                @Advice.FieldValue(value = "bytes", readOnly = false) ByteBuffer bytes,
+                @Advice.FieldValue(value = "slots", readOnly = false) int slots,
+                @Advice.FieldValue("bytesPerEntry") int bytesPerEntry) {
+            if (held != null) {
+                bytes = held;
+                slots = held.capacity() / bytesPerEntry;
+            }
+        }
+    }
+}
