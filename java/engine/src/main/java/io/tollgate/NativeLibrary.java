@@ -2,6 +2,7 @@ package io.tollgate;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.util.List;
 import java.util.Properties;
 
 /**
@@ -16,7 +18,8 @@ import java.util.Properties;
  *
  * <p>If a file is named (by the argument, or else by {@code -Dtollgate.native.path}), only that
  * file is tried. Otherwise the library is unpacked from the jar into a new private directory below
- * {@code -Dtollgate.native.tmpdir} (default: {@code java.io.tmpdir}).
+ * {@code -Dtollgate.native.tmpdir} (default: {@code java.io.tmpdir}). If it does not load from
+ * there, it is unpacked as a plain file into each of the spare directories in turn.
  *
  * <p>The unpacked file is deleted as soon as it is loaded, because a killed broker runs no exit
  * hook. Windows does not allow that, so there it is deleted at exit. A process that is killed in
@@ -34,7 +37,8 @@ final class NativeLibrary {
     // Unpacking and loading take much less, so an older directory is no longer in use.
     private static final long ABANDONED_MS = 60_000;
     private static final String ADVICE = "remove this setting to use the library inside the jar";
-    static final String RELEASE = "use the released jar, which supports Linux on x86-64 and ARM64, with glibc 2.17 or later or with musl";
+    static final String RELEASE =
+            "use the released jar, which supports Linux on x86-64 and ARM64, with glibc 2.17 or later or with musl";
 
     // For messages; null if nothing is loaded.
     private static String loadedFrom;
@@ -42,8 +46,7 @@ final class NativeLibrary {
     // other one can be used.
     private static String wrongVersion;
 
-    private NativeLibrary() {
-    }
+    private NativeLibrary() {}
 
     /**
      * Loads the library, unless it is loaded already.
@@ -51,7 +54,12 @@ final class NativeLibrary {
      * @param explicit the file to load, or null
      * @throws TollgateNativeException names the file and says what to do
      */
-    static synchronized void load(Path explicit) {
+    static void load(Path explicit) {
+        load(explicit, List.of());
+    }
+
+    /** @param spare see {@link NativeLoader#load} */
+    static synchronized void load(Path explicit, List<Path> spare) {
         Path file = explicit != null ? explicit : fromProperty();
         if (wrongVersion != null) {
             throw new TollgateNativeException(wrongVersion);
@@ -65,8 +73,14 @@ final class NativeLibrary {
         }
         if (file != null) {
             loadFile(file);
-        } else {
+            return;
+        }
+        try {
             loadFromJar();
+        } catch (TollgateNativeException failure) {
+            if (spare.stream().noneMatch(NativeLibrary::loadsIn)) {
+                throw failure;
+            }
         }
     }
 
@@ -81,18 +95,22 @@ final class NativeLibrary {
                 throw new TollgateNativeException("the native library " + name(file) + " is not a file: " + ADVICE);
             }
             String problem = System.getProperty("os.name").equals("Linux")
-                    ? ElfFile.problem(file, System.getProperty("os.arch")) : null;
+                    ? ElfFile.problem(file, System.getProperty("os.arch"))
+                    : null;
             if (problem != null) {
                 throw new TollgateNativeException("the native library " + name(file) + " " + problem + ": " + ADVICE);
             }
         } catch (NoSuchFileException missing) {
-            throw new TollgateNativeException("the native library " + name(file) + " does not exist: correct the path, or "
-                    + ADVICE, missing);
+            throw new TollgateNativeException(
+                    "the native library " + name(file) + " does not exist: correct the path, or " + ADVICE, missing);
         } catch (AccessDeniedException denied) {
-            throw new TollgateNativeException("user " + System.getProperty("user.name") + " cannot read the native library "
-                    + name(file) + ": give this user read access to the file and its directories", denied);
+            throw new TollgateNativeException(
+                    "user " + System.getProperty("user.name") + " cannot read the native library " + name(file)
+                            + ": give this user read access to the file and its directories",
+                    denied);
         } catch (IOException failure) {
-            throw new TollgateNativeException("can't read the native library " + name(file) + " (" + failure + "): " + ADVICE, failure);
+            throw new TollgateNativeException(
+                    "can't read the native library " + name(file) + " (" + failure + "): " + ADVICE, failure);
         }
         link(file, name(file), ADVICE);
     }
@@ -101,22 +119,57 @@ final class NativeLibrary {
         String resource = NativePlatform.currentResource();
         try (InputStream library = NativeLibrary.class.getResourceAsStream("/" + resource)) {
             if (library == null) {
-                throw new TollgateNativeException("this jar does not support this platform (it has no " + resource + "): " + RELEASE);
+                throw new TollgateNativeException(
+                        "this jar does not support this platform (it has no " + resource + "): " + RELEASE);
             }
             Path directory = Files.createTempDirectory(temporary(), PREFIX);
             deleteAbandoned(directory);
-            Path file = directory.resolve(versioned(Path.of(resource).getFileName().toString()));
+            Path file =
+                    directory.resolve(versioned(Path.of(resource).getFileName().toString()));
             try {
                 Files.copy(library, file);
-                link(file, "jar:" + resource, "if " + temporary() + " is mounted noexec, set another directory with -D"
-                        + TMPDIR_PROPERTY + ". Otherwise " + RELEASE);
+                link(
+                        file,
+                        "jar:" + resource,
+                        "if " + temporary() + " is mounted noexec, set another directory with -D" + TMPDIR_PROPERTY
+                                + ". Otherwise " + RELEASE);
             } finally {
                 delete(file);
                 delete(directory);
             }
         } catch (IOException failure) {
-            throw new TollgateNativeException("can't unpack the native library into " + temporary() + " (" + failure
-                    + "): make room there, or set another directory with -D" + TMPDIR_PROPERTY, failure);
+            throw new TollgateNativeException(
+                    "can't unpack the native library into " + temporary() + " (" + failure
+                            + "): make room there, or set another directory with -D" + TMPDIR_PROPERTY,
+                    failure);
+        }
+    }
+
+    /** Makes no folder, because Kafka does not start with a foreign one in its log directory. */
+    private static boolean loadsIn(Path directory) {
+        String resource = NativePlatform.currentResource();
+        try (InputStream library = NativeLibrary.class.getResourceAsStream("/" + resource)) {
+            if (library == null || wrongVersion != null) {
+                return false;
+            }
+            String name = versioned(Path.of(resource).getFileName().toString());
+            Path file = Files.createTempFile(directory.toRealPath(), PREFIX, "-" + name);
+            try {
+                if (!PrivateFile.isPrivate(file)) {
+                    return false;
+                }
+                deleteAbandoned(file);
+                try (OutputStream copy = Files.newOutputStream(file)) {
+                    library.transferTo(copy);
+                }
+                link(file, "jar:" + resource, RELEASE);
+                return true;
+            } finally {
+                delete(file);
+            }
+        } catch (IOException | RuntimeException failure) {
+            // The caller reports the failure in the temporary directory, which says what to do.
+            return false;
         }
     }
 
@@ -143,17 +196,21 @@ final class NativeLibrary {
             System.load(file.toAbsolutePath().toString());
         } catch (IllegalCallerException forbidden) {
             Module module = NativeLibrary.class.getModule();
-            throw new TollgateNativeException("this JVM forbids native libraries: add --enable-native-access="
-                    + (module.isNamed() ? module.getName() : "ALL-UNNAMED") + " to its options", forbidden);
+            throw new TollgateNativeException(
+                    "this JVM forbids native libraries: add --enable-native-access="
+                            + (module.isNamed() ? module.getName() : "ALL-UNNAMED") + " to its options",
+                    forbidden);
         } catch (UnsatisfiedLinkError failure) {
             // Without the file's name, which both the JVM and the system's loader put first.
             String reason = String.valueOf(failure.getMessage()).replace(file.toAbsolutePath() + ": ", "");
-            throw new TollgateNativeException("can't load the native library " + name(file) + " (" + reason + "): " + advice, failure);
+            throw new TollgateNativeException(
+                    "can't load the native library " + name(file) + " (" + reason + "): " + advice, failure);
         }
         try {
             version = NativeEngine.abiVersion();
         } catch (UnsatisfiedLinkError failure) {
-            throw new TollgateNativeException("the native library " + name(file) + " is not Tollgate's library for Java: " + ADVICE, failure);
+            throw new TollgateNativeException(
+                    "the native library " + name(file) + " is not Tollgate's library for Java: " + ADVICE, failure);
         }
         if (version != NativeEngine.ABI_VERSION) {
             wrongVersion = "the native library " + from + " has ABI version " + version + ", but this jar needs "
@@ -167,27 +224,33 @@ final class NativeLibrary {
         return file.toAbsolutePath().normalize().toString();
     }
 
-    /** Deletes the directories that killed processes of this user left beside {@code mine}. */
+    /** Deletes what killed processes of this user left beside {@code mine}. */
     private static void deleteAbandoned(Path mine) {
         try (DirectoryStream<Path> all = Files.newDirectoryStream(mine.getParent(), PREFIX + "*")) {
             long now = Files.getLastModifiedTime(mine).toMillis();
             for (Path one : all) {
                 // Only this user can write into the directory, so these files are the ones that
                 // were unpacked.
-                if (Files.isDirectory(one, LinkOption.NOFOLLOW_LINKS)
+                if (!Files.isSymbolicLink(one)
                         && Files.getOwner(one, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(mine))
                         && now - Files.getLastModifiedTime(one).toMillis() > ABANDONED_MS) {
-                    try (DirectoryStream<Path> files = Files.newDirectoryStream(one)) {
-                        for (Path file : files) {
-                            Files.deleteIfExists(file);
-                        }
-                    }
-                    Files.deleteIfExists(one);
+                    deleteWithFiles(one);
                 }
             }
         } catch (IOException | RuntimeException ignored) {
             // Loading does not depend on it, and the next process tries again.
         }
+    }
+
+    private static void deleteWithFiles(Path path) throws IOException {
+        if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(path)) {
+                for (Path file : files) {
+                    Files.deleteIfExists(file);
+                }
+            }
+        }
+        Files.deleteIfExists(path);
     }
 
     private static void delete(Path path) {

@@ -1,6 +1,7 @@
 package io.tollgate;
 
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /**
  * {@link NativeLibraryTest} starts this program in new JVMs, because a JVM loads a library only
@@ -9,8 +10,10 @@ import java.nio.file.Path;
  * message.
  */
 final class LoadProbe {
-    private LoadProbe() {
-    }
+    /** Begins an argument that lists spare directories. */
+    static final String SPARE = "spare:";
+
+    private LoadProbe() {}
 
     public static void main(String[] args) {
         for (String file : args) {
@@ -23,6 +26,12 @@ final class LoadProbe {
     }
 
     private static boolean works(String file) {
+        if (file.startsWith(SPARE)) {
+            NativeLoader.load(Stream.of(file.substring(SPARE.length()).split(","))
+                    .map(Path::of)
+                    .toList());
+            return works("-");
+        }
         switch (file) {
             case "WindowedRate":
                 try (WindowedRate rate = WindowedRate.create(WindowedRate.Policy.GRID, 1, 1_000)) {

@@ -9,13 +9,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,7 +38,40 @@ class NativeLibraryTest {
     @ValueSource(strings = {"WindowedRate", "TokenBucket", "Gcra", "DispatchEstimator"})
     void each_class_loads_it_alone_and_an_engine_after_it(String first) throws Exception {
         Path library = copyOfLibrary("mine.so");
-        assertEquals(List.of("ok", "ok"), probe(List.of("-Dtollgate.native.path=" + library), first, library.toString()));
+        assertEquals(
+                List.of("ok", "ok"), probe(List.of("-Dtollgate.native.path=" + library), first, library.toString()));
+    }
+
+    @Test
+    void without_a_temporary_directory_a_private_spare_one_serves() throws Exception {
+        List<String> noTemp = List.of("-Dtollgate.native.tmpdir=" + directory.resolve("missing"));
+        Path mine = spare("mine", "rwxr-xr-x");
+        Path abandoned = Files.createFile(mine.resolve("tollgate-native-1-libtollgate.so"));
+        Files.setLastModifiedTime(abandoned, FileTime.fromMillis(0));
+        Path other = Files.createFile(mine.resolve("meta.properties"));
+        Files.setLastModifiedTime(other, FileTime.fromMillis(0));
+
+        assertEquals(List.of("ok"), probe(noTemp, LoadProbe.SPARE + directory.resolve("gone") + "," + mine));
+        assertEquals(List.of(other.toString()), entries(mine));
+    }
+
+    @Test
+    void a_spare_directory_that_others_can_change_is_not_used() throws Exception {
+        Path missing = directory.resolve("missing");
+        Path shared = spare("shared", "rwxrwxr-x");
+        Path below = spare("shared/below", "rwx------");
+        Path link = Files.createSymbolicLink(directory.resolve("link"), shared);
+
+        List<String> lines = probe(
+                List.of("-Dtollgate.native.tmpdir=" + missing), LoadProbe.SPARE + shared + "," + below + "," + link);
+        assertTrue(lines.get(0).startsWith("can't unpack the native library into " + missing), lines::toString);
+        assertEquals(List.of(below.toString()), entries(shared));
+        assertEquals(List.of(), entries(below));
+    }
+
+    private Path spare(String name, String permissions) throws Exception {
+        Path spare = Files.createDirectory(directory.resolve(name));
+        return Files.setPosixFilePermissions(spare, PosixFilePermissions.fromString(permissions));
     }
 
     @Test
@@ -59,8 +92,11 @@ class NativeLibraryTest {
     @Test
     void explicit_file_that_is_no_library_never_falls_back() throws Exception {
         Path broken = Files.writeString(directory.resolve("broken.so"), "not a library, ".repeat(10));
-        assertEquals(List.of("the native library " + broken + " is not a shared library: " + ADVICE), probe(List.of(), broken.toString()));
-        assertEquals(List.of("the native library " + directory + " is not a file: " + ADVICE),
+        assertEquals(
+                List.of("the native library " + broken + " is not a shared library: " + ADVICE),
+                probe(List.of(), broken.toString()));
+        assertEquals(
+                List.of("the native library " + directory + " is not a file: " + ADVICE),
                 probe(List.of(), directory.toString()));
     }
 
@@ -84,22 +120,27 @@ class NativeLibraryTest {
         String name = here.equals("aarch64") ? "amd64" : "aarch64";
         library[18] = other; // e_machine, little-endian
         Path foreign = Files.write(directory.resolve("foreign.so"), library);
-        assertEquals(List.of("the native library " + foreign + " is for " + name + ", but this JVM runs on " + here + ": "
-                + ADVICE), probe(List.of(), foreign.toString()));
+        assertEquals(
+                List.of("the native library " + foreign + " is for " + name + ", but this JVM runs on " + here + ": "
+                        + ADVICE),
+                probe(List.of(), foreign.toString()));
     }
 
     @Test
     void explicit_file_that_is_another_library_never_falls_back() throws Exception {
         Path other = compile("other", "int other(void) { return 1; }");
-        assertEquals(List.of("the native library " + other + " is not Tollgate's library for Java: " + ADVICE),
+        assertEquals(
+                List.of("the native library " + other + " is not Tollgate's library for Java: " + ADVICE),
                 probe(List.of(), other.toString()));
     }
 
     @Test
     void library_of_another_version_is_refused_for_good() throws Exception {
-        Path other = compile("version", "int Java_io_tollgate_NativeEngine_abiVersion(void *e, void *c) { return e == c ? 98 : 99; }");
-        String expected = "the native library " + other + " has ABI version 99, but this jar needs " + NativeEngine.ABI_VERSION
-                + ": use both from the same release, and restart the process";
+        Path other = compile(
+                "version",
+                "int Java_io_tollgate_NativeEngine_abiVersion(void *e, void *c) { return e == c ? 98 : 99; }");
+        String expected = "the native library " + other + " has ABI version 99, but this jar needs "
+                + NativeEngine.ABI_VERSION + ": use both from the same release, and restart the process";
         assertEquals(List.of(expected, expected), probe(List.of(), other.toString(), "-"));
     }
 
@@ -115,8 +156,13 @@ class NativeLibraryTest {
     void a_second_explicit_file_is_refused_while_the_first_is_loaded() throws Exception {
         Path first = copyOfLibrary("first.so");
         Path second = copyOfLibrary("second.so");
-        assertEquals(List.of("ok", "can't load " + second + ": " + first + " is loaded already. Use one file for the whole process",
-                "ok"), probe(List.of(), first.toString(), second.toString(), first.toString()));
+        assertEquals(
+                List.of(
+                        "ok",
+                        "can't load " + second + ": " + first
+                                + " is loaded already. Use one file for the whole process",
+                        "ok"),
+                probe(List.of(), first.toString(), second.toString(), first.toString()));
     }
 
     @Test
@@ -124,7 +170,9 @@ class NativeLibraryTest {
         Path nowhere = directory.resolve("nowhere");
         List<String> lines = probe(List.of("-Dtollgate.native.tmpdir=" + nowhere), "-");
         assertEquals(1, lines.size(), lines::toString);
-        assertTrue(lines.get(0).contains(" into " + nowhere + " (") && lines.get(0).endsWith("with -Dtollgate.native.tmpdir"),
+        assertTrue(
+                lines.get(0).contains(" into " + nowhere + " (")
+                        && lines.get(0).endsWith("with -Dtollgate.native.tmpdir"),
                 lines::toString);
     }
 
@@ -135,8 +183,13 @@ class NativeLibraryTest {
         command.addAll(java(List.of("-Dtollgate.native.tmpdir=" + directory), "-"));
         List<String> lines = run(command);
         assertEquals(1, lines.size(), lines::toString);
-        assertTrue(lines.get(0).startsWith("can't unpack the native library into " + directory + " (java.io.IOException: "), lines::toString);
-        assertTrue(lines.get(0).endsWith("): make room there, or set another directory with -Dtollgate.native.tmpdir"), lines::toString);
+        assertTrue(
+                lines.get(0)
+                        .startsWith("can't unpack the native library into " + directory + " (java.io.IOException: "),
+                lines::toString);
+        assertTrue(
+                lines.get(0).endsWith("): make room there, or set another directory with -Dtollgate.native.tmpdir"),
+                lines::toString);
         assertEquals(List.of(), entries(directory));
     }
 
@@ -146,7 +199,9 @@ class NativeLibraryTest {
      */
     @Test
     void files_of_a_process_that_was_killed_while_loading_are_deleted_by_a_later_load() throws Exception {
-        Path deadly = compile("deadly", "#include <signal.h>\n__attribute__((constructor)) static void now(void) { raise(SIGKILL); }");
+        Path deadly = compile(
+                "deadly",
+                "#include <signal.h>\n__attribute__((constructor)) static void now(void) { raise(SIGKILL); }");
         Path before = directory.resolve("before");
         Path resource = before.resolve(NativePlatform.currentResource());
         Files.createDirectories(resource.getParent());
@@ -154,7 +209,9 @@ class NativeLibraryTest {
         Path temporary = Files.createDirectory(directory.resolve("temporary"));
         List<String> option = List.of("-Dtollgate.native.tmpdir=" + temporary);
         List<String> command = java(option, "-");
-        command.set(command.indexOf("-cp") + 1, before + System.getProperty("path.separator") + System.getProperty("java.class.path"));
+        command.set(
+                command.indexOf("-cp") + 1,
+                before + System.getProperty("path.separator") + System.getProperty("java.class.path"));
         assertEquals(128 + 9, new ProcessBuilder(command).start().waitFor());
         List<String> left = entries(temporary);
         assertEquals(1, left.size(), left::toString);
@@ -206,7 +263,9 @@ class NativeLibraryTest {
     }
 
     private static List<String> run(List<String> command) throws Exception {
-        Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        Process process = new ProcessBuilder(command)
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
         try {
             String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             assertTrue(process.waitFor(60, TimeUnit.SECONDS), () -> "still running: " + command);
