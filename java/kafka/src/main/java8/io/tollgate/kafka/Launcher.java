@@ -21,8 +21,7 @@ public final class Launcher {
     private static final int OLDEST_JAVA = 17;
     private static final String AGENT = "io.tollgate.kafka.TollgateAgent";
 
-    private Launcher() {
-    }
+    private Launcher() {}
 
     public static void premain(String arguments, Instrumentation instrumentation) {
         try {
@@ -44,7 +43,9 @@ public final class Launcher {
         }
         try {
             checkJar();
-            Class.forName(AGENT).getMethod("premain", String.class, Instrumentation.class).invoke(null, arguments, instrumentation);
+            Class.forName(AGENT)
+                    .getMethod("premain", String.class, Instrumentation.class)
+                    .invoke(null, arguments, instrumentation);
             return null;
         } catch (IOException e) {
             return "its jar is damaged. Copy it to this machine again (" + e + ")";
@@ -71,7 +72,8 @@ public final class Launcher {
             return;
         }
         byte[] buffer = new byte[1 << 16];
-        try (InputStream file = jar.openStream(); ZipInputStream entries = new ZipInputStream(file)) {
+        try (InputStream file = jar.openStream();
+                ZipInputStream entries = new ZipInputStream(file)) {
             while (entries.getNextEntry() != null) {
                 while (entries.read(buffer) >= 0) {
                     // ZipInputStream throws at the end of a file that does not fit its checksum.
@@ -97,10 +99,11 @@ public final class Launcher {
         }
 
         @Override
-        public byte[] transform(ClassLoader loader, String name, Class<?> redefined, ProtectionDomain domain, byte[] code) {
+        public byte[] transform(
+                ClassLoader loader, String name, Class<?> redefined, ProtectionDomain domain, byte[] code) {
             if ("kafka/server/KafkaApis".equals(name)) {
                 instrumentation.removeTransformer(this);
-                log(loader, DISABLED + problem);
+                log(loader, DISABLED + problem + ". Producer state can fill the heap");
             }
             return null;
         }
@@ -108,10 +111,13 @@ public final class Launcher {
         /** Into the broker's log, or to standard error if there is no slf4j or it has no provider. */
         private static void log(ClassLoader loader, String line) {
             try {
-                Object logger = Class.forName("org.slf4j.LoggerFactory", true, loader).getMethod("getLogger", String.class)
+                Object logger = Class.forName("org.slf4j.LoggerFactory", true, loader)
+                        .getMethod("getLogger", String.class)
                         .invoke(null, "io.tollgate.kafka");
                 if (!logger.getClass().getName().endsWith(".NOPLogger")) {
-                    Class.forName("org.slf4j.Logger", true, loader).getMethod("error", String.class).invoke(logger, line);
+                    Class.forName("org.slf4j.Logger", true, loader)
+                            .getMethod("error", String.class)
+                            .invoke(logger, line);
                     return;
                 }
             } catch (Throwable e) {

@@ -3,6 +3,7 @@ package io.tollgate.it.heap;
 import static io.tollgate.it.heap.Heap.FLOODED;
 import static io.tollgate.it.heap.Heap.PARTITIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.Slow;
 import io.tollgate.it.agent.Eventually;
@@ -121,6 +122,30 @@ class KafkaDefaultsIT {
         broker.kill();
         heap.startAgain(PARTITIONS);
         assertRetriesAreRecognised();
+    }
+
+    @Test
+    @Order(4)
+    void without_the_native_library_the_broker_still_loads_and_packs_all() throws Exception {
+        broker.stop();
+        builder.jvmArgument("-Dtollgate.native.path=" + broker.data().resolve("missing.so"));
+        heap.startAgain(PARTITIONS);
+        assertEquals("engine", broker.attribute(Guarded.TOTALS, "PartsOffNames"));
+
+        long packed = heap.get("PackedEntries");
+        try (BatchSender client = heap.connect(2)) {
+            assertEquals(0, client.flood(FLOODED, PARTITIONS, FIRST_ID + PRODUCERS, PRODUCERS));
+        }
+        assertTrue(heap.get("PackedEntries") > packed);
+        heap.assertLine("Tollgate packs producers: ", "topic flooded", "cannot tell which clients");
+        assertRetriesAreRecognised();
+    }
+
+    @Test
+    @Order(5)
+    void without_the_native_library_the_last_resort_still_bounds_the_state() throws Exception {
+        heap.set(Heap.SHARE, 0.004);
+        heap.assertCutToLastResort();
     }
 
     private static void assertRetriesAreRecognised() throws Exception {

@@ -23,11 +23,14 @@ import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.protocol.Errors;
@@ -40,14 +43,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * If the agent can't limit producer IDs, the broker serves as without the agent, and one log line
- * says why. The tests of the native library share one broker. It restarts for each, because a
- * broker loads the library only once.
+ * If the agent can't limit producer IDs, the broker refuses nobody, and one log line says why.
+ * Without the native library it still packs. The tests of the native library share one broker. It
+ * restarts for each, because a broker loads the library only once.
  */
 @EachGeneration
 class UnguardedIT {
     private static final String UNGUARDED =
             "Tollgate is disabled, so producer ID quotas are not enforced on this broker: ";
+    private static final String UNBOUNDED = ". Producer state can fill the heap";
+    private static final String STILL_PACKS = ". Only packing and forgetting go on (heap budget 128 MB). Nobody is"
+            + " refused, so transactions can fill the heap, and a large flood can cost active producers their entries";
     private static final String ADVICE = "remove this setting to use the library inside the jar";
     private static final int AARCH64 = 183;
     private static final int X86_64 = 62;
@@ -72,7 +78,9 @@ class UnguardedIT {
                 Files.copy(bytes, library);
             }
         }
-        settings = Guarded.broker("broken-library").property(Guarded.RATE, "1");
+        settings = Guarded.broker("broken-library")
+                .property(Guarded.RATE, "1")
+                .jvmArgument("-Duser.home=" + temp.resolve("no-home"));
         broker = settings.build();
     }
 
@@ -90,16 +98,22 @@ class UnguardedIT {
     /** Asserts that many more producers pass than the quota would allow. */
     private static void assertServesUnguarded(BrokerProcess broker) throws Exception {
         broker.createTopic("open", 1);
-        assertServesUnguarded(broker, "open");
-    }
-
-    private static void assertServesUnguarded(BrokerProcess broker, String topic) throws Exception {
-        long before = broker.producerIdCount();
-        assertAllPass(broker, topic);
-        assertEquals(before + 50, broker.producerIdCount());
+        assertAllAreStored(broker, "open");
         try (Jmx jmx = broker.openJmx()) {
             assertFalse(jmx.has(Guarded.TOTALS));
         }
+    }
+
+    private static void assertServesWithoutEngine(BrokerProcess broker, String topic) throws Exception {
+        assertAllAreStored(broker, topic);
+        assertEquals("engine", broker.attribute(Guarded.TOTALS, "PartsOffNames"));
+        assertEquals(0, Guarded.total(broker, "Faults"));
+    }
+
+    private static void assertAllAreStored(BrokerProcess broker, String topic) throws Exception {
+        long before = broker.producerIdCount();
+        assertAllPass(broker, topic);
+        assertEquals(before + 50, broker.producerIdCount());
     }
 
     private static void assertAllPass(BrokerProcess broker, String topic) throws IOException {
@@ -140,7 +154,7 @@ class UnguardedIT {
     }
 
     private static List<String> unguarded(String why) {
-        return List.of("ERROR " + UNGUARDED + why + " (io.tollgate.kafka)");
+        return List.of("ERROR " + UNGUARDED + why + STILL_PACKS + " (io.tollgate.kafka)");
     }
 
     @Test
@@ -179,15 +193,26 @@ class UnguardedIT {
 
     private static void assertFile(Path file, String why, String... launcher) throws Exception {
         assertEquals(unguarded(why), start(launcher, temp, "-Dtollgate.native.path=" + file));
-        assertServesUnguarded(broker, "files");
+        assertServesWithoutEngine(broker, "files");
     }
 
-    /** @param why a regular expression */
+    /**
+     * Others may write to the broker's log directory meanwhile, so the library cannot go there.
+     *
+     * @param why a regular expression
+     */
     private static void assertDirectory(String[] launcher, Path tmpdir, String why) throws Exception {
+        if (!Files.exists(broker.data())) {
+            start(new String[0], temp);
+        }
+        Set<PosixFilePermission> before = Files.getPosixFilePermissions(broker.data());
+        Files.setPosixFilePermissions(broker.data(), PosixFilePermissions.fromString("rwxrwxrwx"));
         List<String> lines = start(launcher, tmpdir);
+        Files.setPosixFilePermissions(broker.data(), before);
         assertEquals(1, lines.size(), lines.toString());
-        assertTrue(lines.get(0).matches("ERROR " + UNGUARDED + why + " \\(io.tollgate.kafka\\)"), lines.toString());
-        assertServesUnguarded(broker, "files");
+        String end = Pattern.quote(STILL_PACKS + " (io.tollgate.kafka)");
+        assertTrue(lines.get(0).matches("ERROR " + UNGUARDED + why + end), lines.toString());
+        assertServesWithoutEngine(broker, "files");
     }
 
     /** The ABI version that the agent needs. */
@@ -240,7 +265,8 @@ class UnguardedIT {
     }
 
     @Test
-    void with_a_noexec_temp_directory_the_broker_serves_and_another_directory_helps() throws Exception {
+    void with_a_noexec_temp_directory_the_broker_serves_and_another_directory_or_its_log_directory_helps()
+            throws Exception {
         Path noexec = Files.createDirectory(temp.resolve("noexec"));
         String[] launcher = Namespace.withTmpfs("size=16m,noexec", noexec);
         assertDirectory(
@@ -252,7 +278,23 @@ class UnguardedIT {
                         + "-Dtollgate.native.tmpdir\\. Otherwise use the released jar, .*");
 
         Path other = Files.createDirectory(temp.resolve("other"));
-        List<String> lines = start(launcher, noexec, "-Dtollgate.native.tmpdir=" + other);
+        Files.setPosixFilePermissions(broker.data(), PosixFilePermissions.fromString("rwxrwxrwx"));
+        assertGuarded(start(launcher, noexec, "-Dtollgate.native.tmpdir=" + other));
+        try (Stream<Path> left = Files.list(other)) {
+            assertEquals(List.of(), left.toList());
+        }
+
+        Files.setPosixFilePermissions(broker.data(), PosixFilePermissions.fromString("rwxr-xr-x"));
+        assertGuarded(start(launcher, noexec));
+        try (Stream<Path> left = Files.list(broker.data())) {
+            assertEquals(
+                    List.of(),
+                    left.filter(file -> file.getFileName().toString().contains("tollgate"))
+                            .toList());
+        }
+    }
+
+    private static void assertGuarded(List<String> lines) throws Exception {
         assertEquals(1, lines.size(), lines.toString());
         assertTrue(
                 lines.get(0)
@@ -265,9 +307,6 @@ class UnguardedIT {
                     Errors.REQUEST_TIMED_OUT, raw.send("files", 1, ++lastPid).error());
         }
         assertEquals(0, Guarded.total(broker, "Faults"));
-        try (Stream<Path> left = Files.list(other)) {
-            assertEquals(List.of(), left.toList());
-        }
     }
 
     @Test
@@ -297,11 +336,13 @@ class UnguardedIT {
                 .jvmArgument("--illegal-native-access=deny")
                 .property(Guarded.RATE, "1")
                 .start()) {
-            assertServesUnguarded(broker);
+            broker.createTopic("open", 1);
+            assertServesWithoutEngine(broker, "open");
             String line = onlyLine(broker);
             assertTrue(
                     line.endsWith(UNGUARDED
                             + "this JVM forbids native libraries: add --enable-native-access=ALL-UNNAMED to its options"
+                            + STILL_PACKS
                             + " (io.tollgate.kafka)"),
                     line);
         }
@@ -322,8 +363,8 @@ class UnguardedIT {
             assertServesUnguarded(broker);
             String line = onlyLine(broker);
             assertTrue(
-                    line.endsWith(" ERROR " + UNGUARDED
-                            + "Java 11 is too old. Run the broker on Java 17 or newer (io.tollgate.kafka)"),
+                    line.endsWith(" ERROR " + UNGUARDED + "Java 11 is too old. Run the broker on Java 17 or newer"
+                            + UNBOUNDED + " (io.tollgate.kafka)"),
                     line);
         }
     }
@@ -377,7 +418,7 @@ class UnguardedIT {
                             "ERROR " + UNGUARDED + "unsupported Kafka version. Use a Tollgate release that supports it"
                                     + " (compared with Kafka 3.5 it lacks kafka."),
                     line);
-            assertTrue(line.contains(" more)"), line);
+            assertTrue(line.contains(" more)" + UNBOUNDED), line);
         }
     }
 }

@@ -34,8 +34,12 @@ class OtherToolsIT {
 
     @ParameterizedTest
     @MethodSource("io.tollgate.it.agent.KafkaVersion#ends")
-    void when_another_tool_changes_kafka_apis_the_quota_holds_or_the_log_says_so(KafkaVersion version) throws Exception {
-        try (BrokerProcess broker = version.guarded("patched").jvmArgument(PatchTool.option(directory)).property(Guarded.RATE, "1").start()) {
+    void when_another_tool_changes_kafka_apis_the_quota_holds_or_the_log_says_so(KafkaVersion version)
+            throws Exception {
+        try (BrokerProcess broker = version.guarded("patched")
+                .jvmArgument(PatchTool.option(directory))
+                .property(Guarded.RATE, "1")
+                .start()) {
             broker.createTopic("patched", 1);
             assertEquals(Errors.NONE, sendAsNewProducer(broker));
             assertEquals(Errors.REQUEST_TIMED_OUT, sendAsNewProducer(broker));
@@ -45,12 +49,18 @@ class OtherToolsIT {
 
             PatchTool.order(directory, "replace");
             assertEquals(Errors.NONE, sendAsNewProducer(broker));
-            Eventually.assertEquals("ERROR Tollgate is disabled, so producer ID quotas are not enforced on this broker: another tool has"
-                    + " replaced kafka.server.KafkaApis. Undo that in the tool, or restart the broker (io.tollgate.kafka)", () -> lastLine(broker));
+            Eventually.assertEquals(
+                    "ERROR Tollgate is disabled, so producer ID quotas are not enforced on this broker:"
+                            + " another tool has"
+                            + " replaced kafka.server.KafkaApis. Undo that in the tool, or restart the broker."
+                            + " Producer state can fill the heap (io.tollgate.kafka)",
+                    () -> lastLine(broker));
 
             PatchTool.order(directory, "undo");
             assertEquals(Errors.REQUEST_TIMED_OUT, sendAsNewProducer(broker));
-            Eventually.assertEquals("INFO Tollgate guards this broker again: its hooks are back in kafka.server.KafkaApis (io.tollgate.kafka)",
+            Eventually.assertEquals(
+                    "INFO Tollgate guards this broker again: its hooks are back in kafka.server.KafkaApis"
+                            + " (io.tollgate.kafka)",
                     () -> lastLine(broker));
             assertEquals(3, Guarded.lines(broker).size());
             assertEquals(0, Guarded.total(broker, "Faults"));
@@ -59,8 +69,13 @@ class OtherToolsIT {
 
     @Test
     void the_agent_may_be_named_twice_and_after_a_tool_that_has_loaded_kafka_apis() throws Exception {
-        try (BrokerProcess broker = Guarded.broker("twice").agent(null).jvmArgument(PatchTool.option(directory)).jvmArgument(AGENT)
-                .jvmArgument(AGENT).property(Guarded.RATE, "1").start()) {
+        try (BrokerProcess broker = Guarded.broker("twice")
+                .agent(null)
+                .jvmArgument(PatchTool.option(directory))
+                .jvmArgument(AGENT)
+                .jvmArgument(AGENT)
+                .property(Guarded.RATE, "1")
+                .start()) {
             broker.createTopic("patched", 1);
             assertEquals(Errors.NONE, sendAsNewProducer(broker));
             assertEquals(Errors.REQUEST_TIMED_OUT, sendAsNewProducer(broker));

@@ -25,7 +25,9 @@ public enum Part {
     EXPIRED_PRODUCERS,
     CLIENT_SENSORS,
     CLEANER_BUFFER,
-    METADATA;
+    METADATA,
+    /** Off if the native library does not load. */
+    ENGINE;
 
     private volatile boolean isOff;
 

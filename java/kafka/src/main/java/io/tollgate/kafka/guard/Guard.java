@@ -7,12 +7,9 @@ import io.tollgate.kafka.config.Clock;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Mode;
-import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.HeapGuard;
-import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
@@ -69,10 +66,7 @@ public final class Guard implements AutoCloseable {
         beans.attribute("OwnQuotas", liveQuotas::users);
         beans.attribute("RefusedQuotas", liveQuotas::refused);
         beans.attribute("IgnoredAddresses", engine::ignoredSources);
-        beans.attribute("Faults", () -> faults.count() + heap.faults());
-        beans.attribute("PartsOff", Part::countThoseOff);
-        beans.attribute("PartsOffNames", Part::namesOfThoseOff);
-        beans.attribute("Mode", () -> mode.get().word());
+        Status.show(context, heap);
         this.scheduler = new Scheduler(this::addFault);
         try {
             start(context);
@@ -97,10 +91,7 @@ public final class Guard implements AutoCloseable {
 
     /** Applies the settings that can change while the broker runs. */
     public void change(Settings settings) {
-        if (settings.mode() != mode.get()) {
-            mode.set(settings.mode());
-            AgentLog.notice("Tollgate mode changed to " + settings.mode().word() + " (" + Setting.MODE.key + ")");
-        }
+        Status.changeMode(mode, settings);
         liveQuotas.change(settings);
         heap.change(settings);
     }

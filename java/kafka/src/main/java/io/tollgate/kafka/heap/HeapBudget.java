@@ -157,7 +157,7 @@ public final class HeapBudget {
     /** Kafka has added an entry. It holds the log's lock, unless it is still loading the log. */
     public void added(Object manager, long producerId) {
         Policy current = policy;
-        if (!oldProducers.isOn()) {
+        if (!oldProducers.isOn() && !current.isOn()) {
             return;
         }
         TrackedLog log = logs.of(manager);

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.PackedEntry;
 import java.util.ArrayDeque;
@@ -27,7 +28,7 @@ final class OldProducers {
     private final TrackedLogs logs;
     /** Open logs with entries that were not recorded. */
     private final Set<TrackedLog> backlog = ConcurrentHashMap.newKeySet();
-    /** Null in mode off. */
+    /** Null in mode off, and without the native library. */
     private volatile SeenProducers seen;
 
     // Only for the thread that ticks:
@@ -41,7 +42,7 @@ final class OldProducers {
 
     /** For one thread at a time. */
     void switchOn() {
-        if (seen == null) {
+        if (seen == null && !Part.ENGINE.isOff()) {
             seen = new SeenProducers(jvm.heapBytes(), jvm.nowMs());
             backlog.addAll(logs.open());
         }

@@ -1,5 +1,7 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.config.Part;
+
 /** Says for the log what the heap holds, and whose that is. It takes no log's lock. */
 final class Situation {
     /** The log names no user unless all users together added this part of the budget, packed. */
@@ -30,7 +32,9 @@ final class Situation {
         String sensors = refuser.limitsSensors(policy)
                 ? "Active sensors of client quotas take another " + Words.megabytes(usage.sensors()) + ". "
                 : "";
-        String culprits = Words.culprits(refuser.shares(policy, jvm.nowMs()), leastToBlame, brokers::clients);
+        String culprits = Part.ENGINE.isOff()
+                ? "Without its native library, Tollgate cannot tell which clients added it."
+                : Words.culprits(refuser.shares(policy, jvm.nowMs()), leastToBlame, brokers::clients);
         return "producer state has reached " + Words.megabytes(usedBytes) + ", and its budget is "
                 + Words.megabytes(budget) + " of " + Words.megabytes(jvm.heapBytes()) + " of heap. " + takeover
                 + sensors + Words.holders(logs.all(), usage.ofCoordinator()) + " " + culprits;

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.hooks;
 
 import io.tollgate.Tollgate;
+import io.tollgate.TollgateNativeException;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.Generation;
 import io.tollgate.kafka.broker.HeapAdapter;
@@ -11,6 +12,7 @@ import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.config.UserRoom;
 import io.tollgate.kafka.guard.Guard;
+import io.tollgate.kafka.guard.PackingGuard;
 import io.tollgate.kafka.log.AgentLog;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -34,6 +36,8 @@ public final class BrokerCallbacks {
         private final String node;
         /** Null while a broker that started in mode off has had no other mode. */
         private volatile Guard guard;
+        /** Takes the guard's place if the native library does not load. */
+        private volatile PackingGuard withoutEngine;
 
         Broker(Object apis, Object quotaManagers, BrokerAdapter adapter, String node) {
             this.apis = apis;
@@ -89,6 +93,11 @@ public final class BrokerCallbacks {
 
     private static void guard(Broker broker, Settings settings) throws Settings.Refused {
         ClassLoader kafka = broker.apis.getClass().getClassLoader();
+        TollgateNativeException noEngine = EngineLoader.load(broker.adapter.properties());
+        if (noEngine != null) {
+            guardWithoutEngine(broker, settings, noEngine);
+            return;
+        }
         LiveQuotas liveQuotas = QuotaCallbacks.of(broker.quotaManagers);
         if (!HookTransformer.checkHooks(kafka, broker.adapter.properties())) {
             liveQuotas.setUnavailable();
@@ -103,6 +112,16 @@ public final class BrokerCallbacks {
                         : broker.node + ", JMX " + broker.guard.jmxName()));
     }
 
+    private static void guardWithoutEngine(Broker broker, Settings settings, TollgateNativeException why) {
+        HeapAdapter heap = heapOf(broker.adapter, broker.apis.getClass().getClassLoader());
+        if (heap == null) {
+            throw why;
+        }
+        QuotaCallbacks.of(broker.quotaManagers).disable();
+        broker.withoutEngine = new PackingGuard(settings, HeapCallbacks.BUDGET, heap);
+        AgentLog.withoutEngine(why.getMessage() + broker.node, HeapCallbacks.BUDGET.toString());
+    }
+
     /**
      * In mode off a broker starts without a guard, so that it needs not even the native library. It
      * gets one with its first other mode. With KRaft, that may be a stored one.
@@ -113,6 +132,8 @@ public final class BrokerCallbacks {
         }
         if (broker.guard != null) {
             broker.guard.change(settings);
+        } else if (broker.withoutEngine != null) {
+            broker.withoutEngine.change(settings);
         } else if (settings.mode() != Mode.OFF) {
             try {
                 guard(broker, settings);
@@ -144,7 +165,9 @@ public final class BrokerCallbacks {
         Part.HEAP_BUDGET.switchOff();
         AgentLog.error(
                 "Tollgate does not bound the heap on this broker: unsupported Kafka version (" + lack
-                        + "). Only a quota limits producer state. Use a Tollgate release that supports this version",
+                        + "). Only a quota limits producer state. After a restart or a leader move, it charges a"
+                        + " running producer again unless a partition of its request has its ID. Use a Tollgate"
+                        + " release that supports this version",
                 null);
         return null;
     }
@@ -199,10 +222,12 @@ public final class BrokerCallbacks {
      */
     public static synchronized void closed(Object apis) {
         try {
-            Guard guard = guardOf(apis);
+            Broker broker = brokerOf(apis);
             remove(apis);
-            if (guard != null) {
-                guard.close();
+            if (broker != null && broker.guard != null) {
+                broker.guard.close();
+            } else if (broker != null && broker.withoutEngine != null) {
+                broker.withoutEngine.close();
             }
         } catch (Throwable e) {
             AgentLog.error("Tollgate failed to stop. The broker stops all the same. Please report this error", e);
@@ -276,9 +301,14 @@ public final class BrokerCallbacks {
 
     /** Runs for each request, so it takes no lock and allocates nothing. */
     private static Guard guardOf(Object apis) {
+        Broker broker = brokerOf(apis);
+        return broker == null ? null : broker.guard;
+    }
+
+    private static Broker brokerOf(Object apis) {
         for (Broker one : brokers) {
             if (one.apis == apis) {
-                return one.guard;
+                return one;
             }
         }
         return null;

@@ -1,12 +1,12 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.TollgateNativeException;
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.KafkaProducerState;
 import io.tollgate.kafka.broker.KafkaSettings;
 import io.tollgate.kafka.broker.LastRecords;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.SlicedRecords;
+import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.Jvm;
@@ -60,13 +60,16 @@ public final class HeapCallbacks {
             ClassLoader kafka = config.getClass().getClassLoader();
             if (HookTransformer.hasZooKeeper(properties) && HeapHook.willGuard(kafka, properties)) {
                 Settings settings = Settings.read(properties);
+                if (settings.mode() != Mode.OFF) {
+                    EngineLoader.load(properties);
+                }
                 if (new CleanerHook().lack(kafka) == null) {
                     BUDGET.cleanerBuffer().expectCleaner();
                 }
                 BUDGET.configure(settings);
                 BUDGET.startThread();
             }
-        } catch (Settings.Refused | TollgateNativeException e) {
+        } catch (Settings.Refused e) {
             // The broker gets no guard, and the log says why then.
         } catch (Throwable e) {
             BUDGET.addFault(e);

@@ -64,7 +64,15 @@ public final class AgentLog {
 
     /** The broker runs without Tollgate. */
     public static void disabled(String reason) {
-        error(DISABLED + reason, null);
+        error(DISABLED + reason + ". Producer state can fill the heap", null);
+    }
+
+    /** The broker runs with only those parts that are plain Java. Alerts match the line's start. */
+    public static void withoutEngine(String reason, String budget) {
+        error(
+                DISABLED + reason + ". Only packing and forgetting go on (" + budget + "). Nobody is refused, so"
+                        + " transactions can fill the heap, and a large flood can cost active producers their entries",
+                null);
     }
 
     /** @param cause logged with its stack trace, or null */

@@ -122,6 +122,15 @@ public final class Beans implements AutoCloseable {
                         new Metric<>("MemoryBytes", TollgateTotals::memoryBytes)));
         List<Metric<TollgateTotals>> metrics =
                 Stream.concat(ofEngine.stream(), ofAgent.stream()).toList();
+        addTotals(metrics, totals);
+    }
+
+    /** The same without the engine's attributes. */
+    public void addOwnTotals() {
+        addTotals(ofAgent, () -> null);
+    }
+
+    private void addTotals(List<Metric<TollgateTotals>> metrics, Supplier<TollgateTotals> totals) {
         AttributeBean<?> bean = new AttributeBean<>(new AttributeBean.Kind<>(metrics, totals.get()), totals);
         for (int instance = 2; !register(totalsName, bean); instance++) {
             totalsName = TOTALS + ",instance=" + instance;

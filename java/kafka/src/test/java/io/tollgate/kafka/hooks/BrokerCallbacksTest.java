@@ -144,7 +144,8 @@ class BrokerCallbacksTest {
         assertEquals(Map.of(), guarded());
         assertEquals(
                 List.of("Tollgate is disabled, so producer ID quotas are not enforced on this broker:"
-                        + " unsupported fork of Kafka, which handles produce requests in fork.ForkedApis"),
+                        + " unsupported fork of Kafka, which handles produce requests in fork.ForkedApis."
+                        + " Producer state can fill the heap"),
                 lines.soFar());
     }
 
@@ -174,6 +175,7 @@ class BrokerCallbacksTest {
                 lines.soFar().stream().filter(line -> line.contains("heap")).toList();
         assertEquals(2, said.size(), said.toString());
         assertTrue(said.get(0).matches("Tollgate does not bound the heap .*addProducerId.* is missing.*"), said.get(0));
+        assertTrue(said.get(0).contains("it charges a running producer again"), said.get(0));
         assertTrue(said.get(1).endsWith(", no heap budget"), said.get(1));
     }
 
@@ -312,7 +314,8 @@ class BrokerCallbacksTest {
                 List.of(
                         "Tollgate is off: producer.id.quota.mode = off; node.id = 2",
                         "Tollgate is disabled, so producer ID quotas are not enforced on this broker:"
-                                + " producer.id.quota.cache.layer.count = 0: must be 3 to 64 (layers); node.id = 3"),
+                                + " producer.id.quota.cache.layer.count = 0: must be 3 to 64 (layers); node.id = 3."
+                                + " Producer state can fill the heap"),
                 lines.soFar().stream().filter(line -> line.contains("node.id")).toList());
     }
 

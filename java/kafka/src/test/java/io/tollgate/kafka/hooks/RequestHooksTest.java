@@ -218,7 +218,8 @@ class RequestHooksTest {
                             + " unsupported Kafka version. Use a Tollgate release that supports it (compared with"
                             + " Kafka 4.4 it lacks"
                             + " kafka.server.KafkaApis.handleProduceRequest(Lorg/apache/kafka/network/Request;"
-                            + "Lorg/apache/kafka/server/common/RequestLocal;)V and N more)",
+                            + "Lorg/apache/kafka/server/common/RequestLocal;)V and N more)."
+                            + " Producer state can fill the heap",
                     line);
         }
     }

@@ -1,0 +1,41 @@
+package io.tollgate.kafka.guard;
+
+import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.HeapBudget;
+import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.report.Context;
+
+/**
+ * Guards a broker on which the native library does not load. Only the engine knows which producers
+ * are new, so this guard sees no request. But the budget packs and forgets, which is plain Java.
+ */
+public final class PackingGuard implements AutoCloseable {
+    private final Context context;
+    private final HeapGuard heap;
+
+    public PackingGuard(Settings settings, HeapBudget budget, HeapAdapter adapter) {
+        this.context = Context.of(settings);
+        this.heap = new HeapGuard(context, budget, adapter, user -> "");
+        Status.show(context, heap);
+        try {
+            heap.start(settings);
+            context.beans().addOwnTotals();
+        } catch (Throwable e) {
+            close();
+            throw e;
+        }
+    }
+
+    /** Applies the settings that can change while the broker runs. */
+    public void change(Settings settings) {
+        Status.changeMode(context.mode(), settings);
+        heap.change(settings);
+    }
+
+    @Override
+    public void close() {
+        heap.close();
+        context.beans().close();
+    }
+}

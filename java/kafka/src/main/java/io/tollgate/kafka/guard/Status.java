@@ -1,0 +1,30 @@
+package io.tollgate.kafka.guard;
+
+import io.tollgate.kafka.config.CurrentMode;
+import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.report.Beans;
+import io.tollgate.kafka.report.Context;
+
+/** What each kind of guard says of itself, in JMX and in the log. */
+final class Status {
+    private Status() {}
+
+    static void show(Context context, HeapGuard heap) {
+        Beans beans = context.beans();
+        beans.attribute("Faults", () -> context.faults().count() + heap.faults());
+        beans.attribute("PartsOff", Part::countThoseOff);
+        beans.attribute("PartsOffNames", Part::namesOfThoseOff);
+        beans.attribute("Mode", () -> context.mode().get().word());
+    }
+
+    static void changeMode(CurrentMode mode, Settings settings) {
+        if (settings.mode() != mode.get()) {
+            mode.set(settings.mode());
+            AgentLog.notice("Tollgate mode changed to " + settings.mode().word() + " (" + Setting.MODE.key + ")");
+        }
+    }
+}
