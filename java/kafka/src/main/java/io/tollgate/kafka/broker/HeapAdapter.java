@@ -19,4 +19,7 @@ public interface HeapAdapter {
     Coordinator coordinator();
 
     QuotaSensors sensors();
+
+    /** Kafka's own counts of what the agent does not bound, as words for the log. */
+    String unbounded();
 }

@@ -55,4 +55,9 @@ public final class KafkaHeap implements HeapAdapter {
     public QuotaSensors sensors() {
         return sensors;
     }
+
+    @Override
+    public String unbounded() {
+        return KafkaCounts.describe();
+    }
 }

@@ -48,6 +48,14 @@ final class Brokers {
         return all.stream().map(broker -> broker.adapter.coordinator()).toList();
     }
 
+    /** See {@link HeapAdapter#unbounded}. */
+    String unbounded() {
+        return all.stream()
+                .map(broker -> broker.adapter.unbounded())
+                .findFirst()
+                .orElse("nothing yet");
+    }
+
     String clients(String user) {
         return all.stream()
                 .map(broker -> broker.clients.apply(user))

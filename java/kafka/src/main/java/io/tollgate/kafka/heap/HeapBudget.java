@@ -23,6 +23,7 @@ import java.util.function.Function;
 public final class HeapBudget {
     private static final long COUNT_MS = 5_000;
     private static final long COUNT_OVER_BUDGET_MS = 1_000;
+    private static final long COUNT_FILLING_HEAP_MS = 500;
     private static final long COUNT_IN_TESTS_MS = 20;
     /** Writers forget only this part of the budget above the last resort, as they hold a lock. */
     private static final int HELP_DIVISOR = 8;
@@ -49,6 +50,7 @@ public final class HeapBudget {
 
     // Only for the thread that ticks:
     private final HeapPressure pressure = new HeapPressure();
+    private final FullHeapLog fullHeap = new FullHeapLog();
     private long markedMs = Long.MIN_VALUE / 2;
 
     /** @param states reads the state of a log from Kafka's object that manages it */
@@ -278,13 +280,16 @@ public final class HeapBudget {
         if (!current.isOn()) {
             return COUNT_MS;
         }
-        long dueInMs = Math.min(countMs(current), sensors.dueInMs(current));
+        long dueInMs = Math.min(countMs(current, reading), sensors.dueInMs(current));
         return Math.min(dueInMs, markedMs + current.markMs() - jvm.nowMs());
     }
 
-    private long countMs(Policy current) {
+    private long countMs(Policy current, Jvm.Reading reading) {
         if (Packer.hasFixedRoom()) {
             return COUNT_IN_TESTS_MS;
+        }
+        if (HeapPressure.isFilling(reading)) {
+            return COUNT_FILLING_HEAP_MS;
         }
         return usage.all() > current.limits().budget() ? COUNT_OVER_BUDGET_MS : COUNT_MS;
     }
@@ -307,6 +312,9 @@ public final class HeapBudget {
     private void count(Policy current, Jvm.Reading reading, long nowMs) {
         coordinators.update(current, nowMs);
         boolean isHeapNearlyFull = pressure.observe(reading, nowMs);
+        if (isHeapNearlyFull && usage.all() < reading.liveBytes() / 2) {
+            fullHeap.report(() -> situation.ofFullHeap(current, reading), nowMs);
+        }
         packer.update(isHeapNearlyFull, nowMs);
         refuser.update(current, isHeapNearlyFull, nowMs);
     }

@@ -10,6 +10,7 @@ import java.util.Deque;
  */
 final class HeapPressure {
     private static final double NEARLY_FULL = 0.85;
+    private static final double FILLING = 0.7;
     private static final int READINGS = 3;
     private static final long RECENT_MS = 300_000;
 
@@ -17,6 +18,11 @@ final class HeapPressure {
     private final Deque<Long> timesMs = new ArrayDeque<>();
 
     private long latestLiveBytes;
+
+    /** Whether the heap may be full before several readings have come at the usual pace. */
+    static boolean isFilling(Jvm.Reading reading) {
+        return Math.min(reading.liveBytes(), reading.usedBytes()) >= FILLING * reading.maxBytes();
+    }
 
     /** @return whether the heap is nearly full */
     boolean observe(Jvm.Reading reading, long nowMs) {

@@ -44,4 +44,12 @@ final class Situation {
         return "they have reached " + Words.megabytes(usedBytes) + " of " + Words.megabytes(jvm.heapBytes())
                 + " of heap, because Kafka keeps them for each client ID for an hour.";
     }
+
+    String ofFullHeap(Policy policy, Jvm.Reading reading) {
+        return "it stays " + 100 * reading.liveBytes() / reading.maxBytes() + " % full, and producer state takes only "
+                + Words.megabytes(usage.all()) + " of " + Words.megabytes(jvm.heapBytes()) + ". Kafka counts "
+                + brokers.unbounded() + ". The log cleaner's buffer takes "
+                + Words.megabytes(policy.kafka().cleanerBytes()) + ", and the sensors of client quotas take "
+                + Words.megabytes(usage.sensors()) + ".";
+    }
 }

@@ -85,4 +85,9 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public QuotaSensors sensors() {
         return sensors;
     }
+
+    @Override
+    public String unbounded() {
+        return "25000 consumer groups and 7 connections";
+    }
 }
