@@ -6,8 +6,9 @@ use serde::Serialize;
 use crate::report::{Report, Table};
 use crate::text::{bytes, count, duration, thousands};
 
-/// producer.id.quota.min.idle.ms
+/// The default of producer.id.quota.min.idle.ms.
 pub const MIN_IDLE_MS: u64 = 900_000;
+const LEAST_WINDOW_MS: u64 = 1_000;
 /// What the agent leaves to the broker's own work.
 const WORKING_BYTES: u64 = 48 << 20;
 /// The agent counts each unpacked entry at its largest size.
@@ -27,10 +28,21 @@ pub struct Settings {
     pub heap_share: f64,
     /// log.cleaner.dedupe.buffer.size
     pub cleaner_bytes: u64,
+    /// producer.id.quota.min.idle.ms
+    pub min_idle_ms: u64,
 }
 
 impl Settings {
-    pub const DEFAULT: Self = Self { heap_share: 0.25, cleaner_bytes: 128 << 20 };
+    pub const DEFAULT: Self = Self { heap_share: 0.25, cleaner_bytes: 128 << 20, min_idle_ms: MIN_IDLE_MS };
+
+    /// For how long a new entry takes room that can't be freed.
+    pub fn window_ms(self) -> u64 {
+        self.min_idle_ms.max(LEAST_WINDOW_MS)
+    }
+
+    fn per_hour(self, within_window: u64) -> u64 {
+        (within_window as f64 * HOUR_MS / self.window_ms() as f64) as u64
+    }
 }
 
 /// The thresholds in bytes.
@@ -56,7 +68,7 @@ impl Limits {
 pub struct Budget {
     pub broker_heap_bytes: u64,
     #[serde(flatten)]
-    settings: Settings,
+    pub settings: Settings,
     budget_bytes: u64,
     refusal_bytes: u64,
     last_resort_bytes: u64,
@@ -75,9 +87,9 @@ pub struct Budget {
 /// The entries of a broker without the agent.
 pub struct Demand {
     pub entries: u64,
-    /// Those that the agent may not forget, because they were used within [`MIN_IDLE_MS`].
+    /// Those that the agent may not forget, because they were used within [`Settings::window_ms`].
     pub in_use: u64,
-    /// The most new ones within [`MIN_IDLE_MS`].
+    /// The most new ones within that time.
     pub added: u64,
     /// New ones that may come at once, on top of those.
     pub burst: u64,
@@ -110,6 +122,8 @@ pub struct Outlook {
     idle_kept_ms: Option<u64>,
     /// The steady load passes, but not the bursts of all principals at once.
     refuses_bursts: bool,
+    /// What keeps the agent from bounding the heap, such as `producer.id.quota.mode=observe`.
+    switched_off_by: Option<String>,
 }
 
 impl Budget {
@@ -128,7 +142,7 @@ impl Budget {
             budget_entries: budget / PACKED_ENTRY_BYTES,
             refusal_entries: danger / PACKED_ENTRY_BYTES,
             last_resort_entries: last_resort / PACKED_ENTRY_BYTES,
-            absorbed_entries_per_hour: per_hour(budget / PACKED_ENTRY_BYTES),
+            absorbed_entries_per_hour: settings.per_hour(budget / PACKED_ENTRY_BYTES),
             snapshot_entries: for_snapshots.danger / ENTRY_BYTES,
         }
     }
@@ -169,8 +183,10 @@ impl Budget {
     pub fn outlook(self, partitions_per_id: u64, demand: Option<&Demand>) -> Outlook {
         let step = demand.map(|demand| self.step(demand));
         let idle_kept_ms = match step {
-            Some(Step::ForgetIdle) => demand.map(|demand| demand.fitting_idle_ms.max(MIN_IDLE_MS)),
-            Some(Step::Refuse) => Some(MIN_IDLE_MS),
+            Some(Step::ForgetIdle) => {
+                demand.map(|demand| demand.fitting_idle_ms.max(self.settings.min_idle_ms))
+            }
+            Some(Step::Refuse) => Some(self.settings.min_idle_ms),
             _ => None,
         };
         let step_in_burst = demand.map(|demand| {
@@ -182,25 +198,38 @@ impl Budget {
             partitions_per_id,
             absorbed_ids_per_hour: self.absorbed_entries_per_hour / partitions_per_id,
             entries: demand.map(|demand| demand.entries),
-            new_entries_per_hour: demand.map(|demand| per_hour(demand.added)),
+            new_entries_per_hour: demand.map(|demand| self.settings.per_hour(demand.added)),
             packs: demand.map(|demand| demand.entries > self.packing_entries),
             step,
             idle_kept_ms,
             refuses_bursts: step == Some(Step::ForgetIdle) && step_in_burst == Some(Step::Refuse),
+            switched_off_by: None,
         }
     }
 }
 
-fn per_hour(within_min_idle: u64) -> u64 {
-    (within_min_idle as f64 * HOUR_MS / MIN_IDLE_MS as f64) as u64
+/// Says that this `setting` switches the budget off.
+pub fn switched_off(setting: &str) -> String {
+    format!("With {setting} in server.properties, the agent does not bound the heap.")
 }
 
 impl Outlook {
+    /// The thresholds stay, to show what the budget would do.
+    pub fn switch_off(&mut self, setting: &str) {
+        self.switched_off_by = Some(setting.to_owned());
+        self.packs = Some(false);
+        self.step = Some(Step::None);
+        self.idle_kept_ms = None;
+    }
+
     /// `load` says where the entries and their rate come from.
     pub fn report(&self, report: &mut Report, load: &str) {
         let budget = &self.budget;
         report
             .heading(format!("What the agent does with {} of heap", bytes(budget.broker_heap_bytes as f64)));
+        if let Some(setting) = &self.switched_off_by {
+            report.paragraph(format!("{} These figures hold only without that line.", switched_off(setting)));
+        }
         let entries = |entries| format!("{} entries", thousands(entries));
         let absorbed = format!(
             "{} new entries per hour: {} IDs in {} each",
@@ -231,16 +260,16 @@ impl Outlook {
             table.row([load.to_owned(), format!("{entries} entries, up to {rate} new ones per hour")]);
         }
         report.table(table);
-        if let Some(step) = self.step {
+        if let Some(step) = self.step.filter(|_| self.switched_off_by.is_none()) {
             report.paragraph(self.verdict(step));
         }
         report.paragraph(format!(
             "{PACKED_ENTRY_BYTES} bytes is an upper figure for a packed entry of a producer that sent one batch. One \
              that keeps writing can take more than twice as much."
         ));
-        let Settings { heap_share, cleaner_bytes } = budget.settings;
+        let Settings { heap_share, cleaner_bytes, min_idle_ms } = budget.settings;
         report.paragraph(format!(
-            "This assumes producer.id.quota.heap.share={heap_share}, producer.id.quota.min.idle.ms={MIN_IDLE_MS}, \
+            "This assumes producer.id.quota.heap.share={heap_share}, producer.id.quota.min.idle.ms={min_idle_ms}, \
              and Kafka's log.cleaner.dedupe.buffer.size={cleaner_bytes}."
         ));
         if budget.broker_heap_bytes / 2 <= cleaner_bytes {
@@ -251,7 +280,7 @@ impl Outlook {
     }
 
     fn verdict(&self, step: Step) -> String {
-        let min_idle = duration(MIN_IDLE_MS);
+        let min_idle = duration(self.budget.settings.min_idle_ms);
         match step {
             Step::None if self.packs == Some(true) => {
                 "That is over the budget, so the agent packs producers. It forgets none, and refuses nobody.".to_owned()
@@ -267,7 +296,7 @@ impl Outlook {
                 } else {
                     "nobody"
                 };
-                let kept = duration(whole_minutes_ms);
+                let kept = duration(whole_minutes_ms.max(self.budget.settings.min_idle_ms));
                 format!("That is over the budget even when packed: the agent keeps idle producers for about {kept}. It refuses {refused}.")
             }
             Step::Refuse => format!(

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use super::producers::Producer;
 use super::times::seconds;
-use crate::budget::{Demand, MIN_IDLE_MS};
+use crate::budget::{Budget, Demand};
 
 const MINUTE_MS: u64 = 60_000;
-const MIN_IDLE_MINUTES: u32 = (MIN_IDLE_MS / MINUTE_MS) as u32;
 /// Only the newest minutes with entries are kept: at least a week.
 const MOST_MINUTES: usize = 7 * 24 * 60;
 
@@ -46,13 +45,19 @@ impl Activity {
     }
 
     /// `entries` are those that Kafka keeps at `as_of_ms`.
-    pub fn demand(&self, entries: u64, as_of_ms: i64, expiration_ms: u64, budget_entries: u64) -> Demand {
+    pub fn demand(&self, entries: u64, as_of_ms: i64, expiration_ms: u64, budget: &Budget) -> Demand {
+        let window_ms = budget.settings.window_ms();
+        let minutes = window_ms.div_ceil(MINUTE_MS);
+        let span_until = |last: u32| last.saturating_sub(minutes as u32 - 1);
         let now = seconds(as_of_ms) / 60;
         let expired = seconds(as_of_ms.saturating_sub_unsigned(expiration_ms)) / 60;
         let in_use: u64 = self.last_used.range(span_until(now)..).map(|(_, used)| used).sum();
         let added_until = |minute| self.added.range(span_until(minute)..=minute).map(|(_, new)| new).sum();
-        let added = self.added.range(expired..).map(|(minute, _)| added_until(*minute)).max().unwrap_or(0);
-        let fitting_idle_ms = u64::from(now.saturating_sub(self.filled_since(budget_entries))) * MINUTE_MS;
+        let added = self.added.range(expired..).map(|(minute, _)| added_until(*minute)).max().unwrap_or(0u64);
+        // The window may end within a minute.
+        let added = (added as f64 * (window_ms as f64 / (minutes * MINUTE_MS) as f64)) as u64;
+        let fitting_idle_ms =
+            u64::from(now.saturating_sub(self.filled_since(budget.budget_entries))) * MINUTE_MS;
         Demand {
             entries,
             in_use: in_use.max(added).min(entries),
@@ -74,9 +79,4 @@ impl Activity {
         }
         since
     }
-}
-
-/// The first minute of the agent's least idle time that ends with this minute.
-fn span_until(minute: u32) -> u32 {
-    minute.saturating_sub(MIN_IDLE_MINUTES - 1)
 }

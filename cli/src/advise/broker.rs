@@ -18,6 +18,8 @@ pub struct Broker {
     /// num.recovery.threads.per.data.dir
     pub recovery_threads: u64,
     pub budget_settings: Settings,
+    /// The setting that keeps the agent from bounding the heap.
+    pub budget_off: Option<String>,
 }
 
 impl Broker {
@@ -49,7 +51,9 @@ impl Broker {
             budget_settings: Settings {
                 heap_share: settings.heap_share.unwrap_or(Settings::DEFAULT.heap_share),
                 cleaner_bytes: settings.cleaner_bytes.unwrap_or(Settings::DEFAULT.cleaner_bytes),
+                min_idle_ms: settings.min_idle_ms.unwrap_or(Settings::DEFAULT.min_idle_ms),
             },
+            budget_off: settings.budget_off,
         })
     }
 }

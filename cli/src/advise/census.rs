@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 
+use super::broker::Broker;
 use super::counts::{Counts, Summary};
 use super::period::Period;
 use super::principals::Principals;
@@ -15,6 +16,8 @@ pub struct Census<'a> {
     /// The time for which the IDs that the broker keeps are counted.
     pub as_of_ms: i64,
     pub expiration_ms: u64,
+    /// See [`Broker::budget_off`].
+    pub budget_off: Option<&'a str>,
     /// The broker still keeps the IDs that were used after this second.
     pub alive_after_s: i64,
     /// The number of IDs that each partition keeps, added up.
@@ -35,8 +38,9 @@ impl<'a> Census<'a> {
         scan: &'a Scan,
         principals: &Principals,
         at_ms: Option<i64>,
-        expiration_ms: u64,
+        broker: &'a Broker,
     ) -> Result<Self, String> {
+        let expiration_ms = broker.expiration_ms;
         let as_of_ms = as_of_ms(at_ms, scan)?;
         let alive_after_s = as_of_ms.saturating_sub_unsigned(expiration_ms).div_euclid(1_000);
         let (principal_of, names) = principals.number(&scan.topics);
@@ -53,6 +57,7 @@ impl<'a> Census<'a> {
             scan,
             as_of_ms,
             expiration_ms,
+            budget_off: broker.budget_off.as_deref(),
             alive_after_s,
             entries: scan.partitions.iter().map(|it| it.last_uses.after(alive_after_s).0).sum(),
             all: Summary::new(scan.producers.iter(), log_s, one_in, alive_after_s),
@@ -86,9 +91,12 @@ impl<'a> Census<'a> {
 
     /// What the agent does with these entries under this budget.
     pub fn outlook(&self, budget: Budget) -> Outlook {
-        let demand =
-            self.scan.activity.demand(self.entries, self.as_of_ms, self.expiration_ms, budget.budget_entries);
-        budget.outlook(self.partitions_per_id(), Some(&demand))
+        let demand = self.scan.activity.demand(self.entries, self.as_of_ms, self.expiration_ms, &budget);
+        let mut outlook = budget.outlook(self.partitions_per_id(), Some(&demand));
+        if let Some(setting) = self.budget_off {
+            outlook.switch_off(setting);
+        }
+        outlook
     }
 }
 

@@ -67,7 +67,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
     for pattern in principals.unused(&scan.topics) {
         eprintln!("tollgate: --principals: no topic matches '{}'", printable(pattern));
     }
-    let census = Census::new(&scan, &principals, arguments.at_ms()?, broker.expiration_ms)?;
+    let census = Census::new(&scan, &principals, arguments.at_ms()?, &broker)?;
     let recommendation = Recommendation::new(&census);
     let candidates = match &recommendation {
         Some(recommended) => impact::try_quotas(&census, recommended, &arguments.rates)?,

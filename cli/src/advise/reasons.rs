@@ -3,6 +3,7 @@
 use super::census::Census;
 use super::clients::{Application, Clients};
 use super::period::Period;
+use crate::budget::switched_off;
 use crate::text::{count, duration, number, share, thousands};
 
 /// Topics of each kind that get a reason of their own. The others are counted.
@@ -10,6 +11,12 @@ const MOST_TOPICS: usize = 5;
 
 pub fn reasons(census: &Census<'_>, clients: &Clients, rate: f64) -> Vec<String> {
     let mut reasons = Vec::new();
+    if let Some(setting) = census.budget_off {
+        reasons.push(format!(
+            "{} What follows about the agent holds only without that line.",
+            switched_off(setting)
+        ));
+    }
     if clients.leaks.is_empty() {
         reasons.push(
             "No quota is needed now: the log shows no leak, and the agent protects the heap without a quota."

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::broker::Broker;
 use super::on_disk::{heap_bytes, OnDisk};
-use crate::budget::Budget;
+use crate::budget::{switched_off, Budget};
 use crate::report::{Report, Table};
 use crate::text::{bytes, count, duration, thousands, time};
 
@@ -114,6 +114,18 @@ impl WithAgent {
         }
     }
 
+    /// Without its budget, the agent changes nothing about a start.
+    fn without_budget(on_disk: &EntryCounts, fits: bool) -> Self {
+        let entries = on_disk.choices[0].entries;
+        Self {
+            least_entries: entries,
+            most_entries: entries,
+            fits,
+            wanted_entries: entries,
+            open_entries: on_disk.entries_in_transaction,
+        }
+    }
+
     fn text(self) -> String {
         let (least, most) = (thousands(self.least_entries), thousands(self.most_entries));
         let wanted = thousands(self.wanted_entries);
@@ -144,6 +156,8 @@ pub struct Restart {
     least_broker_heap_bytes: f64,
     #[serde(skip)]
     cleaner_bytes: f64,
+    #[serde(skip)]
+    budget_off: Option<String>,
     /// The most that a clean stop with the agent would leave. `None` if that changes nothing.
     #[serde(skip)]
     entries_after_clean_stop: Option<u64>,
@@ -173,19 +187,26 @@ impl Restart {
             }
         });
         let is_stopped_cleanly = broker.directories.iter().all(|it| it.is_stopped_cleanly);
+        let fits = setting == Some((unchanged.expiration_ms, 0));
+        let with_agent = budget.map(|budget| match broker.budget_off {
+            None => WithAgent::new(&on_disk, &budget),
+            Some(_) => WithAgent::without_budget(&on_disk, fits),
+        });
         let entries_after_clean_stop = budget
+            .filter(|_| broker.budget_off.is_none())
             .map(|budget| budget.snapshot_entries + on_disk.entries_in_transaction)
             .filter(|entries| !is_stopped_cleanly && *entries < on_disk.entries_on_disk);
         Self {
             entries: unchanged.entries,
             heap_bytes: unchanged.heap_bytes,
-            with_agent: budget.map(|budget| WithAgent::new(&on_disk, &budget)),
+            with_agent,
             on_disk,
             least_broker_heap_bytes: heap_with_room(least_peak_bytes, cleaner_bytes),
             cleaner_bytes,
+            budget_off: broker.budget_off.clone(),
             entries_after_clean_stop,
             broker_heap_bytes,
-            fits: broker_heap_bytes.map(|_| setting == Some((unchanged.expiration_ms, 0))),
+            fits: broker_heap_bytes.map(|_| fits),
             producer_id_expiration_ms: setting.map(|(expiration_ms, _)| expiration_ms),
             wait_ms: setting.map_or(0, |(_, wait_ms)| wait_ms),
         }
@@ -212,7 +233,12 @@ impl Restart {
             ));
         }
         if let Some(with_agent) = self.with_agent {
-            report.paragraph(with_agent.text());
+            report.paragraph(match &self.budget_off {
+                None => with_agent.text(),
+                Some(setting) => {
+                    format!("{} So a start with it is like one without it.", switched_off(setting))
+                }
+            });
             report.heading("A restart without the agent");
         }
         if self.entries > 0 && self.fits != Some(true) {

@@ -1,5 +1,6 @@
 //! The settings that `advise` takes from a broker's `server.properties`.
 
+use std::collections::HashMap;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
@@ -11,6 +12,10 @@ use crate::table::value::quoted;
 const MOST_INT: u64 = i32::MAX as u64;
 const MOST_LONG: u64 = i64::MAX as u64;
 const MOST_HEAP_SHARE: f64 = 0.9;
+const MOST_MIN_IDLE_MS: u64 = 2_592_000_000;
+const MODE: &str = "producer.id.quota.mode";
+const HEAP_SHARE: &str = "producer.id.quota.heap.share";
+const MIN_IDLE: &str = "producer.id.quota.min.idle.ms";
 
 /// A number is `None` if the file does not set it.
 #[derive(Default)]
@@ -21,6 +26,10 @@ pub struct ServerProperties {
     pub cleaner_bytes: Option<u64>,
     /// Also `None` if it switches the budget off, or the agent would refuse it.
     pub heap_share: Option<f64>,
+    /// Also `None` if the agent would refuse it.
+    pub min_idle_ms: Option<u64>,
+    /// The setting that keeps the agent from bounding the heap.
+    pub budget_off: Option<String>,
 }
 
 impl ServerProperties {
@@ -49,15 +58,47 @@ impl ServerProperties {
         let text = |key: &str| by_key.get(key).map_or("", |property| property.value.trim());
         let cleaner_bytes = number("log.cleaner.dedupe.buffer.size", 0..=MOST_LONG)?;
         let has_cleaner = !text("log.cleaner.enable").eq_ignore_ascii_case("false");
-        let heap_share = text("producer.id.quota.heap.share").parse().ok();
         Ok(Self {
             directories: split_list(list).map(directory).collect(),
             expiration_ms: number("producer.id.expiration.ms", 1..=MOST_INT)?,
             recovery_threads: number("num.recovery.threads.per.data.dir", 1..=MOST_INT)?,
             cleaner_bytes: if has_cleaner { cleaner_bytes } else { Some(0) },
-            heap_share: heap_share.filter(|share| *share > 0.0 && *share <= MOST_HEAP_SHARE),
+            heap_share: heap_share(text(HEAP_SHARE)).filter(|share| *share > 0.0),
+            min_idle_ms: min_idle_ms(text(MIN_IDLE)),
+            budget_off: budget_off(&by_key),
         })
     }
+}
+
+fn heap_share(text: &str) -> Option<f64> {
+    // Java allows these suffixes.
+    let number = text.strip_suffix(['d', 'D', 'f', 'F']).unwrap_or(text);
+    number.parse().ok().filter(|share| (0.0..=MOST_HEAP_SHARE).contains(share))
+}
+
+fn min_idle_ms(text: &str) -> Option<u64> {
+    text.parse().ok().filter(|ms| *ms <= MOST_MIN_IDLE_MS)
+}
+
+/// A wrong value is no error here: it disables the agent, and the broker starts all the same.
+fn budget_off(by_key: &HashMap<String, Property>) -> Option<String> {
+    [MODE, HEAP_SHARE, MIN_IDLE].into_iter().find_map(|key| {
+        let value = &by_key.get(key)?.value;
+        let is_on = match key {
+            MODE => match value.to_ascii_lowercase().as_str() {
+                "enforce" => Some(true),
+                "observe" | "off" => Some(false),
+                _ => None,
+            },
+            HEAP_SHARE => heap_share(value).map(|share| share > 0.0),
+            _ => min_idle_ms(value).map(|_| true),
+        };
+        match is_on {
+            Some(true) => None,
+            Some(false) => Some(format!("{key}={value}")),
+            None => Some(format!("the wrong value {} for {key}", quoted(value))),
+        }
+    })
 }
 
 /// The parts of a value such as that of log.dirs.

@@ -10,6 +10,7 @@ mod advise_packed;
 mod advise_period;
 mod advise_quota;
 mod advise_restart;
+mod advise_settings;
 mod advise_times;
 mod completions;
 mod damaged_segment;

@@ -59,6 +59,8 @@ pub struct Answer {
     restart: Restart,
     #[serde(skip)]
     charts: Vec<Chart>,
+    #[serde(skip)]
+    is_budget_off: bool,
 }
 
 #[derive(Serialize)]
@@ -173,6 +175,7 @@ impl Answer {
             agent: advice.agent,
             restart: advice.restart,
             charts: charts(census, &order[..LINES.min(order.len())], rate),
+            is_budget_off: census.budget_off.is_some(),
         }
     }
 }

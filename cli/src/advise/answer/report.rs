@@ -99,9 +99,10 @@ impl Answer {
             ),
         ]));
         if self.read.packed_files > 0 {
+            let effect = if self.is_budget_off { "" } else { ", so the broker needs less with the agent" };
             report.paragraph(format!(
                 "The agent has packed producers in {}. They count as kept. Each heap in this report is that of \
-                 unpacked entries, so the broker needs less with the agent.",
+                 unpacked entries{effect}.",
                 count(self.read.packed_files, "partition")
             ));
         }
@@ -183,9 +184,11 @@ impl Answer {
                 "A topic whose user is not known has a quota of its own here. In \"IDs with one user\", all such topics share one.",
             );
         }
-        report.paragraph(
-            "The last column leaves out the agent's heap budget, which holds with any quota or none.",
-        );
+        if !self.is_budget_off {
+            report.paragraph(
+                "The last column leaves out the agent's heap budget, which holds with any quota or none.",
+            );
+        }
     }
 
     fn found(&self, report: &mut Report) {

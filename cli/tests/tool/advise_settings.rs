@@ -1,0 +1,106 @@
+//! A setting in server.properties holds in each part of the report: in text, JSON and HTML.
+
+use std::fs;
+
+use crate::common::batch::Batch;
+use crate::common::broker::{batch, LogDir};
+use crate::common::{advice, directory};
+use serde_json::{json, Value};
+
+const AT: &str = "2023-11-14T22:13:20Z";
+const AT_MS: i64 = 1_700_000_000_000;
+
+/// The JSON, and the text and the page. The log has one new ID a minute, each in ten partitions.
+fn advise(name: &str, settings: &str, heap: &str) -> (Value, [String; 2]) {
+    let home = directory(name);
+    let log = LogDir::new(home.join("data"), 1);
+    let batches: Vec<Batch> = (0..1_000).map(|id| batch(id, 0, AT_MS - (999 - id) * 60_000)).collect();
+    for partition in 0..10 {
+        log.segment(&format!("flood-{partition}"), 0, &batches);
+    }
+    let (file, page) = (home.join("server.properties"), home.join("report.html"));
+    fs::write(&file, settings).unwrap();
+    let arguments = [file.to_str().unwrap(), "--at", AT, "--heap", heap, "--html", page.to_str().unwrap()];
+    let text = advice::text(&log, &arguments);
+    (advice::json(&log, &arguments), [text, fs::read_to_string(page).unwrap()])
+}
+
+#[test]
+fn the_buffer_and_the_share_hold_for_the_agent_and_for_both_starts() {
+    let settings = "log.cleaner.dedupe.buffer.size=2097152\nproducer.id.quota.heap.share=0.0002";
+    let (answer, reports) = advise("buffer", settings, "256m");
+    let (agent, restart) = (&answer["agent"], &answer["restart"]);
+    assert_eq!(
+        json!([agent["cleaner_bytes"], agent["budget_bytes"], agent["step"]]),
+        json!([2_097_152, 53_687, "forget_idle"])
+    );
+    assert_eq!(json!([restart["with_agent"]["most_entries"], restart["fits"]]), json!([8_388, true]));
+    for report in reports {
+        for said in
+            ["heap.share=0.0002,", "buffer.size=2097152.", "buffer.size is 2097152.", "to 8,388 of 10,000"]
+        {
+            assert!(report.contains(said), "{said}: {report}");
+        }
+        assert!(!report.contains("134217728") && !report.contains("share=0.25"), "{report}");
+    }
+    let (by_default, _) = advise("buffer", "", "256m");
+    assert_eq!(json!([by_default["agent"]["step"], by_default["restart"]["fits"]]), json!(["none", false]));
+}
+
+#[test]
+fn the_least_idle_time_decides_which_step_the_agent_takes() {
+    for (min_idle_ms, step, absorbed, said) in [
+        (0, "forget_idle", 12_078_000, "for about 5h 35m"),
+        (900_000, "forget_idle", 13_420, "for about 5h 35m"),
+        (43_200_000, "refuse", 279, "It keeps idle producers for 12h."),
+    ] {
+        let settings =
+            format!("producer.id.quota.heap.share=0.0002\nproducer.id.quota.min.idle.ms={min_idle_ms}");
+        let (answer, reports) = advise("idle", &settings, "256m");
+        let agent = &answer["agent"];
+        assert_eq!(
+            json!([agent["min_idle_ms"], agent["step"], agent["absorbed_entries_per_hour"]]),
+            json!([min_idle_ms, step, absorbed])
+        );
+        for report in reports {
+            assert!(report.contains(&format!("min.idle.ms={min_idle_ms},")), "{report}");
+            assert!(report.contains(said), "{said}: {report}");
+        }
+    }
+}
+
+#[test]
+fn no_part_counts_on_a_budget_that_is_switched_off() {
+    for (setting, named) in [
+        ("producer.id.quota.mode=observe", "producer.id.quota.mode=observe"),
+        ("producer.id.quota.mode = OFF", "producer.id.quota.mode=OFF"),
+        ("producer.id.quota.heap.share=0", "producer.id.quota.heap.share=0"),
+        ("producer.id.quota.mode=on", "the wrong value 'on' for producer.id.quota.mode"),
+        ("producer.id.quota.heap.share=25", "the wrong value '25' for producer.id.quota.heap.share"),
+        ("producer.id.quota.min.idle.ms=1h", "the wrong value '1h' for producer.id.quota.min.idle.ms"),
+    ] {
+        let (answer, reports) = advise("off", setting, "4m");
+        let agent = &answer["agent"];
+        assert_eq!(json!([agent["switched_off_by"], agent["packs"]]), json!([named, false]));
+        assert_eq!(answer["restart"]["with_agent"]["fits"], false, "{setting}");
+        for report in reports {
+            // For the agent, for the quota, and for a restart.
+            assert_eq!(report.matches(&format!("With {named} in server.properties")).count(), 3, "{report}");
+            for promise in
+                ["the broker starts", "the agent packs", "changes nothing", "which holds", "cleanly"]
+            {
+                assert!(!report.contains(promise), "{promise}: {report}");
+            }
+        }
+    }
+    let (answer, _) =
+        advise("off", "producer.id.quota.mode=Enforce\nproducer.id.quota.heap.share=.25d", "4m");
+    assert_eq!(json!([answer["agent"]["switched_off_by"], answer["agent"]["packs"]]), json!([null, true]));
+    assert_eq!(answer["restart"]["with_agent"]["fits"], true);
+}
+
+#[test]
+fn a_wrong_value_stays_text_in_the_page() {
+    let (_, [_, page]) = advise("markup", "producer.id.quota.mode=<script>", "4m");
+    assert!(page.contains("&lt;script&gt;") && !page.contains("<script>"), "{page}");
+}
