@@ -88,6 +88,10 @@ impl BatchHeader {
         self.attributes & CONTROL != 0
     }
 
+    pub(super) fn codec(&self) -> u16 {
+        self.attributes & CODEC
+    }
+
     pub fn last_offset(&self) -> i64 {
         self.base_offset + i64::from(self.last_offset_delta)
     }

@@ -1,6 +1,7 @@
 //! Reads what a Kafka broker keeps in its log directories: the headers of record batches, and
 //! producer snapshots. [`LogDirectory`] lists the files, [`Segment`] reads a `*.log`,
 //! [`producer_snapshot`] a `*.snapshot`, and [`packed`] the agent's `*.tollgate` beside it.
+//! [`records`] opens a batch, which only those of the [`transaction_log`] need.
 //!
 //! Files are only read, and the broker may run meanwhile. Damage never ends the reading: it is
 //! reported as a [`Finding`], and reading goes on at the next good batch.
@@ -9,14 +10,18 @@
 //! Older messages are counted and skipped.
 
 mod batch;
+mod compression;
+mod cursor;
 mod directory;
 mod old_format;
 pub mod packed;
 mod packed_block;
 pub mod producer_snapshot;
+pub mod records;
 mod segment;
 mod source;
 mod swap;
+pub mod transaction_log;
 
 pub use batch::{BatchHeader, HEADER_BYTES};
 pub use directory::{File, LogDirectory, PartitionFiles};
@@ -55,12 +60,16 @@ pub enum FindingKind {
     Leftover,
     /// The system refused to read it.
     Unreadable,
+    /// A record of `__transaction_state` that is not about a transactional ID.
+    UnknownKeyVersion,
+    /// A later Kafka wrote this state of a transactional ID.
+    UnknownValueVersion,
 }
 
 impl FindingKind {
-    /// Something was not read that may have had producer IDs.
+    /// Something was not read that may have had producer IDs or transactional IDs.
     pub fn is_skip(self) -> bool {
-        !matches!(self, Self::Compacted | Self::Preallocated | Self::Leftover)
+        !matches!(self, Self::Compacted | Self::Preallocated | Self::Leftover | Self::UnknownKeyVersion)
     }
 }
 

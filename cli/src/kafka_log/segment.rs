@@ -8,6 +8,7 @@
 
 use super::batch::{BatchHeader, CHECKED_FROM, HEADER_BYTES, MAGIC_AT};
 use super::old_format::{self, OldMessage};
+use super::records::{Fault, MOST_BYTES};
 use super::source::{Buffered, Source};
 use super::{directory, Finding, FindingKind};
 use crate::text::{count, thousands};
@@ -139,6 +140,20 @@ impl<S: Source> Segment<S> {
     /// Where the file ended when it was opened, or earlier if the broker has cut it since.
     pub fn end(&self) -> u64 {
         self.file.end
+    }
+
+    /// The bytes after the header of a batch that the walk has returned, if its checksum is right.
+    pub fn body(&mut self, position: u64, header: &BatchHeader) -> Result<Vec<u8>, Fault> {
+        if header.bytes > MOST_BYTES as u64 {
+            return Err(Fault::TooLarge);
+        }
+        let checked = self.file.copy(position + CHECKED_FROM, (header.bytes - CHECKED_FROM) as usize);
+        let mut checked = checked.map_err(|e| Fault::Unreadable(e.kind()))?;
+        if crc32c::crc32c(&checked) != header.crc {
+            return Err(Fault::Damaged("its checksum is wrong"));
+        }
+        checked.drain(..checked.len().min(HEADER_BYTES - CHECKED_FROM as usize));
+        Ok(checked)
     }
 
     /// Looks at one position. Returns the batch before it if nothing is wrong.

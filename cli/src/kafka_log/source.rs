@@ -115,6 +115,19 @@ impl<S: Source> Buffered<S> {
         Ok(())
     }
 
+    /// `length` bytes, or fewer if the end is nearer.
+    pub fn copy(&mut self, position: u64, length: usize) -> io::Result<Vec<u8>> {
+        let mut copy = Vec::with_capacity(length);
+        while copy.len() < length {
+            let bytes = self.at(position + copy.len() as u64, 1)?;
+            if bytes.is_empty() {
+                break;
+            }
+            copy.extend_from_slice(&bytes[..bytes.len().min(length - copy.len())]);
+        }
+        Ok(copy)
+    }
+
     /// The next read comes from the source.
     pub fn forget(&mut self) {
         self.buffer.clear();

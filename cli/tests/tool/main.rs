@@ -29,3 +29,4 @@ mod simulation;
 mod size;
 mod tables;
 mod trace_names;
+mod transaction_log;

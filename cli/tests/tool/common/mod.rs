@@ -8,6 +8,7 @@ mod directory;
 pub mod form;
 pub mod packed;
 pub mod seen;
+pub mod transaction_log;
 
 use std::process::Command;
 
