@@ -45,6 +45,13 @@ impl Settings {
     }
 }
 
+/// The heap without what Kafka takes in any case.
+pub fn spare_bytes(heap_bytes: u64, cleaner_bytes: u64) -> u64 {
+    // A broker that runs with such a heap must have a smaller buffer than we were told.
+    let cleaner_bytes = if heap_bytes <= cleaner_bytes { 0 } else { cleaner_bytes };
+    heap_bytes.saturating_sub(cleaner_bytes + WORKING_BYTES)
+}
+
 /// The thresholds in bytes.
 struct Limits {
     budget: u64,
@@ -82,6 +89,8 @@ pub struct Budget {
     absorbed_entries_per_hour: u64,
     /// The most that Kafka's own snapshots hold together, beside open transactions.
     pub snapshot_entries: u64,
+    /// State that the agent can neither pack nor forget. The thresholds above leave it out.
+    transactional_id_bytes: u64,
 }
 
 /// The entries of a broker without the agent.
@@ -122,6 +131,7 @@ pub struct Outlook {
     idle_kept_ms: Option<u64>,
     /// The steady load passes, but not the bursts of all principals at once.
     refuses_bursts: bool,
+    refuses_transactional_ids: bool,
     /// What keeps the agent from bounding the heap, such as `producer.id.quota.mode=observe`.
     switched_off_by: Option<String>,
 }
@@ -144,18 +154,39 @@ impl Budget {
             last_resort_entries: last_resort / PACKED_ENTRY_BYTES,
             absorbed_entries_per_hour: settings.per_hour(budget / PACKED_ENTRY_BYTES),
             snapshot_entries: for_snapshots.danger / ENTRY_BYTES,
+            transactional_id_bytes: 0,
         }
     }
 
+    pub fn beside_transactional_ids(self, transactional_id_bytes: u64) -> Self {
+        Self { transactional_id_bytes, ..self }
+    }
+
+    /// The packed entries up to a threshold. State that can't go takes its room first, but leaves
+    /// them one budget.
+    fn packed_entries(&self, threshold_bytes: u64, open: u64) -> u64 {
+        let fixed_bytes = open * ENTRY_BYTES + self.transactional_id_bytes;
+        threshold_bytes.saturating_sub(fixed_bytes).max(self.budget_bytes) / PACKED_ENTRY_BYTES
+    }
+
     /// The least and the most that a start keeps of so many entries without an open transaction.
-    /// Open ones take their room first, but leave the others one budget.
     pub fn kept_at_start(&self, entries: u64, open: u64) -> (u64, u64) {
-        let room_bytes = self.last_resort_bytes.saturating_sub(open * ENTRY_BYTES).max(self.budget_bytes);
-        let most = room_bytes / PACKED_ENTRY_BYTES;
+        let most = self.packed_entries(self.last_resort_bytes, open);
         if entries <= most {
             return (entries, entries);
         }
         ((LEFT_BY_LAST_RESORT * most as f64) as u64, most)
+    }
+
+    /// The heap of those entries and the open ones, if the agent makes all the room that it can.
+    pub fn least_bytes(&self, entries: u64, open: u64) -> u64 {
+        open * ENTRY_BYTES + (entries * ENTRY_BYTES).min(self.budget_bytes)
+    }
+
+    /// Their heap when the logs have loaded. The agent has seen no transactional ID by then.
+    pub fn loaded_bytes(&self, entries: u64, open: u64) -> u64 {
+        let (_, kept) = self.beside_transactional_ids(0).kept_at_start(entries, open);
+        self.least_bytes(entries, open).max(open * ENTRY_BYTES + kept * PACKED_ENTRY_BYTES)
     }
 
     /// Whether so many entries with an open transaction fit. They stay unpacked.
@@ -167,12 +198,14 @@ impl Budget {
         let long_lived = demand.in_use.saturating_sub(demand.added);
         // Once the entries in use are a danger, the agent bears only a fifth of its reserve.
         let reserve = self.last_resort_entries - self.refusal_entries;
-        let is_refused = demand.in_use >= self.refusal_entries && demand.added > reserve / 5;
+        let refusal_entries = self.packed_entries(self.refusal_bytes, 0);
+        let last_resort_entries = self.packed_entries(self.last_resort_bytes, 0);
+        let is_refused = demand.in_use >= refusal_entries && demand.added > reserve / 5;
         if demand.entries <= self.budget_entries {
             Step::None
-        } else if is_refused && long_lived < self.last_resort_entries {
+        } else if is_refused && long_lived < last_resort_entries {
             Step::Refuse
-        } else if demand.in_use >= self.last_resort_entries {
+        } else if demand.in_use >= last_resort_entries {
             Step::LastResort
         } else {
             Step::ForgetIdle
@@ -193,16 +226,19 @@ impl Budget {
             let in_use = demand.in_use.saturating_add(demand.burst);
             self.step(&Demand { in_use, added: demand.added.saturating_add(demand.burst), ..*demand })
         });
+        let unpacked_entries = self.budget_bytes.saturating_sub(self.transactional_id_bytes) / ENTRY_BYTES;
+        let too_many_id_bytes = self.budget_bytes.max(self.refusal_bytes - self.budget_bytes / 2);
         Outlook {
             budget: self,
             partitions_per_id,
             absorbed_ids_per_hour: self.absorbed_entries_per_hour / partitions_per_id,
             entries: demand.map(|demand| demand.entries),
             new_entries_per_hour: demand.map(|demand| self.settings.per_hour(demand.added)),
-            packs: demand.map(|demand| demand.entries > self.packing_entries),
+            packs: demand.map(|demand| demand.entries > unpacked_entries),
             step,
             idle_kept_ms,
             refuses_bursts: step == Some(Step::ForgetIdle) && step_in_burst == Some(Step::Refuse),
+            refuses_transactional_ids: self.transactional_id_bytes >= too_many_id_bytes.max(1),
             switched_off_by: None,
         }
     }
@@ -220,6 +256,7 @@ impl Outlook {
         self.packs = Some(false);
         self.step = Some(Step::None);
         self.idle_kept_ms = None;
+        self.refuses_transactional_ids = false;
     }
 
     /// `load` says where the entries and their rate come from.
@@ -261,7 +298,7 @@ impl Outlook {
         }
         report.table(table);
         if let Some(step) = self.step.filter(|_| self.switched_off_by.is_none()) {
-            report.paragraph(self.verdict(step));
+            self.report_step(report, step);
         }
         report.paragraph(format!(
             "{PACKED_ENTRY_BYTES} bytes is an upper figure for a packed entry of a producer that sent one batch. One \
@@ -276,6 +313,24 @@ impl Outlook {
             report.paragraph(
                 "That buffer takes half of this heap or more. Make it smaller, to leave room for producers.",
             );
+        }
+    }
+
+    fn report_step(&self, report: &mut Report, step: Step) {
+        // That verdict says that nobody is refused.
+        if !(self.refuses_transactional_ids && step == Step::None) {
+            report.paragraph(self.verdict(step));
+        }
+        if self.budget.transactional_id_bytes > 0 {
+            let effect = if self.refuses_transactional_ids {
+                "That is too much: it refuses new ones of the clients that add most."
+            } else {
+                "So it packs and refuses entries that much earlier than the table says."
+            };
+            report.paragraph(format!(
+                "Transactional IDs take {}, and the agent can neither pack nor forget them. {effect}",
+                bytes(self.budget.transactional_id_bytes as f64)
+            ));
         }
     }
 

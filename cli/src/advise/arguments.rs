@@ -19,7 +19,8 @@ use crate::{options, output};
   tollgate advise /var/lib/kafka/data --html report.html --trace trace.csv
 
 The broker can keep running: its log directories are only read. If the agent has packed
-producers, its files (*.tollgate) are read, too.")]
+producers, its files (*.tollgate) are read, too. What a restart needs includes the
+transactional IDs in __transaction_state.")]
 pub struct Arguments {
     /// All log directories of one broker, as in its setting log.dirs, or its server.properties
     #[arg(value_name = "LOG_DIR", required = true)]
@@ -61,7 +62,7 @@ pub struct Arguments {
     /// Number of partitions to read at once [default: the number of processors]
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=256))]
     pub threads: Option<u64>,
-    /// Memory for producer IDs in MiB; if it is too small, the counts become estimates
+    /// Memory for producer IDs and transactional IDs in MiB; if it is too small, the counts become estimates
     #[arg(long, default_value_t = 512, value_parser = clap::value_parser!(u64).range(1..=1_048_576))]
     pub memory: u64,
 }

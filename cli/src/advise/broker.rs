@@ -10,6 +10,8 @@ use crate::kafka_log::LogDirectory;
 const DEFAULT_EXPIRATION_MS: u64 = 86_400_000;
 /// Kafka 4's default. That of Kafka 3 is 1, and needs less heap.
 const DEFAULT_RECOVERY_THREADS: u64 = 2;
+const DEFAULT_TRANSACTIONAL_ID_EXPIRATION_MS: u64 = 7 * 86_400_000;
+const DEFAULT_LOAD_BUFFER_BYTES: u64 = 5 << 20;
 
 pub struct Broker {
     pub directories: Vec<LogDirectory>,
@@ -17,6 +19,10 @@ pub struct Broker {
     pub expiration_ms: u64,
     /// num.recovery.threads.per.data.dir
     pub recovery_threads: u64,
+    /// transactional.id.expiration.ms
+    pub transactional_id_expiration_ms: u64,
+    /// transaction.state.log.load.buffer.size
+    pub load_buffer_bytes: u64,
     pub budget_settings: Settings,
     /// The setting that keeps the agent from bounding the heap.
     pub budget_off: Option<String>,
@@ -48,6 +54,10 @@ impl Broker {
             directories,
             expiration_ms: expiration_ms.or(settings.expiration_ms).unwrap_or(DEFAULT_EXPIRATION_MS),
             recovery_threads: settings.recovery_threads.unwrap_or(DEFAULT_RECOVERY_THREADS),
+            transactional_id_expiration_ms: settings
+                .transactional_id_expiration_ms
+                .unwrap_or(DEFAULT_TRANSACTIONAL_ID_EXPIRATION_MS),
+            load_buffer_bytes: settings.load_buffer_bytes.unwrap_or(DEFAULT_LOAD_BUFFER_BYTES),
             budget_settings: Settings {
                 heap_share: settings.heap_share.unwrap_or(Settings::DEFAULT.heap_share),
                 cleaner_bytes: settings.cleaner_bytes.unwrap_or(Settings::DEFAULT.cleaner_bytes),

@@ -2,7 +2,8 @@
 //!
 //! It has five steps:
 //!
-//! 1. [`scan`] reads the files of the [`broker`] into [`producers`].
+//! 1. [`scan`] reads the files of the [`broker`] into [`producers`], and [`coordinator`] counts its
+//!    transactional IDs.
 //! 2. [`census`] counts them: in all, and for each of the [`principals`].
 //! 3. [`recommend`] chooses the quota from what the [`clients`] need.
 //! 4. [`impact`] tries it: the engine runs over the same producers.
@@ -18,11 +19,14 @@ mod broker;
 mod census;
 mod charts;
 mod clients;
+mod coordinator;
 mod counts;
 mod entry;
 mod findings;
 mod habits;
 mod hours;
+mod id_room;
+mod id_table;
 mod impact;
 mod need;
 mod on_disk;
@@ -36,6 +40,7 @@ mod restart;
 mod scan;
 mod server_properties;
 mod times;
+mod transactional_ids;
 
 use std::path::Path;
 use std::thread;
@@ -47,6 +52,7 @@ use answer::{Advice, Answer};
 pub use arguments::Arguments;
 use broker::Broker;
 use census::Census;
+use coordinator::Coordinator;
 use reading::Options;
 use recommend::Recommendation;
 use restart::Restart;
@@ -63,7 +69,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
     let broker = Broker::find(&arguments.directories, arguments.expiration)?;
     arguments.check(&broker.directories)?;
 
-    let scan = read(arguments, &broker)?;
+    let (scan, coordinator) = read(arguments, &broker)?;
     for pattern in principals.unused(&scan.topics) {
         eprintln!("tollgate: --principals: no topic matches '{}'", printable(pattern));
     }
@@ -73,12 +79,15 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
         Some(recommended) => impact::try_quotas(&census, recommended, &arguments.rates)?,
         None => Vec::new(),
     };
-    let budget = arguments.heap.map(|heap| Budget::new(heap, broker.budget_settings));
+    let budget = arguments.heap.map(|heap| {
+        let id_bytes = id_room::size_in(heap, coordinator.all.heap_bytes);
+        Budget::new(heap, broker.budget_settings).beside_transactional_ids(id_bytes)
+    });
     let advice = Advice {
         candidates,
         recommendation,
         agent: budget.map(|budget| census.outlook(budget)),
-        restart: Restart::new(&scan.on_disk, &broker, budget),
+        restart: Restart::new(&scan.on_disk, &coordinator, &broker, budget),
     };
 
     if let Some(path) = &arguments.trace {
@@ -88,9 +97,14 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
     Ok(if scan.skipped() > 0 { Success::Partial } else { Success::Complete })
 }
 
-fn read(arguments: &Arguments, broker: &Broker) -> Result<Scan, String> {
+fn read(arguments: &Arguments, broker: &Broker) -> Result<(Scan, Coordinator), String> {
     let partitions = broker.directories.iter().flat_map(|it| it.partitions.iter().chain(&it.leftovers));
-    let bytes = partitions.flat_map(|partition| &partition.segments).map(|segment| segment.bytes).sum();
+    let read_twice = broker.directories.iter().flat_map(coordinator::partitions);
+    let bytes = partitions
+        .chain(read_twice)
+        .flat_map(|partition| &partition.segments)
+        .map(|segment| segment.bytes)
+        .sum();
     let bar = output::progress(Some(bytes), "");
     let processors = || thread::available_parallelism().map_or(2, usize::from);
     let options = Options {
@@ -101,9 +115,11 @@ fn read(arguments: &Arguments, broker: &Broker) -> Result<Scan, String> {
         expiration_ms: broker.expiration_ms,
         progress: &bar,
     };
-    let scan = Scan::new(&broker.directories, &options);
+    // This comes first, so that its memory is free again for the scan.
+    let (coordinator, findings) = Coordinator::read(broker, &options);
+    let scan = Scan::new(&broker.directories, &options, findings);
     bar.finish_and_clear();
-    Ok(scan)
+    Ok((scan, coordinator))
 }
 
 fn report(arguments: &Arguments, answer: &Answer) -> Result<(), String> {

@@ -2,12 +2,16 @@
 //!
 //! A starting broker keeps the entries that have not expired by its clock. With the agent, it also
 //! loads the agent's files, and keeps no more than its heap bears. All figures are for a start
-//! without the agent, except for [`WithAgent`] and the packed entries.
+//! without the agent, except for [`WithAgent`] and the packed entries. Both starts then load the
+//! [`TransactionalIds`], which must fit beside the entries.
 
 use serde::Serialize;
 
 use super::broker::Broker;
+use super::coordinator::Coordinator;
+use super::id_room::{least_heap, IdRoom};
 use super::on_disk::{heap_bytes, OnDisk};
+use super::transactional_ids::TransactionalIds;
 use crate::budget::{switched_off, Budget};
 use crate::report::{Report, Table};
 use crate::text::{bytes, count, duration, thousands, time};
@@ -91,8 +95,10 @@ fn heap_with_room(room_bytes: f64, cleaner_bytes: f64) -> f64 {
 struct WithAgent {
     least_entries: u64,
     most_entries: u64,
-    /// Only entries with an open transaction can be too many: the agent never forgets them.
+    /// Only open transactions and transactional IDs can be too many: the agent never forgets them.
     fits: bool,
+    #[serde(skip)]
+    bears_open: bool,
     /// What it would keep in an endless heap.
     #[serde(skip)]
     wanted_entries: u64,
@@ -101,14 +107,15 @@ struct WithAgent {
 }
 
 impl WithAgent {
-    fn new(on_disk: &EntryCounts, budget: &Budget) -> Self {
+    fn new(on_disk: &EntryCounts, budget: &Budget, ids_fit: bool) -> Self {
         let wanted_entries = on_disk.choices[0].entries + on_disk.packed_entries;
         let open = on_disk.entries_in_transaction;
         let (least, most) = budget.kept_at_start(wanted_entries - open, open);
         Self {
             least_entries: least + open,
             most_entries: most + open,
-            fits: budget.bears_open(open),
+            fits: budget.bears_open(open) && ids_fit,
+            bears_open: budget.bears_open(open),
             wanted_entries,
             open_entries: open,
         }
@@ -121,6 +128,7 @@ impl WithAgent {
             least_entries: entries,
             most_entries: entries,
             fits,
+            bears_open: true,
             wanted_entries: entries,
             open_entries: on_disk.entries_in_transaction,
         }
@@ -129,11 +137,13 @@ impl WithAgent {
     fn text(self) -> String {
         let (least, most) = (thousands(self.least_entries), thousands(self.most_entries));
         let wanted = thousands(self.wanted_entries);
-        if !self.fits {
+        if !self.bears_open {
             format!(
                 "The agent can't make them fit: {} have an open transaction, and it neither packs nor forgets those.",
                 thousands(self.open_entries)
             )
+        } else if !self.fits {
+            "The agent can't make the transactional IDs fit: it neither packs nor forgets them.".to_owned()
         } else if self.least_entries == self.wanted_entries {
             format!("With the agent, the broker starts and keeps all {wanted}.")
         } else {
@@ -170,18 +180,33 @@ pub struct Restart {
     producer_id_expiration_ms: Option<u64>,
     /// How long the broker must stay stopped, so that enough entries have expired.
     wait_ms: u64,
+    /// Without the agent, an expiration would make the entries fit if there were nothing else.
+    #[serde(skip)]
+    entries_can_fit: bool,
+    transactional_ids: TransactionalIds,
 }
 
 impl Restart {
-    pub fn new(found: &OnDisk, broker: &Broker, budget: Option<Budget>) -> Self {
+    pub fn new(found: &OnDisk, coordinator: &Coordinator, broker: &Broker, budget: Option<Budget>) -> Self {
         let broker_heap_bytes = budget.map(|budget| budget.broker_heap_bytes);
         let cleaner_bytes = broker.budget_settings.cleaner_bytes as f64;
         let on_disk = EntryCounts::new(found, broker.recovery_threads);
         let (unchanged, shortest) = (on_disk.choices[0], on_disk.choices[on_disk.choices.len() - 1]);
         let least_peak_bytes = found.peak_bytes(broker.recovery_threads, |it| it.not_expiring);
-        let room = broker_heap_bytes.map(|heap| room(heap as f64, cleaner_bytes));
-        let setting = room.filter(|room| *room >= least_peak_bytes).map(|room| {
-            match on_disk.choices.iter().find(|choice| choice.peak_heap_bytes <= room) {
+        let ids = IdRoom {
+            coordinator,
+            settings: broker.budget_settings,
+            has_budget: broker.budget_off.is_none(),
+            entries: unchanged.entries,
+            packed_entries: on_disk.packed_entries,
+            open_entries: on_disk.entries_in_transaction,
+        };
+        let room = |heap: u64| room(heap as f64, cleaner_bytes);
+        let entries_can_fit = broker_heap_bytes.is_some_and(|heap| least_peak_bytes <= room(heap));
+        let ids_can_fit = |heap: u64| ids.fits_beside(heap, on_disk.entries_not_expiring);
+        let setting = broker_heap_bytes.filter(|heap| entries_can_fit && ids_can_fit(*heap)).map(|heap| {
+            let fits = |it: &&Choice| it.peak_heap_bytes <= room(heap) && ids.fits_beside(heap, it.entries);
+            match on_disk.choices.iter().find(fits) {
                 Some(choice) => (choice.expiration_ms, 0),
                 None => (shortest.expiration_ms, shortest.expiration_ms),
             }
@@ -189,19 +214,27 @@ impl Restart {
         let is_stopped_cleanly = broker.directories.iter().all(|it| it.is_stopped_cleanly);
         let fits = setting == Some((unchanged.expiration_ms, 0));
         let with_agent = budget.map(|budget| match broker.budget_off {
-            None => WithAgent::new(&on_disk, &budget),
+            None => WithAgent::new(&on_disk, &budget, ids.fits_with_agent(budget.broker_heap_bytes)),
             Some(_) => WithAgent::without_budget(&on_disk, fits),
         });
         let entries_after_clean_stop = budget
             .filter(|_| broker.budget_off.is_none())
             .map(|budget| budget.snapshot_entries + on_disk.entries_in_transaction)
             .filter(|entries| !is_stopped_cleanly && *entries < on_disk.entries_on_disk);
+        // If the entries alone are too many, that says nothing about the IDs.
+        let staying = if entries_can_fit { on_disk.entries_not_expiring } else { 0 };
+        let heap_for_entries = heap_with_room(unchanged.peak_heap_bytes, cleaner_bytes) as u64;
+        let fit = broker_heap_bytes.map(|heap| ids.fit(heap, staying, heap_for_entries));
+        let mut least_broker_heap_bytes = heap_with_room(least_peak_bytes, cleaner_bytes);
+        if !ids_can_fit(least_broker_heap_bytes as u64) {
+            least_broker_heap_bytes = least_heap(least_broker_heap_bytes as u64, ids_can_fit) as f64;
+        }
         Self {
             entries: unchanged.entries,
             heap_bytes: unchanged.heap_bytes,
             with_agent,
             on_disk,
-            least_broker_heap_bytes: heap_with_room(least_peak_bytes, cleaner_bytes),
+            least_broker_heap_bytes,
             cleaner_bytes,
             budget_off: broker.budget_off.clone(),
             entries_after_clean_stop,
@@ -209,11 +242,14 @@ impl Restart {
             fits: broker_heap_bytes.map(|_| fits),
             producer_id_expiration_ms: setting.map(|(expiration_ms, _)| expiration_ms),
             wait_ms: setting.map_or(0, |(_, wait_ms)| wait_ms),
+            entries_can_fit,
+            transactional_ids: TransactionalIds::new(coordinator, fit.as_ref()),
         }
     }
 
     pub fn report(&self, report: &mut Report) {
         if self.on_disk.entries_on_disk + self.on_disk.packed_entries_on_disk == 0
+            && !self.transactional_ids.exist()
             && self.broker_heap_bytes.is_none()
         {
             return;
@@ -232,6 +268,7 @@ impl Restart {
                 thousands(self.on_disk.packed_entries)
             ));
         }
+        self.transactional_ids.report_count(report);
         if let Some(with_agent) = self.with_agent {
             report.paragraph(match &self.budget_off {
                 None => with_agent.text(),
@@ -262,6 +299,9 @@ impl Restart {
             ),
             (Some(true), _) => report.paragraph("They fit into the heap. No setting has to change."),
             (Some(false), Some(expiration_ms)) => self.shorter_expiration(report, expiration_ms),
+            (Some(false), None) if self.entries_can_fit => {
+                report.paragraph("No producer.id.expiration.ms makes enough room for the transactional IDs.");
+            }
             (Some(false), None) => self.larger_heap(report),
         }
         if let Some(entries) = self.entries_after_clean_stop.filter(|_| self.fits == Some(false)) {
@@ -279,6 +319,7 @@ impl Restart {
                 self.cleaner_bytes
             ));
         }
+        self.transactional_ids.report_advice(report, self.cleaner_bytes > 0.0);
     }
 
     fn shorter_expiration(&self, report: &mut Report, expiration_ms: u64) {

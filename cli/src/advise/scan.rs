@@ -54,7 +54,8 @@ fn tasks<'a>(directories: &'a [LogDirectory], topics: &[String]) -> Vec<Task<'a>
 }
 
 impl Scan {
-    pub fn new(directories: &[LogDirectory], options: &Options<'_>) -> Self {
+    /// `findings` are those so far.
+    pub fn new(directories: &[LogDirectory], options: &Options<'_>, findings: Findings) -> Self {
         let partitions = directories.iter().flat_map(|directory| &directory.partitions);
         let mut topics: Vec<String> = partitions.map(|partition| partition.topic.clone()).collect();
         topics.sort_unstable();
@@ -68,7 +69,7 @@ impl Scan {
             batches: Batches::default(),
             newest_in_snapshots_ms: None,
             odd_times: OddTimes::default(),
-            findings: Findings::default(),
+            findings,
             segments: 0,
             snapshots: 0,
             packed_files: 0,

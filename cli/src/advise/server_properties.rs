@@ -24,6 +24,8 @@ pub struct ServerProperties {
     pub expiration_ms: Option<u64>,
     pub recovery_threads: Option<u64>,
     pub cleaner_bytes: Option<u64>,
+    pub transactional_id_expiration_ms: Option<u64>,
+    pub load_buffer_bytes: Option<u64>,
     /// Also `None` if it switches the budget off, or the agent would refuse it.
     pub heap_share: Option<f64>,
     /// Also `None` if the agent would refuse it.
@@ -63,6 +65,8 @@ impl ServerProperties {
             expiration_ms: number("producer.id.expiration.ms", 1..=MOST_INT)?,
             recovery_threads: number("num.recovery.threads.per.data.dir", 1..=MOST_INT)?,
             cleaner_bytes: if has_cleaner { cleaner_bytes } else { Some(0) },
+            transactional_id_expiration_ms: number("transactional.id.expiration.ms", 1..=MOST_INT)?,
+            load_buffer_bytes: number("transaction.state.log.load.buffer.size", 1..=MOST_INT)?,
             heap_share: heap_share(text(HEAP_SHARE)).filter(|share| *share > 0.0),
             min_idle_ms: min_idle_ms(text(MIN_IDLE)),
             budget_off: budget_off(&by_key),

@@ -12,6 +12,7 @@ mod advise_quota;
 mod advise_restart;
 mod advise_settings;
 mod advise_times;
+mod advise_transactional_ids;
 mod completions;
 mod damaged_segment;
 mod docs;

@@ -1,0 +1,93 @@
+//! The transactional IDs of one partition, as its coordinator holds them while it replays the log.
+//!
+//! Only a hash of each name is kept. If memory is short all the same, only every second, fourth or
+//! eighth hash is kept, and stands for the others.
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use hashbrown::HashMap;
+
+use crate::kafka_log::transaction_log::Transaction;
+
+// What Kafka keeps, with compressed pointers. These are upper figures: docs/cli.md has the
+// measured ones. The agent counts the same for an ID.
+const ID_BYTES: u64 = 400;
+const TOPIC_BYTES: u64 = 64;
+const PARTITION_BYTES: u64 = 80;
+/// What a row of this table takes at most, while the table grows.
+const ROW_BYTES: usize = 160;
+
+pub struct Id {
+    pub heap_bytes: u32,
+    pub is_open: bool,
+    pub updated_ms: i64,
+}
+
+pub struct IdTable {
+    ids: HashMap<u64, Id>,
+    most_ids: usize,
+    /// Each ID of the table stands for so many.
+    pub one_in: u64,
+    /// Of the IDs in the table.
+    heap_bytes: u64,
+    /// The most that the coordinator held at one time. A later record may have removed IDs.
+    pub peak_heap_bytes: u64,
+}
+
+impl IdTable {
+    pub fn new(memory_bytes: usize) -> Self {
+        let most_ids = memory_bytes / ROW_BYTES;
+        Self { ids: HashMap::new(), most_ids, one_in: 1, heap_bytes: 0, peak_heap_bytes: 0 }
+    }
+
+    pub fn put(&mut self, name: &str, transaction: &Transaction) {
+        let hash = hash(name);
+        if !hash.is_multiple_of(self.one_in) {
+            return;
+        }
+        let &Transaction { is_open, updated_ms, topics, topic_bytes, partitions } = transaction;
+        let of_transaction = topics * TOPIC_BYTES + topic_bytes + partitions * PARTITION_BYTES;
+        let heap_bytes = u32::try_from(ID_BYTES + string_bytes(name) + of_transaction).unwrap_or(u32::MAX);
+        self.heap_bytes += u64::from(heap_bytes);
+        if let Some(replaced) = self.ids.insert(hash, Id { heap_bytes, is_open, updated_ms }) {
+            self.heap_bytes -= u64::from(replaced.heap_bytes);
+        }
+        if self.ids.len() > self.most_ids {
+            self.drop_half();
+        }
+        self.peak_heap_bytes = self.peak_heap_bytes.max(self.heap_bytes());
+    }
+
+    pub fn remove(&mut self, name: &str) {
+        if let Some(removed) = self.ids.remove(&hash(name)) {
+            self.heap_bytes -= u64::from(removed.heap_bytes);
+        }
+    }
+
+    fn drop_half(&mut self) {
+        self.one_in *= 2;
+        self.ids.retain(|hash, _| hash.is_multiple_of(self.one_in));
+        self.heap_bytes = self.ids.values().map(|id| u64::from(id.heap_bytes)).sum();
+    }
+
+    pub fn heap_bytes(&self) -> u64 {
+        self.heap_bytes * self.one_in
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Id> {
+        self.ids.values()
+    }
+}
+
+/// Fixed seed, so the same log always gives the same report.
+fn hash(name: &str) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    name.hash(&mut hasher);
+    hasher.finish()
+}
+
+/// Java keeps a string in Latin-1 if it can, and otherwise all of it in UTF-16.
+fn string_bytes(name: &str) -> u64 {
+    let bytes_per_unit = if encoding_rs::mem::is_str_latin1(name) { 1 } else { 2 };
+    bytes_per_unit * name.encode_utf16().count() as u64
+}
