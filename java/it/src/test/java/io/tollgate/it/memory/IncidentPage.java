@@ -19,6 +19,13 @@ import java.util.stream.Stream;
 
 /** Runs the commands of docs/out-of-memory.md, in a directory that looks like Kafka's. */
 final class IncidentPage {
+    /** The parts of the page, in its order. Each has a test that runs all its commands. */
+    enum Part {
+        PRODUCER_IDS,
+        TRANSACTIONAL_IDS
+    }
+
+    private static final String SECOND_PART = "\n## If it is transactional IDs\n";
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final BrokerProcess broker;
@@ -27,18 +34,26 @@ final class IncidentPage {
     private final List<String> blocks;
     private final Set<String> notRun;
 
-    IncidentPage(BrokerProcess broker, int heapMb, Path home) throws Exception {
+    IncidentPage(BrokerProcess broker, int heapMb, Path home, Part part) throws Exception {
         this.broker = broker;
         this.home = home;
         this.heapMb = heapMb;
         String page = Files.readString(BuildTree.repository().resolve("docs/out-of-memory.md"));
-        blocks = Stream.of(page.split("```sh\n")).skip(1).map(rest -> rest.split("\n```")[0]).toList();
+        String text = page.split(SECOND_PART, 2)[part.ordinal()];
+        blocks = Stream.of(text.split("```sh\n"))
+                .skip(1)
+                .map(rest -> rest.split("\n```")[0])
+                .toList();
         notRun = new HashSet<>(blocks);
         Files.createSymbolicLink(home.resolve("config"), broker.logFile().getParent());
         Files.createSymbolicLink(home.resolve("logs"), broker.logFile().getParent());
         script("kafka-configs.sh", KafkaTool.command(broker.kafkaVersion(), "kafka.admin.ConfigCommand"));
         script("kafka-jmx.sh", KafkaTool.command(broker.kafkaVersion(), "kafka.tools.JmxTool"));
-        script("tollgate", List.of(BuildTree.repository().resolve("target/release/tollgate").toString()));
+        script(
+                "tollgate",
+                List.of(BuildTree.repository()
+                        .resolve("target/release/tollgate")
+                        .toString()));
     }
 
     private void script(String name, List<String> command) throws IOException {
@@ -54,13 +69,16 @@ final class IncidentPage {
 
     /** @param more is appended to the command */
     String run(String words, String more) throws Exception {
-        List<String> found = blocks.stream().filter(block -> block.contains(words)).toList();
+        List<String> found =
+                blocks.stream().filter(block -> block.contains(words)).toList();
         assertEquals(1, found.size(), "blocks with " + words);
         notRun.remove(found.get(0));
-        String command = found.get(0).replace("localhost:9092", broker.bootstrap())
-                .replace("localhost:9999", "127.0.0.1:" + broker.jmxPort())
-                .replace("/var/lib/kafka/data", "'" + broker.data() + "'")
-                .replace("--heap 6G", "--heap " + heapMb + "M") + more;
+        String command = found.get(0)
+                        .replace("localhost:9092", broker.bootstrap())
+                        .replace("localhost:9999", "127.0.0.1:" + broker.jmxPort())
+                        .replace("/var/lib/kafka/data", "'" + broker.data() + "'")
+                        .replace("--heap 6G", "--heap " + heapMb + "M")
+                + more;
         Path output = Files.createTempFile(home, "output", ".txt");
         ChildProcess shell = ChildProcess.start(
                 List.of("bash", "-euo", "pipefail", "-c", "PATH=$PWD/bin:$PATH; " + command), home, output);

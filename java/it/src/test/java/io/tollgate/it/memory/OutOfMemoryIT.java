@@ -75,7 +75,7 @@ class OutOfMemoryIT {
                 .jvmArgument("-XX:-ExitOnOutOfMemoryError");
         try (BrokerProcess started = builder.start()) {
             broker = started;
-            page = new IncidentPage(broker, HEAP_MB, temp);
+            page = new IncidentPage(broker, HEAP_MB, temp, IncidentPage.Part.PRODUCER_IDS);
             broker.createTopic("flood", PARTITIONS);
             broker.createTopic("orders", 1);
             JsonNode advice;

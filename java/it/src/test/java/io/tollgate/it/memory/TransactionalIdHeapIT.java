@@ -1,0 +1,231 @@
+package io.tollgate.it.memory;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tollgate.it.TakesLong;
+import io.tollgate.it.agent.Eventually;
+import io.tollgate.it.broker.BrokerBuilder;
+import io.tollgate.it.broker.BrokerCluster;
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.BuildTree;
+import io.tollgate.it.broker.Jmx;
+import io.tollgate.it.client.ClientRun;
+import io.tollgate.it.client.Log;
+import io.tollgate.it.client.Producers;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidPidMappingException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Compares the tool's transactional IDs with a broker's, and follows docs/out-of-memory.md when
+ * they fill the heap. {@code -Dtollgate.cluster.version} chooses another Kafka.
+ */
+@TakesLong
+class TransactionalIdHeapIT {
+    private static final int HEAP_MB = 96;
+    private static final int FLOOD_IDS = 250_000;
+    private static final long MB = 1 << 20;
+    private static final long HOUR_MS = 3_600_000;
+    private static final String TOPIC = "orders";
+
+    private final List<KafkaProducer<String, String>> producers = new ArrayList<>();
+    private BrokerBuilder builder;
+    private BrokerProcess broker;
+    private IncidentPage page;
+    private int realIds;
+
+    @AfterEach
+    void closeProducers() {
+        producers.forEach(producer -> producer.close(Duration.ZERO));
+    }
+
+    @Test
+    void the_page_leads_from_a_heap_full_of_transactional_ids_back_to_the_old_heap(@TempDir Path temp)
+            throws Exception {
+        builder = BrokerProcess.builder("transactional-ids")
+                .kafka(BrokerCluster.VERSION)
+                .heapMb(HEAP_MB)
+                // The cleaner then needs one pass, and begins at once.
+                .property("log.cleaner.dedupe.buffer.size", Long.toString(8 * MB))
+                .property("log.cleaner.backoff.ms", "200");
+        try (BrokerProcess started = builder.start()) {
+            broker = started;
+            page = new IncidentPage(broker, HEAP_MB, temp, IncidentPage.Part.TRANSACTIONAL_IDS);
+            TransactionLogFiles files = new TransactionLogFiles(broker);
+            broker.createTopic(TOPIC, 1);
+            KafkaProducer<String, String> idle = producer("idle");
+            commit(idle, "before");
+            KafkaProducer<String, String> open = producer("open");
+            open.beginTransaction();
+            open.send(new ProducerRecord<>(TOPIC, "open all the time")).get();
+            useEachCodec(files);
+            assertToolCountsTheRealIds();
+            double emptyMb = liveMb();
+
+            broker.stop();
+            files.addPast(System.currentTimeMillis() - 2 * HOUR_MS, List.of("idle", "open"), FLOOD_IDS);
+            JsonNode flooded = advise();
+            assertFalse(flooded.at("/with_agent/fits").asBoolean(true), flooded.toString());
+            assertFalse(flooded.get("fits").asBoolean(true), flooded.toString());
+            assertAgentDoesNotHelp();
+            startWithAdvisedHeap(flooded.get("transactional_ids"), emptyMb);
+
+            expire(flooded.at("/transactional_ids/advice"));
+            page.run("--add-config");
+            // Kafka closes the segment at the next write.
+            open.commitTransaction();
+            Eventually.assertEquals(true, () -> advise().at("/with_agent/fits").asBoolean());
+            goBack();
+            assertOnlyTheIdleProducerFails(idle, open);
+            assertEquals(Set.of(), page.notRun());
+        }
+    }
+
+    /** Kafka compresses this topic only if an operator says so. */
+    private void useEachCodec(TransactionLogFiles files) throws Exception {
+        ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, TransactionLogFiles.TOPIC);
+        try (Admin admin = broker.admin()) {
+            for (String codec : List.of("gzip", "snappy", "lz4", "zstd", "uncompressed")) {
+                AlterConfigOp set =
+                        new AlterConfigOp(new ConfigEntry("compression.type", codec), AlterConfigOp.OpType.SET);
+                admin.incrementalAlterConfigs(Map.of(topic, List.of(set))).all().get();
+                Eventually.assertEquals(codec.replace("uncompressed", "none"), () -> {
+                    producer("\u03b1-" + realIds).close();
+                    var batches = files.batches();
+                    return batches.get(batches.size() - 1).compressionType().toString();
+                });
+            }
+        }
+    }
+
+    private void assertToolCountsTheRealIds() throws Exception {
+        JsonNode restart = advise();
+        try (Admin admin = broker.admin()) {
+            assertEquals(realIds, admin.listTransactions().all().get().size());
+        }
+        assertEquals(realIds, restart.at("/transactional_ids/ids").asInt());
+        assertEquals(1, restart.at("/transactional_ids/ids_in_transaction").asInt());
+        assertTrue(restart.at("/with_agent/fits").asBoolean(), restart.toString());
+    }
+
+    private void assertAgentDoesNotHelp() throws Exception {
+        builder.agent(BuildTree.agentJar());
+        try {
+            broker.start();
+        } catch (IOException mayEndBeforeItServes) {
+            // The next line checks why.
+        }
+        Eventually.assertEquals(true, () -> broker.output().contains("java.lang.OutOfMemoryError"));
+        broker.kill();
+    }
+
+    private void startWithAdvisedHeap(JsonNode ids, double emptyMb) throws Exception {
+        assertEquals(realIds + FLOOD_IDS, ids.get("ids").asInt());
+        int heapMb = (int) (ids.at("/advice/broker_heap_bytes").asLong() / MB);
+        builder.heapMb(heapMb).agent(null);
+        broker.start();
+        awaitLoaded(realIds + FLOOD_IDS);
+        double realMb = liveMb() - emptyMb;
+        double advisedMb = ids.get("heap_bytes").asDouble() / MB;
+        tell("%,d IDs take %.0f MiB; the tool said %.0f MiB and -Xmx%dm", FLOOD_IDS, realMb, advisedMb, heapMb);
+        assertTrue(realMb <= advisedMb && advisedMb < 1.5 * realMb, realMb + " MiB, but the tool said " + advisedMb);
+        broker.kill();
+    }
+
+    /** The open transaction is as old as the flood, and must stay. */
+    private void expire(JsonNode advice) throws Exception {
+        assertEquals(HOUR_MS, advice.get("expiration_ms").asLong(), "the value on the page");
+        page.run("printf");
+        builder.agent(BuildTree.agentJar());
+        broker.start();
+        Eventually.assertEquals(realIds - 1, () -> {
+            // The tool would take the processor from the broker.
+            Thread.sleep(1_000);
+            return advise().at("/transactional_ids/ids").asInt();
+        });
+        JsonNode ids = advise().get("transactional_ids");
+        assertEquals(1, ids.get("ids_in_transaction").asInt());
+        assertEquals("compaction", ids.at("/advice/cure").asText(), "it is too early to go back");
+    }
+
+    private void goBack() throws Exception {
+        page.run("--delete-config");
+        broker.stop();
+        assertEquals(
+                HOUR_MS * 24 * 7,
+                advise().at("/transactional_ids/choices/0/expiration_ms").asLong());
+        builder.heapMb(HEAP_MB);
+        broker.start();
+        awaitLoaded(realIds - 1);
+    }
+
+    private void assertOnlyTheIdleProducerFails(KafkaProducer<String, String> idle, KafkaProducer<String, String> open)
+            throws Exception {
+        commit(open, "after");
+        ExecutionException price = assertThrows(ExecutionException.class, () -> commit(idle, "fails"));
+        assertInstanceOf(InvalidPidMappingException.class, price.getCause());
+        commit(producer("idle"), "anew");
+        Eventually.assertEquals(
+                List.of("before", "open all the time", "after", "anew"), () -> Log.read(broker, TOPIC, 1));
+    }
+
+    private KafkaProducer<String, String> producer(String id) {
+        Map<String, String> settings = Map.of("transactional.id", id, "transaction.timeout.ms", "900000");
+        KafkaProducer<String, String> producer = new KafkaProducer<>(Producers.settings(broker, "", settings));
+        producers.add(producer);
+        producer.initTransactions();
+        realIds++;
+        return producer;
+    }
+
+    private static void commit(KafkaProducer<String, String> producer, String value) throws Exception {
+        producer.beginTransaction();
+        producer.send(new ProducerRecord<>(TOPIC, value)).get();
+        producer.commitTransaction();
+    }
+
+    private JsonNode advise() throws Exception {
+        return new ObjectMapper()
+                .readTree(page.run("tollgate advise", " --json"))
+                .get("restart");
+    }
+
+    /** After a crash, Kafka loads the IDs twice. So the log does not show when it has finished. */
+    private void awaitLoaded(int ids) throws Exception {
+        try (Admin admin = broker.admin()) {
+            admin.describeTransactions(List.of("open")).all().get();
+        }
+        assertTrue(broker.log().contains("Finished loading " + ids + " transaction metadata"));
+    }
+
+    private double liveMb() throws Exception {
+        try (Jmx jmx = broker.openJmx()) {
+            return jmx.live().mb();
+        }
+    }
+
+    private void tell(String format, Object... arguments) {
+        ClientRun.tell("  Kafka " + broker.kafkaVersion() + ": " + format, arguments);
+    }
+}
