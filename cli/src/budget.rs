@@ -11,8 +11,8 @@ pub const MIN_IDLE_MS: u64 = 900_000;
 const LEAST_WINDOW_MS: u64 = 1_000;
 /// What the agent leaves to the broker's own work.
 const WORKING_BYTES: u64 = 48 << 20;
-/// The agent counts each unpacked entry at its largest size.
-const ENTRY_BYTES: u64 = 440;
+/// From this heap on, the JVM has no compressed pointers.
+pub const WIDE_POINTERS_FROM: u64 = 32 << 30;
 /// An upper figure for a producer that sent one batch. The agent counts the real bytes.
 const PACKED_ENTRY_BYTES: u64 = 16;
 /// A smaller budget does not make Kafka's snapshots smaller.
@@ -42,6 +42,15 @@ impl Settings {
 
     fn per_hour(self, within_window: u64) -> u64 {
         (within_window as f64 * HOUR_MS / self.window_ms() as f64) as u64
+    }
+}
+
+/// The agent counts each unpacked entry at its largest size.
+fn entry_bytes(heap_bytes: u64) -> u64 {
+    if heap_bytes < WIDE_POINTERS_FROM {
+        440
+    } else {
+        528
     }
 }
 
@@ -147,13 +156,13 @@ impl Budget {
             budget_bytes: budget,
             refusal_bytes: danger,
             last_resort_bytes: last_resort,
-            packing_entries: budget / ENTRY_BYTES,
+            packing_entries: budget / entry_bytes(broker_heap_bytes),
             packed_entry_bytes: PACKED_ENTRY_BYTES,
             budget_entries: budget / PACKED_ENTRY_BYTES,
             refusal_entries: danger / PACKED_ENTRY_BYTES,
             last_resort_entries: last_resort / PACKED_ENTRY_BYTES,
             absorbed_entries_per_hour: settings.per_hour(budget / PACKED_ENTRY_BYTES),
-            snapshot_entries: for_snapshots.danger / ENTRY_BYTES,
+            snapshot_entries: for_snapshots.danger / entry_bytes(broker_heap_bytes),
             transactional_id_bytes: 0,
         }
     }
@@ -162,10 +171,15 @@ impl Budget {
         Self { transactional_id_bytes, ..self }
     }
 
+    /// The heap of so many entries with an open transaction.
+    fn open_bytes(&self, open: u64) -> u64 {
+        open * if self.broker_heap_bytes < WIDE_POINTERS_FROM { 600 } else { 720 }
+    }
+
     /// The packed entries up to a threshold. State that can't go takes its room first, but leaves
     /// them one budget.
     fn packed_entries(&self, threshold_bytes: u64, open: u64) -> u64 {
-        let fixed_bytes = open * ENTRY_BYTES + self.transactional_id_bytes;
+        let fixed_bytes = self.open_bytes(open) + self.transactional_id_bytes;
         threshold_bytes.saturating_sub(fixed_bytes).max(self.budget_bytes) / PACKED_ENTRY_BYTES
     }
 
@@ -180,18 +194,18 @@ impl Budget {
 
     /// The heap of those entries and the open ones, if the agent makes all the room that it can.
     pub fn least_bytes(&self, entries: u64, open: u64) -> u64 {
-        open * ENTRY_BYTES + (entries * ENTRY_BYTES).min(self.budget_bytes)
+        self.open_bytes(open) + (entries * entry_bytes(self.broker_heap_bytes)).min(self.budget_bytes)
     }
 
     /// Their heap when the logs have loaded. The agent has seen no transactional ID by then.
     pub fn loaded_bytes(&self, entries: u64, open: u64) -> u64 {
         let (_, kept) = self.beside_transactional_ids(0).kept_at_start(entries, open);
-        self.least_bytes(entries, open).max(open * ENTRY_BYTES + kept * PACKED_ENTRY_BYTES)
+        self.least_bytes(entries, open).max(self.open_bytes(open) + kept * PACKED_ENTRY_BYTES)
     }
 
     /// Whether so many entries with an open transaction fit. They stay unpacked.
     pub fn bears_open(&self, open: u64) -> bool {
-        open * ENTRY_BYTES <= self.last_resort_bytes
+        self.open_bytes(open) <= self.last_resort_bytes
     }
 
     fn step(&self, demand: &Demand) -> Step {
@@ -226,7 +240,8 @@ impl Budget {
             let in_use = demand.in_use.saturating_add(demand.burst);
             self.step(&Demand { in_use, added: demand.added.saturating_add(demand.burst), ..*demand })
         });
-        let unpacked_entries = self.budget_bytes.saturating_sub(self.transactional_id_bytes) / ENTRY_BYTES;
+        let unpacked_entries = self.budget_bytes.saturating_sub(self.transactional_id_bytes)
+            / entry_bytes(self.broker_heap_bytes);
         let too_many_id_bytes = self.budget_bytes.max(self.refusal_bytes - self.budget_bytes / 2);
         Outlook {
             budget: self,
@@ -278,7 +293,11 @@ impl Outlook {
             ("budget", bytes(budget.budget_bytes as f64)),
             (
                 "packs, and loses nothing, from",
-                format!("{} of {ENTRY_BYTES} bytes", entries(budget.packing_entries)),
+                format!(
+                    "{} of {} bytes",
+                    entries(budget.packing_entries),
+                    entry_bytes(budget.broker_heap_bytes)
+                ),
             ),
             (
                 "forgets idle producers from",
@@ -418,8 +437,8 @@ mod tests {
     #[test]
     fn open_transactions_take_room_from_a_start_but_leave_one_budget() {
         let budget = Budget::new(128 * MIB, Settings::DEFAULT);
-        assert_eq!(budget.kept_at_start(9_000_000, 1_600).1, 2_621_440 - 44_000);
+        assert_eq!(budget.kept_at_start(9_000_000, 1_600).1, 2_621_440 - 60_000);
         assert_eq!(budget.kept_at_start(9_000_000, 90_000).1, budget.budget_entries);
-        assert!(budget.bears_open(95_325) && !budget.bears_open(95_326));
+        assert!(budget.bears_open(69_905) && !budget.bears_open(69_906));
     }
 }

@@ -4,11 +4,9 @@
 
 use super::coordinator::Coordinator;
 use super::on_disk::heap_bytes;
-use crate::budget::{spare_bytes, Budget, Settings};
+use crate::budget::{spare_bytes, Budget, Settings, WIDE_POINTERS_FROM};
 
 pub const MIB: u64 = 1 << 20;
-/// From this heap on, the JVM has no compressed pointers, and the IDs take a fifth more.
-const WIDE_POINTERS_FROM: u64 = 32 << 30;
 /// The search for a heap ends here, far above any real one.
 const MOST_HEAP_MIB: u64 = 1 << 30;
 

@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.config.Settings;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +29,8 @@ class LimitsVectorsTest {
                 Map.entry("log.cleaner.dedupe.buffer.size", cleanerBytes)));
         Policy policy = Policy.of(settings, heapBytes, Jvm.real().workingBytes());
         assertEquals(new Limits(budgetBytes, refusalBytes, lastResortBytes), policy.limits());
-        assertEquals(packingEntries, policy.limits().budget() / Limits.ENTRY_BYTES);
-        assertEquals(snapshotEntries, policy.ofSnapshots().danger() / Limits.ENTRY_BYTES);
+        int entryBytes = (heapBytes < 32L << 30 ? ObjectSizes.COMPRESSED : ObjectSizes.UNCOMPRESSED).entry();
+        assertEquals(packingEntries, policy.limits().budget() / entryBytes);
+        assertEquals(snapshotEntries, policy.ofSnapshots().danger() / entryBytes);
     }
 }
