@@ -51,6 +51,7 @@ public final class HeapBudget {
     // Only for the thread that ticks:
     private final HeapPressure pressure = new HeapPressure();
     private final FullHeapLog fullHeap = new FullHeapLog();
+    private Policy countedWith = Policy.OFF;
     private long markedMs = Long.MIN_VALUE / 2;
 
     /** @param states reads the state of a log from Kafka's object that manages it */
@@ -217,9 +218,13 @@ public final class HeapBudget {
     /** Kafka has removed a log's expired entries. It holds the log's lock. */
     public void hasExpired(Object manager) {
         TrackedLog log = logs.ifOpen(manager);
+        if (log == null) {
+            return;
+        }
+        long entries = log.count().entries();
         // An entry that was forgotten is still in its snapshot.
-        if (log != null && forgetter.entries() == 0) {
-            snapshots.shares().expired(log.state(), log.count().entries());
+        if (forgetter.entries() == 0) {
+            snapshots.shares().expired(log.state(), entries);
         }
     }
 
@@ -258,7 +263,7 @@ public final class HeapBudget {
     long tick() {
         Policy current = policy;
         long nowMs = jvm.nowMs();
-        logs.open().forEach(TrackedLog::count);
+        countLogs(current);
         Jvm.Reading reading = jvm.afterCollection();
         if (current.isOn()) {
             if (nowMs - markedMs >= current.markMs()) {
@@ -270,9 +275,7 @@ public final class HeapBudget {
         }
         sensors.tick(current);
         // Below the budget each snapshot is whole, so there is nothing to share.
-        boolean isBelowBudget =
-                usage.packedEntries() == 0 && usage.all() <= current.limits().budget();
-        snapshots.shares().update(isBelowBudget ? List.of() : logs.all());
+        snapshots.shares().update(isBelowBudget(current) ? List.of() : logs.all());
         steps.tick(current, jvm.nowMs());
         if (oldProducers.catchUp()) {
             return 0;
@@ -282,6 +285,25 @@ public final class HeapBudget {
         }
         long dueInMs = Math.min(countMs(current, reading), sensors.dueInMs(current));
         return Math.min(dueInMs, markedMs + current.markMs() - jvm.nowMs());
+    }
+
+    /**
+     * Kafka tells of all growth, but not of a transaction that ends or of a log that is emptied.
+     * Below the budget nothing depends on the second, so the next mark is soon enough for it.
+     */
+    private void countLogs(Policy current) {
+        // In mode off, nobody has counted the growth.
+        boolean countsAll = !isBelowBudget(current) || current != countedWith;
+        countedWith = current;
+        for (TrackedLog log : logs.open()) {
+            if (countsAll || log.size().transactionBytes() > 0) {
+                log.count();
+            }
+        }
+    }
+
+    private boolean isBelowBudget(Policy current) {
+        return usage.packedEntries() == 0 && usage.all() <= current.limits().budget();
     }
 
     private long countMs(Policy current, Jvm.Reading reading) {
