@@ -1,6 +1,6 @@
 //! The public calls about keys. decide.rs has what they share.
 
-use super::{decide::Ask, Engine, Principal, PrincipalId};
+use super::{call::Ask, Engine, Principal, PrincipalId};
 use crate::decision::{Decision, Touch};
 use crate::filter::{key_of, Found};
 use crate::quota::SourceCount;

@@ -8,81 +8,17 @@
 //! holds up nobody: either its swap has not come, and nothing is charged; or it has, and the value
 //! holds all that others need. What takes memory comes before, with a swap of its own (growth.rs).
 
+use super::call::{Ask, Attempt, Call, Outcome};
 use super::draft::{Draft, Lack};
-use super::growth::Growth;
-use super::slot::{Loaded, Slot};
-use super::{Engine, Principal, PrincipalId};
-use crate::decision::{Decision, Touch};
+use super::slot::Loaded;
+use super::{Engine, PrincipalId};
 use crate::filter::{HashedKey, Window};
 
-/// What a call wants to do with a key that is not known.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Ask {
-    Charge { source: Option<u64> },
-    Touch,
-    Record,
-}
-
-/// A [`Decision`] or a [`Touch`].
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Outcome {
-    Known,
-    Admitted,
-    Throttled { retry_after_ms: u32 },
-    Stale,
-    New,
-}
-
-impl Outcome {
-    #[inline]
-    pub(super) fn decision(self) -> Decision {
-        match self {
-            Self::Known => Decision::Known,
-            Self::Admitted => Decision::Admitted,
-            Self::Throttled { retry_after_ms } => Decision::Throttled { retry_after_ms },
-            Self::Stale => Decision::Stale,
-            Self::New => unreachable!("only a touch leaves a key new"),
-        }
-    }
-
-    #[inline]
-    pub(super) fn touch(self) -> Touch {
-        match self {
-            Self::Known => Touch::Known,
-            Self::New => Touch::New,
-            Self::Stale => Touch::Stale,
-            Self::Admitted | Self::Throttled { .. } => unreachable!("a touch charges nothing"),
-        }
-    }
-}
-
-/// What all keys of a call share.
-#[derive(Clone, Copy)]
-pub(super) struct Call<'a> {
-    pub(super) id: PrincipalId,
-    pub(super) slot: &'a Slot,
-    pub(super) slot_number: usize,
-    pub(super) window: Window,
-    pub(super) ask: Ask,
-}
-
-impl Call<'_> {
-    /// The call's principal in a loaded value. `None` if the handle is stale.
-    ///
-    /// It notes the time of the call, which must come before any swap: see [`Slot::retire`].
-    #[inline(always)]
-    pub(super) fn enter<'v>(&self, loaded: &'v Loaded) -> Option<&'v Principal> {
-        let principal = loaded.as_deref().filter(|principal| principal.id == self.id)?;
-        self.slot.note_call(self.window.now_ms);
-        Some(principal)
-    }
-}
-
-/// What a call has tried to get memory for one key.
-#[derive(Default)]
-pub(super) struct Attempt {
-    pub(super) growth: Growth,
-    pub(super) has_asked_for_source_counts: bool,
+/// How far a draft has come.
+struct Filled {
+    decided: usize,
+    /// What the next key needs. `None` if all keys are decided.
+    lack: Option<Lack>,
 }
 
 impl Engine {
@@ -123,17 +59,9 @@ impl Engine {
     }
 
     /// Decides about keys in their order. They take one swap, unless one of them needs memory.
-    /// Returns whether it has published a list of pending keys.
     #[inline(always)]
-    pub(super) fn decide(
-        &self,
-        call: &Call<'_>,
-        mut loaded: Loaded,
-        keys: &[u64],
-        outcomes: &mut [Outcome],
-    ) -> bool {
+    pub(super) fn decide(&self, call: &Call<'_>, mut loaded: Loaded, keys: &[u64], outcomes: &mut [Outcome]) {
         let mut decided = 0;
-        let mut has_published_list = false;
         // It belongs to the first key that is not decided, and begins again with each such key.
         let mut attempt = Attempt::default();
         loop {
@@ -143,18 +71,16 @@ impl Engine {
                 break;
             };
             let mut draft = Draft::new(call, principal, self.config.max_throttle_ms());
-            let (drafted, lack) = self.fill(&mut draft, &keys[decided..], &mut outcomes[decided..], &attempt);
-            let has_list = draft.has_pending_list();
+            let filled = self.fill(&mut draft, &keys[decided..], &mut outcomes[decided..], &attempt);
             let is_published = draft.publish(&loaded);
             // A loaded value would keep evicted layers in memory.
             drop(loaded);
             if is_published {
-                decided += drafted;
-                has_published_list |= has_list;
-                if drafted > 0 {
+                decided += filled.decided;
+                if filled.decided > 0 {
                     attempt = Attempt::default();
                 }
-                let Some(lack) = lack else { break };
+                let Some(lack) = filled.lack else { break };
                 self.supply(call, lack, &mut attempt);
             }
             loaded = call.slot.load();
@@ -163,7 +89,6 @@ impl Engine {
         if known > 0 {
             self.count_known(call, known);
         }
-        has_published_list
     }
 
     /// A call can be long, or pinned. At its own time it would revive keys that have expired for
@@ -174,7 +99,7 @@ impl Engine {
         Call { window, ..*call }
     }
 
-    /// Decides about keys until one needs memory. Returns how many it has decided, and that lack.
+    /// Decides about keys until one needs memory.
     #[inline(always)]
     fn fill(
         &self,
@@ -182,16 +107,16 @@ impl Engine {
         keys: &[u64],
         outcomes: &mut [Outcome],
         first_attempt: &Attempt,
-    ) -> (usize, Option<Lack>) {
+    ) -> Filled {
         let later_attempt = Attempt::default();
         for (index, &key) in keys.iter().enumerate() {
             let attempt = if index == 0 { first_attempt } else { &later_attempt };
             match draft.decide(self.hashed(key), attempt) {
                 Ok(outcome) => outcomes[index] = outcome,
-                Err(lack) => return (index, Some(lack)),
+                Err(lack) => return Filled { decided: index, lack: Some(lack) },
             }
         }
-        (keys.len(), None)
+        Filled { decided: keys.len(), lack: None }
     }
 
     #[cold]

@@ -3,7 +3,7 @@
 //! A draft is private to its call. Its outcomes hold only once it is published, and if another
 //! thread was faster, they are thrown away. A draft that has changed nothing needs no swap.
 
-use super::decide::{Ask, Attempt, Call, Outcome};
+use super::call::{Ask, Attempt, Call, Outcome};
 use super::retry::retry_after;
 use super::slot::Loaded;
 use super::Principal;
@@ -121,11 +121,6 @@ impl<'a> Draft<'a> {
     fn destination(&self, key: HashedKey, attempt: &Attempt) -> Result<Destination, Lack> {
         let keys = &self.current().keys;
         keys.destination(key.key, self.call.window, attempt.growth.overfill).ok_or(Lack::Layer)
-    }
-
-    #[inline]
-    pub(super) fn has_pending_list(&self) -> bool {
-        self.next.as_ref().is_some_and(|next| next.keys.has_pending_list())
     }
 
     /// Makes the outcomes hold, and counts them. `false` if another thread was faster.

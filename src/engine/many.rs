@@ -4,7 +4,7 @@
 //! leading known keys take the quick test. From the first other key on, it shares one draft, and so
 //! one swap.
 
-use super::decide::{Ask, Call, Outcome};
+use super::call::{Ask, Call, Outcome};
 use super::slot::{Loaded, Slot};
 use super::{Engine, PrincipalId};
 use crate::decision::Decision;
@@ -66,7 +66,7 @@ impl Engine {
             decisions.fill(Decision::Stale);
             return;
         };
-        let mut has_published_list = false;
+        let mut were_all_recent = true;
         for (keys, decisions) in keys.chunks(GROUP).zip(decisions.chunks_mut(GROUP)) {
             let loaded = call.slot.load();
             let Some(principal) = call.enter(&loaded) else {
@@ -80,24 +80,23 @@ impl Engine {
                 for &key in &keys[known..] {
                     principal.keys.prefetch(self.hashed(key).hash);
                 }
-                has_published_list |=
-                    self.decide_rest(&call, loaded, &keys[known..], &mut decisions[known..]);
+                self.decide_rest(&call, loaded, &keys[known..], &mut decisions[known..]);
+                were_all_recent = false;
             }
         }
-        if has_published_list {
+        // Recent keys change nothing, and their call must stay wait-free.
+        if !were_all_recent {
             free_pending_list(call.slot);
         }
     }
 
-    /// Returns whether it has published a list of pending keys.
     #[inline(never)]
-    fn decide_rest(&self, call: &Call<'_>, loaded: Loaded, keys: &[u64], decisions: &mut [Decision]) -> bool {
+    fn decide_rest(&self, call: &Call<'_>, loaded: Loaded, keys: &[u64], decisions: &mut [Decision]) {
         let outcomes = &mut [Outcome::Stale; GROUP][..keys.len()];
-        let has_published_list = self.decide(call, loaded, keys, outcomes);
+        self.decide(call, loaded, keys, outcomes);
         for (decision, outcome) in decisions.iter_mut().zip(outcomes) {
             *decision = outcome.decision();
         }
-        has_published_list
     }
 }
 

@@ -15,6 +15,7 @@ use registry::Registry;
 use time::EngineTime;
 use totals::LastingCounts;
 
+mod call;
 mod calls;
 mod decide;
 mod draft;

@@ -1,6 +1,6 @@
 //! Keeps a principal loaded for the keys of one request.
 
-use super::decide::{Ask, Call};
+use super::call::{Ask, Call};
 use super::slot::Loaded;
 use super::{Engine, PrincipalId};
 use crate::decision::Decision;

@@ -1,0 +1,77 @@
+//! What a call asks, and what it can be answered.
+
+use super::growth::Growth;
+use super::slot::{Loaded, Slot};
+use super::{Principal, PrincipalId};
+use crate::decision::{Decision, Touch};
+use crate::filter::Window;
+
+/// What a call wants to do with a key that is not known.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Ask {
+    Charge { source: Option<u64> },
+    Touch,
+    Record,
+}
+
+/// A [`Decision`] or a [`Touch`].
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Outcome {
+    Known,
+    Admitted,
+    Throttled { retry_after_ms: u32 },
+    Stale,
+    New,
+}
+
+impl Outcome {
+    #[inline]
+    pub(super) fn decision(self) -> Decision {
+        match self {
+            Self::Known => Decision::Known,
+            Self::Admitted => Decision::Admitted,
+            Self::Throttled { retry_after_ms } => Decision::Throttled { retry_after_ms },
+            Self::Stale => Decision::Stale,
+            Self::New => unreachable!("only a touch leaves a key new"),
+        }
+    }
+
+    #[inline]
+    pub(super) fn touch(self) -> Touch {
+        match self {
+            Self::Known => Touch::Known,
+            Self::New => Touch::New,
+            Self::Stale => Touch::Stale,
+            Self::Admitted | Self::Throttled { .. } => unreachable!("a touch charges nothing"),
+        }
+    }
+}
+
+/// What all keys of a call share.
+#[derive(Clone, Copy)]
+pub(super) struct Call<'a> {
+    pub(super) id: PrincipalId,
+    pub(super) slot: &'a Slot,
+    pub(super) slot_number: usize,
+    pub(super) window: Window,
+    pub(super) ask: Ask,
+}
+
+impl Call<'_> {
+    /// The call's principal in a loaded value. `None` if the handle is stale.
+    ///
+    /// It notes the time of the call, which must come before any swap: see [`Slot::retire`].
+    #[inline(always)]
+    pub(super) fn enter<'v>(&self, loaded: &'v Loaded) -> Option<&'v Principal> {
+        let principal = loaded.as_deref().filter(|principal| principal.id == self.id)?;
+        self.slot.note_call(self.window.now_ms);
+        Some(principal)
+    }
+}
+
+/// What a call has tried to get memory for one key.
+#[derive(Default)]
+pub(super) struct Attempt {
+    pub(super) growth: Growth,
+    pub(super) has_asked_for_source_counts: bool,
+}
