@@ -99,7 +99,7 @@ impl Engine {
     /// it, so keep the bytes secret.
     #[must_use]
     pub fn snapshot(&self, now_ms: u64) -> Vec<u8> {
-        let window = self.window(self.time.at(now_ms));
+        let window = self.window(self.time.without_leap(now_ms));
         let mut writer = Writer::new(self.budget.used());
         writer.numbers([self.config.seed(), window.now_ms, self.time.lead_ms()]);
         // A new principal holds nothing yet, and may still lose the race for its name.

@@ -1,8 +1,8 @@
 //! Times that come late, and clocks that are wrong. No order of times hands out a token.
 
 use super::random::Random;
-use super::{admitted, builder, engine, quota, HOUR};
-use tollgate::{Decision, Engine, Limiter};
+use super::{admitted, builder, engine, quota, remember, HOUR};
+use tollgate::{Decision, Engine, Limiter, PrincipalId};
 
 const MINUTE: u64 = 60_000;
 const TODAY: u64 = 1_800_000_000_000;
@@ -129,8 +129,56 @@ fn a_clock_set_back_stops_neither_expiry_nor_refill() {
         }
         assert!(!engine.contains(alice, 0, TODAY + 6 * HOUR));
         assert_eq!(engine.totals(TODAY).time_jumps, 1);
-        // An idle time counts again.
+        // An idle time counts again. This host was busy, so that takes five seconds.
+        engine.sweep(TODAY + 8 * HOUR - 5_000);
         assert_eq!(admitted(&engine, alice, 200..400, TODAY + 8 * HOUR), 100);
+    }
+}
+
+/// Alice has 100 keys in use and no token left. She has called each minute until `TODAY`.
+fn busy_host() -> (Engine, PrincipalId) {
+    let engine = engine(builder().default_quota(quota(1.0, 1.0)));
+    let alice = engine.intern("alice", TODAY - 5 * MINUTE);
+    assert_eq!(admitted(&engine, alice, 0..2, TODAY - 5 * MINUTE), 1);
+    (0..5).rev().for_each(|ago| remember(&engine, alice, 0..100, TODAY - ago * MINUTE));
+    (engine, alice)
+}
+
+#[test]
+fn times_in_the_future_expire_nothing_on_a_busy_host() {
+    for ahead in [LATE_BOUND + 1, 61 * MINUTE, 300 * 24 * HOUR] {
+        let (engine, alice) = busy_host();
+        for minute in 0..20 {
+            let now = TODAY + minute * MINUTE;
+            let wrong = now + ahead + MINUTE;
+            let _ = engine.track(engine.intern("bob", wrong), 1, wrong);
+            assert_eq!(engine.track(alice, 0, wrong + 4_999), Decision::Known);
+            assert_eq!(engine.sweep(wrong).principals, 0);
+            let config = engine.config().clone();
+            let (restored, _) = Engine::restore(config, &engine.snapshot(wrong), now).unwrap();
+            assert!(restored.contains(restored.intern("alice", now), 1, now));
+
+            assert!((0..100).all(|key| engine.track(alice, key, now) == Decision::Known), "{ahead}");
+            assert_eq!(admitted(&engine, alice, 200..210, now), 0);
+            assert_eq!(engine.totals(now).time_jumps, minute + 1);
+        }
+    }
+}
+
+#[test]
+fn a_busy_host_that_was_silent_goes_on_after_five_seconds() {
+    let morning = TODAY + 8 * HOUR;
+    // Wrong times of both kinds come among the right ones.
+    for stray in [morning, morning + 24 * HOUR, TODAY - HOUR] {
+        let (engine, alice) = busy_host();
+        engine.sweep(stray);
+        engine.sweep(morning);
+        engine.sweep(stray.min(morning));
+        assert_eq!(admitted(&engine, alice, 200..201, morning + 4_999), 0);
+        assert_eq!(admitted(&engine, alice, 200..201, morning + 5_000), 1);
+        assert!(!engine.contains(alice, 0, morning + 5_000));
+        // It is no longer busy, so the next silence counts at once.
+        assert_eq!(admitted(&engine, alice, 300..301, morning + 8 * HOUR), 1);
     }
 }
 

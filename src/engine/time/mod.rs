@@ -8,11 +8,16 @@
 //! |---|---|
 //! | up to ten minutes late | a slow thread or a late event: the engine's time waits |
 //! | later than that | the same, unless a run of such calls goes on for five minutes |
+//! | over ten minutes ahead | a pause. But on a busy host a mistake, unless it lasts five seconds |
 //! | over a year ahead or late | a mistake, unless a run of them lasts 25 seconds or more |
 //! | back at the clock that the engine has left | the run was old events: that clock counts again |
 //!
 //! A call in time ends a run (run.rs). After a run that is long enough, the engine follows the new
 //! clock: it changes its *lead*, the difference between its own time and the host's.
+//!
+//! A host is *busy* once it has called for five minutes without a pause of over two. There one wrong
+//! time would expire the keys of all principals, and a call in time soon shows that it was wrong. A
+//! host that calls seldom could never show that, so its leaps count at once.
 //!
 //! The lead changes by compare-and-swap, and publishes the clock that is left. All other orderings
 //! are relaxed: a caller that reads an old value answers as if it had come a moment earlier.
@@ -25,13 +30,19 @@ use run::{Pace, Run};
 
 /// A time that is late by no more than this is never taken for a corrected clock.
 const LATE_BOUND_MS: u64 = 10 * 60_000;
+/// A host that has called for so long is busy.
+const BUSY_AFTER_MS: u64 = 5 * 60_000;
+/// A longer pause ends that.
+const LONGEST_BUSY_PAUSE_MS: u64 = 2 * 60_000;
+/// A leap counts after this time. The calls of one request share their time, so they prove nothing.
+const LASTING_LEAP_MS: u64 = 5_000;
 /// No host sleeps longer between two calls, and no event is later.
 const YEAR_MS: u64 = 366 * 24 * 3_600_000;
 /// Later times are in another unit: 4,459 years after any origin. Nanoseconds since 1970 are.
 const LAST_REAL_MS: u64 = 1 << 47;
 /// A later first time counts as this one, so that time can still go forward from it.
 const LAST_START_MS: u64 = 1 << 62;
-/// The engine has not left a clock.
+/// The engine has not left a clock, or no leap is in doubt.
 const NEVER: u64 = u64::MAX;
 
 pub(crate) struct EngineTime {
@@ -45,6 +56,10 @@ pub(crate) struct EngineTime {
     left_clock_ms: AtomicU64,
     /// The lead that belonged to that clock.
     left_lead_ms: AtomicU64,
+    /// The end of the last pause that was too long for a busy host.
+    calling_since_ms: AtomicU64,
+    /// The host's time at the first call of a leap that is in doubt.
+    leap_ms: AtomicU64,
     is_monotonic: bool,
     jumps: AtomicU64,
 }
@@ -88,6 +103,8 @@ impl EngineTime {
             run: AtomicU64::new(Run::NONE.pack()),
             left_clock_ms: AtomicU64::new(NEVER),
             left_lead_ms: AtomicU64::new(0),
+            calling_since_ms: AtomicU64::new(0),
+            leap_ms: AtomicU64::new(NEVER),
             is_monotonic,
             jumps: AtomicU64::new(0),
         }
@@ -97,6 +114,7 @@ impl EngineTime {
     pub(crate) fn resume(&self, taken_ms: u64, lead_ms: u64, now_ms: u64) {
         let taken_ms = taken_ms.min(LAST_START_MS);
         self.latest_ms.store(taken_ms, Relaxed);
+        self.calling_since_ms.store(taken_ms, Relaxed);
         self.lead_ms.store(lead_ms, Relaxed);
         if self.is_monotonic && self.read(now_ms).ahead_ms() < 0 {
             // A monotonic clock begins again when its machine does.
@@ -122,6 +140,11 @@ impl EngineTime {
     fn move_to(&self, now_ms: u64) -> u64 {
         let reading = self.read(now_ms);
         match self.meaning_of(reading) {
+            Meaning::InTime { ahead_ms } | Meaning::LeftClock { ahead_ms }
+                if self.is_in_doubt(reading, ahead_ms) && !self.confirms_leap(now_ms) =>
+            {
+                reading.latest_ms
+            }
             Meaning::InTime { ahead_ms } => self.move_by(reading, ahead_ms),
             // The mark of that clock stays: a racing call with the same reading must find it, too.
             Meaning::LeftClock { ahead_ms } => self.follow(reading, ahead_ms),
@@ -145,6 +168,39 @@ impl EngineTime {
             Meaning::InTime { ahead_ms } | Meaning::LeftClock { ahead_ms } => reading.latest_ms + ahead_ms,
             Meaning::Late | Meaning::FarAhead | Meaning::FarBehind => reading.latest_ms,
         }
+    }
+
+    /// Like [`at`](Self::at), but a leap that is in doubt does not count. For a reading that lasts.
+    pub(crate) fn without_leap(&self, now_ms: u64) -> u64 {
+        let reading = self.read(now_ms);
+        let ahead_ms = self.at(now_ms).saturating_sub(reading.latest_ms);
+        if self.is_in_doubt(reading, ahead_ms) {
+            return reading.latest_ms;
+        }
+        reading.latest_ms + ahead_ms
+    }
+
+    /// Whether the time leaps ahead on a busy host.
+    fn is_in_doubt(&self, reading: Reading, ahead_ms: u64) -> bool {
+        if self.is_monotonic || ahead_ms <= LATE_BOUND_MS {
+            return false;
+        }
+        reading.latest_ms.saturating_sub(self.calling_since_ms.load(Relaxed)) >= BUSY_AFTER_MS
+    }
+
+    /// Whether earlier calls have leapt, too, and for long enough. If none has, this one is noted.
+    fn confirms_leap(&self, now_ms: u64) -> bool {
+        let first_ms = self.leap_ms.load(Relaxed);
+        // A first call that was far ahead of the others must not keep them waiting until its time.
+        if now_ms.saturating_add(LASTING_LEAP_MS) >= first_ms {
+            return now_ms.saturating_sub(first_ms) >= LASTING_LEAP_MS;
+        }
+        self.leap_ms.store(now_ms, Relaxed);
+        self.jumps.fetch_add(1, Relaxed);
+        // While there is a run, the next call in time takes the slow way, and ends the leap.
+        let run = Run::NONE.with(now_ms, Pace::FAR_AHEAD);
+        let _ = self.run.compare_exchange(Run::NONE.pack(), run.pack(), Relaxed, Relaxed);
+        false
     }
 
     #[inline]
@@ -196,7 +252,7 @@ impl EngineTime {
         if reading.now_ms > left_clock_ms.saturating_add(LATE_BOUND_MS) {
             self.left_clock_ms.store(NEVER, Relaxed);
         }
-        self.raise_latest(reading.latest_ms + ahead_ms)
+        self.raise_latest(reading, ahead_ms)
     }
 
     /// Adds a call that is out of bounds to the run, and follows its clock if the run is long.
@@ -227,10 +283,15 @@ impl EngineTime {
         }
         self.run.store(Run::NONE.pack(), Relaxed);
         self.jumps.fetch_add(1, Relaxed);
-        self.raise_latest(engine_ms)
+        self.raise_latest(reading, ahead_ms)
     }
 
-    fn raise_latest(&self, engine_ms: u64) -> u64 {
+    fn raise_latest(&self, reading: Reading, ahead_ms: u64) -> u64 {
+        let engine_ms = reading.latest_ms + ahead_ms;
+        self.leap_ms.store(NEVER, Relaxed);
+        if ahead_ms > LONGEST_BUSY_PAUSE_MS {
+            self.calling_since_ms.fetch_max(engine_ms, Relaxed);
+        }
         self.latest_ms.fetch_max(engine_ms, Relaxed).max(engine_ms)
     }
 
@@ -244,7 +305,7 @@ impl EngineTime {
         self.lead_ms.load(Acquire)
     }
 
-    /// Times that were ignored as too far ahead, and changes of the lead.
+    /// Times that were ignored as too far ahead, leaps that were in doubt, and changes of the lead.
     pub(crate) fn jumps(&self) -> u64 {
         self.jumps.load(Relaxed)
     }
