@@ -85,6 +85,7 @@ impl Engine {
             Some(next)
         });
         if is_added {
+            self.shortage.end();
             LayerTry::Added
         } else {
             LayerTry::NotNeeded
@@ -113,8 +114,25 @@ impl Engine {
         Some(NameMemory::new(in_names_part, in_total))
     }
 
-    /// Evicts layers if need be, and waits for their readers.
+    /// Evicts layers if need be. Once a long wait for their readers has failed, no other follows.
     fn reserve(&self, bytes: u64, patience: Patience) -> Option<Reservation> {
+        if let Some(reserved) = self.budget.reserve(bytes) {
+            return Some(reserved);
+        }
+        let now_ms = self.time.latest_ms();
+        if self.shortage.is_fresh(now_ms) {
+            return None;
+        }
+        let is_known_to_be_short = self.shortage.is_noted();
+        let reserved =
+            self.evict_and_wait(bytes, if is_known_to_be_short { Patience::Brief } else { patience });
+        if reserved.is_none() && patience == Patience::Long {
+            self.shortage.note(now_ms);
+        }
+        reserved
+    }
+
+    fn evict_and_wait(&self, bytes: u64, patience: Patience) -> Option<Reservation> {
         let pauses = match patience {
             Patience::Brief => FEW_PAUSES,
             Patience::Long => MANY_PAUSES,

@@ -12,6 +12,7 @@ use crossbeam_utils::CachePadded;
 use principal::Principal;
 use quotas::Quotas;
 use registry::Registry;
+use shortage::Shortage;
 use time::EngineTime;
 use totals::LastingCounts;
 
@@ -30,6 +31,7 @@ mod quotas;
 mod registry;
 mod restore;
 mod retry;
+mod shortage;
 mod slot;
 #[cfg(all(test, not(tollgate_loom)))]
 pub(crate) mod stopped;
@@ -59,6 +61,7 @@ pub struct Engine {
     budget: Budget,
     /// The part of the memory that names and principals may take.
     names_budget: Budget,
+    shortage: Shortage,
     /// On a cache line of its own, because each call reads it.
     time: CachePadded<EngineTime>,
     overflow_interns: AtomicU64,
@@ -66,6 +69,8 @@ pub struct Engine {
     ignored_sources: AtomicU64,
     /// Counts of dropped principals.
     dropped: LastingCounts,
+    /// Known keys that a pinned handle reported after its principal was dropped.
+    known_of_dropped: AtomicU64,
     /// The highest counts that `totals` has returned.
     returned: LastingCounts,
     /// The memory of the registry and its counters.
@@ -94,6 +99,7 @@ impl Engine {
             registry: Registry::new(&config, overflow),
             quotas: Quotas::new(&config),
             names_budget: Budget::new(budget.limit / 2),
+            shortage: Shortage::new(),
             time: CachePadded::new(EngineTime::new(config.monotonic_clock())),
             config,
             budget,
@@ -101,6 +107,7 @@ impl Engine {
             evicted_layers: AtomicU64::new(0),
             ignored_sources: AtomicU64::new(0),
             dropped: LastingCounts::default(),
+            known_of_dropped: AtomicU64::new(0),
             returned: LastingCounts::default(),
         };
         engine.apply_quota(PrincipalId::OVERFLOW);

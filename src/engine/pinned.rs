@@ -4,6 +4,7 @@ use super::call::{Ask, Call};
 use super::slot::Loaded;
 use super::{Engine, PrincipalId};
 use crate::decision::Decision;
+use crate::sync::Ordering::Relaxed;
 
 /// A principal at one time, for the keys of one request. [`Engine::pin`] creates it.
 ///
@@ -12,7 +13,8 @@ use crate::decision::Decision;
 /// dropped.
 ///
 /// Drop it when the request ends. While it lives, it keeps the principal's layers in memory, even
-/// evicted ones. If the memory is full, other calls then wait for them.
+/// evicted ones. If the memory is full, one call waits a tenth of a second for them, and later ones
+/// do without that memory.
 #[must_use]
 pub struct Pinned<'a> {
     engine: &'a Engine,
@@ -73,7 +75,9 @@ impl<'a> Pinned<'a> {
         let Some(principal) = self.loaded.as_deref().and_then(Option::as_deref) else {
             return Decision::Stale;
         };
-        if principal.keys.is_recent(self.engine.hashed(key), call.window) {
+        // A sweep moves the time by a window, so no key of a dropped principal is recent then.
+        let window = self.engine.at_latest_time(call).window;
+        if principal.keys.is_recent(self.engine.hashed(key), window) {
             self.known += 1;
             return Decision::Known;
         }
@@ -97,8 +101,12 @@ impl<'a> Pinned<'a> {
 impl Drop for Pinned<'_> {
     #[inline]
     fn drop(&mut self) {
-        if let Some(call) = &self.call {
+        let Some(call) = &self.call else { return };
+        if self.engine.is_live(call.id) {
             self.engine.count_known(call, self.known);
+        } else {
+            // The slot may belong to another principal by now.
+            self.engine.known_of_dropped.fetch_add(self.known as u64, Relaxed);
         }
     }
 }

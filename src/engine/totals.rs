@@ -41,7 +41,7 @@ impl Engine {
     #[must_use]
     pub fn totals(&self, now_ms: u64) -> Totals {
         let window = self.window(self.time.at(now_ms));
-        let known = self.registry.known.total();
+        let known = self.registry.known.total().saturating_add(self.known_of_dropped.load(Relaxed));
         let mut sum = Stats { known, tokens: f64::NAN, quota_per_hour: f64::NAN, ..Stats::default() };
         for (count, dropped) in lasting_counts(&mut sum).into_iter().zip(&self.dropped) {
             // Before the principals, so that none is counted both here and there.

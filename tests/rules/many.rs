@@ -116,3 +116,40 @@ fn too_few_places_for_the_decisions_are_refused() {
     let engine = engine(builder());
     engine.track_many(engine.intern("alice", 0), &[1, 2], 0, &mut [Decision::Known]);
 }
+
+#[test]
+fn a_principal_that_is_swept_while_it_is_pinned_is_stale_and_counts_for_nobody_else() {
+    let engine = engine(builder().max_principals(1));
+    let mut pinned = engine.pin(engine.intern("alice", 0), 0);
+    assert_eq!([pinned.track(1), pinned.track(1)], [Decision::Admitted, Decision::Known]);
+    assert_eq!(engine.sweep(HOUR).principals, 1);
+    let bob = engine.intern("bob", HOUR);
+    assert_eq!(pinned.track(1), Decision::Stale);
+    drop(pinned);
+    assert_eq!(engine.stats(bob, HOUR).unwrap().known, 0);
+    assert_eq!(engine.totals(HOUR).stats.known, 1);
+}
+
+/// Each wait sleeps a hundred times. Linux counts how often a thread has slept, whatever the load.
+#[cfg(target_os = "linux")]
+#[test]
+fn calls_wait_only_once_for_memory_that_a_pinned_principal_holds() {
+    let sleeps = || {
+        let status = std::fs::read_to_string("/proc/thread-self/status").unwrap();
+        let count = status.lines().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"));
+        count.unwrap().trim().parse::<u64>().unwrap()
+    };
+    let engine = engine(builder().max_principals(1000).max_memory_bytes(1 << 20));
+    let [large, small] = ["large", "small"].map(|name| engine.intern(name, 0));
+    (0..120_000).for_each(|key| _ = engine.track(large, key, 0));
+    let free = (1 << 20) - engine.totals(0).memory_bytes;
+    engine.set_quota(&"x".repeat(free as usize - 300), None, 0).unwrap();
+    let pinned = engine.pin(large, 0);
+    let before = sleeps();
+    (0..100).for_each(|key| assert_eq!(engine.track(small, key, key * 1000), Decision::Admitted));
+    let slept = sleeps() - before;
+    assert!(slept < 1000, "slept {slept} times");
+    assert!(!engine.contains(small, 99, 99_000), "there was memory, so the test showed nothing");
+    drop(pinned);
+    assert_eq!([0; 2].map(|_| engine.track(small, 99, 99_000)), [Decision::Admitted, Decision::Known]);
+}
