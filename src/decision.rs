@@ -14,7 +14,7 @@ pub enum Decision {
     /// The key is new. One token was charged, and the key is remembered from now on.
     Admitted,
     /// The key is new, and the quota is spent or the key limit reached. Nothing was charged or
-    /// remembered.
+    /// remembered. [`Engine::refusal`](crate::Engine::refusal) tells the reason.
     Throttled {
         /// Milliseconds to wait before the next try, at least 1.
         retry_after_ms: u32,
@@ -22,6 +22,21 @@ pub enum Decision {
     /// The handle is stale, because its principal had no call for a window and was dropped. Nothing
     /// was decided. Intern the name again and repeat the call.
     Stale,
+}
+
+/// Why a new key is refused. [`Engine::refusal`](crate::Engine::refusal) returns it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Refusal {
+    /// The quota is spent, or the source must leave the rest to others.
+    Quota = 1,
+    /// The key limit is reached, or the source must leave the rest to others.
+    KeyLimit = 2,
+    /// The key limit has room, but the engine's memory is full. Raise `max_memory_bytes`.
+    Memory = 3,
+    /// The name found no room, and shares a quota and a key limit with all such names. Raise
+    /// `max_principals`, and `max_memory_bytes` with it.
+    Overflow = 4,
 }
 
 /// The answer of [`Engine::touch`](crate::Engine::touch).

@@ -88,7 +88,7 @@ mod jni;
 
 pub use config::{Config, ConfigBuilder};
 pub use decision::{
-    Decision, Touch, KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STALE, KIND_THROTTLED,
+    Decision, Refusal, Touch, KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STALE, KIND_THROTTLED,
 };
 pub use engine::{Engine, Pinned, PrincipalId};
 pub use error::ConfigError;

@@ -1,7 +1,8 @@
 //! Keeps an engine within its memory limit.
 //!
 //! Bytes are reserved before they are allocated, and given back when the allocation is dropped. So
-//! `used` is never below what is held, and never above the limit.
+//! `used` is never above the limit, and covers all that the newest values hold. An old value's page
+//! may have handed its bytes on to a copy, and is then not counted while its last readers finish.
 
 use crate::sync::{step, Arc, AtomicU64, Ordering::Relaxed};
 
@@ -59,6 +60,12 @@ pub(crate) struct Reservation {
 impl Reservation {
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes.load(Relaxed) & !LEAVING
+    }
+
+    /// Gives back all beyond `bytes`. Not for bytes that may be evicted.
+    pub(crate) fn shrink_to(&self, bytes: u64) {
+        let before = self.bytes.fetch_min(bytes, Relaxed);
+        self.budget.used.fetch_sub(before.saturating_sub(bytes), Relaxed);
     }
 
     /// Notes that only readers still hold the bytes, so that nothing else is evicted in their

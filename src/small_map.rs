@@ -42,8 +42,12 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
         }
     }
 
+    pub(crate) fn len(&self) -> usize {
+        self.newest_count + self.older_used.count_ones() as usize
+    }
+
     pub(crate) fn is_full(&self) -> bool {
-        self.newest_count + self.older_used.count_ones() as usize == INLINE + OLDER
+        self.len() == INLINE + OLDER
     }
 
     #[inline]

@@ -6,13 +6,15 @@
 //! All numbers are little-endian. A u64 length precedes strings and lists.
 //!
 //! ```text
-//! "TOLLGATE"  version u32  seed u64  taken_ms u64  lead_ms u64
-//! principals: [ name, is_overflow u8, last_call u64,
+//! "TOLLGATE"  version u32  seed u64  taken_ms u64  lead_ms u64  period_ms u64
+//! principals: [ name, is_overflow u8, has_spare_slot u8, last_call u64,
 //!               known admitted throttled re_recorded ghost_hits u64,
 //!               tokens f64 (NaN: no quota), reserve f64,
 //!               taken: [ last_ms u64, count u64 ] (of a windowed quota), open u8,
 //!               small: [ key u64, recorded_ms u64 ],
-//!               layers: [ start_ms capacity growth recorded moved u64, words: [ u64 ] ] ]
+//!               layers: [ start_ms capacity growth recorded moved salt u64, words: [ u64 ] ],
+//!               periods: [ start_ms u64 ] (of the table),
+//!               pages: [ first u64, keys: [ age << 53 | fingerprint u64 ] ] ]
 //! XXH3-64 of all before
 //! ```
 //!
@@ -21,8 +23,8 @@
 //! Times are by the host's clock, so use one that goes on when the host restarts.
 //!
 //! The settings may differ from those of the old engine. With a shorter window less is live. A new
-//! layer count or false-positive rate holds for new layers. Principals and layers that no longer
-//! fit are left out and counted ([`Restored`]).
+//! layer count or false-positive rate holds for new layers. What no longer fits is left out and
+//! counted ([`Restored`]): the oldest layers first, and principals only if their names do not fit.
 
 use crate::sync::thread_number;
 use std::fmt;
@@ -34,7 +36,7 @@ use xxhash_rust::xxh3::xxh3_64;
 const MAGIC: &[u8; 8] = b"TOLLGATE";
 /// Raise it when a snapshot holds something new. Read that with [`Reader::number_since`], so that
 /// older snapshots still open.
-const VERSION: u32 = 4;
+const VERSION: u32 = 5;
 const OLDEST_VERSION: u32 = 2;
 
 /// Why the bytes of a snapshot were refused.
@@ -70,7 +72,7 @@ impl std::error::Error for SnapshotError {}
 pub struct Restored {
     /// Principals that were restored.
     pub principals: u64,
-    /// Layers that were restored.
+    /// Layers that were restored. Under a key limit, the keys of a layer period count as one.
     pub layers: u64,
     /// Principals that were left out, because of `max_principals` or for lack of memory.
     pub principals_left_out: u64,
@@ -80,34 +82,63 @@ pub struct Restored {
 }
 
 /// Writes a snapshot. Each part of the engine adds its own numbers, so only the bytes take memory.
-pub(crate) struct Writer(pub(crate) Vec<u8>);
+pub(crate) struct Writer {
+    bytes: Vec<u8>,
+    /// The system had no memory. Nothing more is written then.
+    has_failed: bool,
+}
 
 impl Writer {
-    /// Reserves `most_bytes` at once. The system provides the memory only as it is filled.
-    pub(crate) fn new(most_bytes: u64) -> Self {
-        let mut bytes = Vec::with_capacity(most_bytes as usize);
-        bytes.extend(MAGIC.iter().chain(&VERSION.to_le_bytes()));
-        Self(bytes)
+    /// Reserves `expected_bytes` at once, if it can. The system provides them as they are filled.
+    pub(crate) fn new(expected_bytes: u64) -> Self {
+        let mut writer = Self { bytes: Vec::new(), has_failed: false };
+        // A snapshot may need far less.
+        let _ = writer.bytes.try_reserve_exact(expected_bytes as usize);
+        writer.extend(MAGIC);
+        writer.extend(&VERSION.to_le_bytes());
+        writer
+    }
+
+    #[inline]
+    fn extend(&mut self, bytes: &[u8]) {
+        self.has_failed = self.has_failed || self.bytes.try_reserve(bytes.len()).is_err();
+        if !self.has_failed {
+            self.bytes.extend_from_slice(bytes);
+        }
+    }
+
+    pub(crate) fn byte(&mut self, byte: u8) {
+        self.extend(&[byte]);
     }
 
     pub(crate) fn numbers<const N: usize>(&mut self, numbers: [u64; N]) {
-        self.0.extend_from_slice(numbers.map(u64::to_le_bytes).as_flattened());
+        self.extend(numbers.map(u64::to_le_bytes).as_flattened());
     }
 
     pub(crate) fn list<T>(&mut self, items: impl Iterator<Item = T>, mut write: impl FnMut(&mut Self, T)) {
-        let start = self.0.len();
+        let start = self.bytes.len();
         self.numbers([0]);
         let count = items.map(|item| write(self, item)).fold(0_u64, |count, ()| count + 1);
-        self.0[start..start + 8].copy_from_slice(&count.to_le_bytes());
+        if !self.has_failed {
+            self.bytes[start..start + 8].copy_from_slice(&count.to_le_bytes());
+        }
     }
 
-    pub(crate) fn finish(mut self) -> Vec<u8> {
-        self.numbers([xxh3_64(&self.0)]);
-        self.0
+    /// `None` if the system had no memory.
+    pub(crate) fn finish(mut self) -> Option<Vec<u8>> {
+        self.numbers([xxh3_64(&self.bytes)]);
+        (!self.has_failed).then_some(self.bytes)
     }
 }
 
+/// The error for a system that does not give the memory for something.
+pub(crate) fn out_of_memory(what: &str, bytes: u64) -> io::Error {
+    let why = format!("not enough memory for {what}: it needs up to {bytes} bytes");
+    io::Error::new(io::ErrorKind::OutOfMemory, why)
+}
+
 /// Reads what [`Writer`] wrote. `None` if there are fewer bytes than asked for.
+#[derive(Clone)]
 pub(crate) struct Reader<'a> {
     pub(crate) rest: &'a [u8],
     pub(crate) version: u32,

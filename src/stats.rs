@@ -20,7 +20,7 @@ pub struct Stats {
     pub admitted: u64,
     /// Calls refused because the quota was used up.
     ///
-    /// They were answered Throttled.
+    /// They were answered Throttled. That includes the refusals under a key limit.
     pub throttled: u64,
     /// Keys that were recorded again, without a charge.
     ///
@@ -32,8 +32,12 @@ pub struct Stats {
     /// If this grows, use a longer window or more layers.
     pub ghost_hits: u64,
     /// Keys remembered now. Exact up to 64, an estimate above.
+    ///
+    /// Under a key limit it is exact at any size.
     pub live_pids: u64,
     /// Live layers of the filter. A principal with up to 64 keys needs none.
+    ///
+    /// Neither does one under a key limit.
     pub layers: u64,
     /// Bytes held for the principal and its keys.
     pub bytes: u64,

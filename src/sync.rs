@@ -5,7 +5,7 @@
 //! loom's, and with `tollgate_shuttle` shuttle's. What a checker cannot see into has a stand-in in
 //! src/sync/modelled.rs.
 
-pub(crate) use std::sync::Arc;
+pub(crate) use std::sync::{Arc, OnceLock};
 
 /// The two counts that an `Arc` allocates beside its value.
 pub(crate) const ARC_BYTES: u64 = 2 * size_of::<usize>() as u64;

@@ -1,7 +1,8 @@
 //! What a call asks, and what it can be answered.
 
 use super::growth::Growth;
-use super::slot::{Loaded, Slot};
+use super::registry::Seat;
+use super::slot::Loaded;
 use super::{Principal, PrincipalId};
 use crate::decision::{Decision, Touch};
 use crate::filter::Window;
@@ -51,8 +52,7 @@ impl Outcome {
 #[derive(Clone, Copy)]
 pub(super) struct Call<'a> {
     pub(super) id: PrincipalId,
-    pub(super) slot: &'a Slot,
-    pub(super) slot_number: usize,
+    pub(super) seat: Seat<'a>,
     pub(super) window: Window,
     pub(super) ask: Ask,
 }
@@ -60,12 +60,20 @@ pub(super) struct Call<'a> {
 impl Call<'_> {
     /// The call's principal in a loaded value. `None` if the handle is stale.
     ///
-    /// It notes the time of the call, which must come before any swap: see [`Slot::retire`].
+    /// It notes the time of the call, which must come before any swap: see `Slot::retire`.
     #[inline(always)]
     pub(super) fn enter<'v>(&self, loaded: &'v Loaded) -> Option<&'v Principal> {
         let principal = loaded.as_deref().filter(|principal| principal.id == self.id)?;
-        self.slot.note_call(self.window.now_ms);
+        self.seat.slot.note_call(self.window.now_ms);
         Some(principal)
+    }
+
+    #[inline(always)]
+    pub(super) fn count_known(&self, known: usize) {
+        // `remember` decides nothing.
+        if self.ask != Ask::Record {
+            self.seat.add_known(known as u64);
+        }
     }
 }
 

@@ -26,9 +26,7 @@ impl Engine {
     #[inline(always)]
     pub(super) fn begin(&self, id: PrincipalId, ask: Ask, now_ms: u64) -> Option<Call<'_>> {
         let window = self.window(self.time.advance(now_ms));
-        let slot_number = self.registry.slot_of(id);
-        let slot = self.registry.slots.get(slot_number)?;
-        Some(Call { id, slot, slot_number, window, ask })
+        Some(Call { id, seat: self.registry.seat(id)?, window, ask })
     }
 
     #[inline(always)]
@@ -41,10 +39,10 @@ impl Engine {
     pub(super) fn ask(&self, id: PrincipalId, key: u64, ask: Ask, now_ms: u64) -> Outcome {
         let Some(call) = self.begin(id, ask, now_ms) else { return Outcome::Stale };
         let key = self.hashed(key);
-        let loaded = call.slot.load();
+        let loaded = call.seat.slot.load();
         let Some(principal) = call.enter(&loaded) else { return Outcome::Stale };
         if principal.keys.is_recent(key, call.window) {
-            self.count_known(&call, 1);
+            call.count_known(1);
             return Outcome::Known;
         }
         principal.keys.prefetch(key.hash);
@@ -70,7 +68,7 @@ impl Engine {
                 outcomes[decided..].fill(Outcome::Stale);
                 break;
             };
-            let mut draft = Draft::new(call, principal, self.config.max_throttle_ms());
+            let mut draft = Draft::new(self, call, principal);
             let filled = self.fill(&mut draft, &keys[decided..], &mut outcomes[decided..], &attempt);
             let is_published = draft.publish(&loaded);
             // A loaded value would keep evicted layers in memory.
@@ -83,11 +81,11 @@ impl Engine {
                 let Some(lack) = filled.lack else { break };
                 self.supply(call, lack, &mut attempt);
             }
-            loaded = call.slot.load();
+            loaded = call.seat.slot.load();
         }
         let known = outcomes.iter().filter(|&&outcome| outcome == Outcome::Known).count();
         if known > 0 {
-            self.count_known(call, known);
+            call.count_known(known);
         }
     }
 
@@ -122,19 +120,12 @@ impl Engine {
     #[cold]
     fn supply(&self, call: &Call<'_>, lack: Lack, attempt: &mut Attempt) {
         match lack {
-            Lack::Layer => self.grow(call.slot, call.id, call.window, &mut attempt.growth),
+            Lack::Layer => self.grow(call.seat.slot, call.id, call.window, &mut attempt.growth),
+            Lack::Page(key) => self.make_room(call.id, key, call.window, &mut attempt.growth),
             Lack::SourceCounts => {
                 self.add_sources(call.id, call.window.now_ms);
                 attempt.has_asked_for_source_counts = true;
             }
-        }
-    }
-
-    #[inline(always)]
-    pub(super) fn count_known(&self, call: &Call<'_>, known: usize) {
-        // `remember` decides nothing.
-        if call.ask != Ask::Record {
-            self.registry.known.add(call.slot_number, known as u64);
         }
     }
 }

@@ -6,32 +6,48 @@
 use super::call::{Ask, Attempt, Call, Outcome};
 use super::retry::retry_after;
 use super::slot::Loaded;
-use super::Principal;
+use super::{Engine, Principal};
 use crate::filter::{Destination, Found, HashedKey};
+use crate::quota::gate::Refused;
 use crate::sync::{step, Arc, Ordering::Relaxed};
 
 /// Memory that a principal needs before a key can be decided.
 #[derive(Clone, Copy)]
 pub(super) enum Lack {
     Layer,
+    /// A page of the table with room for this key.
+    Page(HashedKey),
     SourceCounts,
 }
 
 pub(super) struct Draft<'a> {
+    engine: &'a Engine,
     call: &'a Call<'a>,
-    max_throttle_ms: u32,
     loaded: &'a Principal,
     /// Made at the first change, on the heap, so that it is never copied again.
     next: Option<Arc<Principal>>,
     admitted: u32,
     throttled: u32,
+    refused_for_memory: u32,
     re_recorded: u32,
+    /// The layer of each key that has moved out of the layers.
+    left_layers: Vec<usize>,
 }
 
 impl<'a> Draft<'a> {
     #[inline]
-    pub(super) fn new(call: &'a Call<'a>, loaded: &'a Principal, max_throttle_ms: u32) -> Self {
-        Self { call, max_throttle_ms, loaded, next: None, admitted: 0, throttled: 0, re_recorded: 0 }
+    pub(super) fn new(engine: &'a Engine, call: &'a Call<'a>, loaded: &'a Principal) -> Self {
+        Self {
+            engine,
+            call,
+            loaded,
+            next: None,
+            admitted: 0,
+            throttled: 0,
+            refused_for_memory: 0,
+            re_recorded: 0,
+            left_layers: Vec::new(),
+        }
     }
 
     /// The principal with the changes so far.
@@ -54,7 +70,8 @@ impl<'a> Draft<'a> {
             (Found::Recent, _) => Ok(Outcome::Known),
             (Found::Absent, Ask::Touch) => Ok(Outcome::New),
             (Found::Absent, Ask::Charge { source }) => self.admit(key, source, attempt),
-            (Found::Absent, Ask::Record) | (Found::OlderInLayer(_) | Found::OlderInSet, _) => {
+            (Found::Absent, Ask::Record)
+            | (Found::OlderInLayer(_) | Found::OlderInSet | Found::OlderInTable, _) => {
                 self.record_uncharged(key, found, attempt)
             }
         }
@@ -70,12 +87,19 @@ impl<'a> Draft<'a> {
         let payment = match principal.payment(source, window) {
             Ok(payment) => payment,
             Err(refused) => {
-                self.throttled += 1;
-                let retry_after_ms = retry_after(refused, key.hash.spread(), self.max_throttle_ms);
-                return Ok(Outcome::Throttled { retry_after_ms });
+                if let Some(second) = source.filter(|&source| principal.is_second_source(source)) {
+                    self.change().note_source(second);
+                }
+                return Ok(self.refuse(key, refused));
             }
         };
-        let destination = self.destination(key, attempt)?;
+        let destination = self.destination(key, Found::Absent, attempt)?;
+        // A key that is not remembered would not count, and the limit would refuse nobody.
+        if destination == Destination::Nowhere && principal.has_key_limit() {
+            self.refused_for_memory += 1;
+            // Memory comes free as keys expire, which they do once in a period.
+            return Ok(self.refuse(key, Refused { wait_ms: window.period_ms, interval_ms: window.period_ms }));
+        }
         let is_ghost = principal.keys.is_ghost(key, window);
 
         let next = self.change();
@@ -90,16 +114,29 @@ impl<'a> Draft<'a> {
         Ok(Outcome::Admitted)
     }
 
+    #[inline]
+    fn refuse(&mut self, key: HashedKey, refused: Refused) -> Outcome {
+        self.throttled += 1;
+        let most_ms = self.engine.config.max_throttle_ms();
+        Outcome::Throttled { retry_after_ms: retry_after(refused, key.hash.spread(), most_ms) }
+    }
+
     /// Records a key that is known already, to the engine or to the host.
     fn record_uncharged(&mut self, key: HashedKey, found: Found, attempt: &Attempt) -> Result<Outcome, Lack> {
         let window = self.call.window;
-        let destination = self.destination(key, attempt)?;
+        let destination = self.destination(key, found, attempt)?;
         if destination == Destination::NewestLayer && found != Found::OlderInSet {
             self.insert_without_swap(key, found);
-        } else {
-            self.change().keys.record(key, destination, window);
-            self.re_recorded += 1;
+            return Ok(Outcome::Known);
         }
+        if let Found::OlderInLayer(index) = found {
+            if destination == Destination::Nowhere {
+                return Ok(Outcome::Known);
+            }
+            self.left_layers.push(index);
+        }
+        self.change().keys.record(key, destination, window);
+        self.re_recorded += 1;
         Ok(Outcome::Known)
     }
 
@@ -118,9 +155,18 @@ impl<'a> Draft<'a> {
     }
 
     #[inline]
-    fn destination(&self, key: HashedKey, attempt: &Attempt) -> Result<Destination, Lack> {
-        let keys = &self.current().keys;
-        keys.destination(key.key, self.call.window, attempt.growth.overfill).ok_or(Lack::Layer)
+    fn destination(&self, key: HashedKey, found: Found, attempt: &Attempt) -> Result<Destination, Lack> {
+        let principal = self.current();
+        let window = self.call.window;
+        let overfill = attempt.growth.overfill;
+        if found == Found::OlderInTable {
+            // Its page can always be rebuilt, whatever an earlier try for memory has given.
+            return principal.keys.destination_in_table(key.hash, window).ok_or(Lack::Page(key));
+        }
+        if principal.has_key_limit() {
+            return principal.keys.exact_destination(key, window, overfill).ok_or(Lack::Page(key));
+        }
+        principal.keys.destination(key.key, window, overfill).ok_or(Lack::Layer)
     }
 
     /// Makes the outcomes hold, and counts them. `false` if another thread was faster.
@@ -128,11 +174,13 @@ impl<'a> Draft<'a> {
     #[inline(always)]
     pub(super) fn publish(mut self, loaded: &Loaded) -> bool {
         if let Some(next) = self.next.take() {
-            if !self.call.slot.replace(loaded, Some(Arc::clone(&next))) {
+            if !self.call.seat.slot.replace(loaded, Some(Arc::clone(&next))) {
                 return false;
             }
             step();
             next.keys.settle();
+            // Until here these keys count twice, which admits nobody too many.
+            self.left_layers.iter().for_each(|&index| next.keys.layers[index].note_moved());
         }
         self.count();
         true
@@ -147,6 +195,9 @@ impl<'a> Draft<'a> {
         }
         if self.throttled > 0 {
             shared.throttled.fetch_add(self.throttled.into(), Relaxed);
+        }
+        if self.refused_for_memory > 0 {
+            self.engine.refused_for_memory.fetch_add(self.refused_for_memory.into(), Relaxed);
         }
         if self.re_recorded > 0 {
             shared.re_recorded.fetch_add(self.re_recorded.into(), Relaxed);

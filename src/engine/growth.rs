@@ -3,8 +3,12 @@
 //! Names, principals and their exact sets may take half of the memory; the layers have what is
 //! left. So many principals cannot starve the layers. Nor can large layers keep a new name out:
 //! they are evicted for it. No caller may hold a value here, or its layers could not come free.
+//!
+//! What holds an active key under a key limit is never evicted: neither a table nor a live layer.
 
-use super::principal::{CountedSources, NO_KEY_LIMIT};
+use super::principal::CountedSources;
+use super::registry::Seat;
+use super::sweep::drop_expired;
 use super::{slot::Slot, Engine, Principal, PrincipalId};
 use crate::filter::{Layer, Overfill, Window};
 use crate::memory::{NameMemory, Reservation};
@@ -27,10 +31,17 @@ pub(super) struct Growth {
 
 /// How long a call waits for memory.
 #[derive(Clone, Copy, PartialEq)]
-enum Patience {
+pub(super) enum Patience {
     /// The call can do without it for a while.
     Brief,
     Long,
+}
+
+#[derive(PartialEq)]
+enum Eviction {
+    Unhindered,
+    /// Active keys under a key limit hold memory, and no wait will free that.
+    HasSpared,
 }
 
 /// What came of a try to add a layer.
@@ -64,8 +75,7 @@ impl Engine {
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
         let next_layer = |principal: &Principal| {
             let rate = principal.gate.quota.map(|quota| quota.rate_per_hour());
-            let may_refuse = rate.is_some() || principal.key_limit != NO_KEY_LIMIT;
-            let sizing = if may_refuse { &self.sizing.under_quota() } else { &self.sizing };
+            let sizing = if rate.is_some() { &self.sizing.under_quota() } else { &self.sizing };
             let least = sizing.start_capacity(rate, window.window_ms, self.config.layers());
             principal.keys.next_layer(sizing, least, window)
         };
@@ -115,7 +125,7 @@ impl Engine {
     }
 
     /// Evicts layers if need be. Once a long wait for their readers has failed, no other follows.
-    fn reserve(&self, bytes: u64, patience: Patience) -> Option<Reservation> {
+    pub(super) fn reserve(&self, bytes: u64, patience: Patience) -> Option<Reservation> {
         if let Some(reserved) = self.budget.reserve(bytes) {
             return Some(reserved);
         }
@@ -141,9 +151,12 @@ impl Engine {
             if let Some(reserved) = self.budget.reserve(bytes) {
                 return Some(reserved);
             }
-            self.evict(bytes);
+            let eviction = self.evict(bytes);
             if let Some(reserved) = self.budget.reserve(bytes) {
                 return Some(reserved);
+            }
+            if eviction == Eviction::HasSpared && !self.budget.will_fit(bytes) {
+                return None;
             }
             pause(paused);
         }
@@ -156,29 +169,40 @@ impl Engine {
     }
 
     /// Drops the oldest layers of the largest principals until `bytes` and a little more will fit.
-    fn evict(&self, bytes: u64) {
+    fn evict(&self, bytes: u64) -> Eviction {
         let wanted = bytes.saturating_add(self.budget.limit / EVICTION_HEADROOM_DIVISOR);
+        let mut eviction = Eviction::Unhindered;
         if self.budget.will_fit(wanted) {
-            return;
+            return eviction;
         }
-        let numbers = 0..self.registry.slots.len();
-        let mut by_size: BinaryHeap<_> = numbers.filter_map(|number| self.layer_bytes_in(number)).collect();
+        let window = self.window(self.time.latest_ms());
+        let mut by_size = BinaryHeap::new();
+        for (number, slot) in self.registry.slots().enumerate() {
+            let loaded = slot.load();
+            let Some(principal) = loaded.as_deref() else { continue };
+            if principal.has_key_limit() {
+                eviction = Eviction::HasSpared;
+            }
+            // The host may not sweep.
+            if principal.keys.has_expired_table(window) {
+                drop_expired(slot, window);
+            }
+            by_size.extend(evictable_bytes(principal, window).map(|bytes| (bytes, number)));
+        }
         // Other threads may evict, too.
         while !self.budget.will_fit(wanted) {
             let Some((_, largest)) = by_size.pop() else { break };
-            self.evict_oldest_layer(&self.registry.slots[largest]);
-            by_size.extend(self.layer_bytes_in(largest));
+            let Some(Seat { slot, .. }) = self.registry.seat_at(largest) else { break };
+            self.evict_oldest_layer(slot, window);
+            let left = slot.load().as_deref().and_then(|principal| evictable_bytes(principal, window));
+            by_size.extend(left.map(|bytes| (bytes, largest)));
         }
+        eviction
     }
 
-    /// The bytes of a slot's layers, and the slot's number. `None` if it has no layer.
-    fn layer_bytes_in(&self, number: usize) -> Option<(u64, usize)> {
-        let bytes = self.registry.slots[number].load().as_ref()?.keys.layer_bytes();
-        (bytes > 0).then_some((bytes, number))
-    }
-
-    fn evict_oldest_layer(&self, slot: &Slot) {
+    fn evict_oldest_layer(&self, slot: &Slot, window: Window) {
         let without_oldest = |old: &Principal| {
+            evictable_bytes(old, window)?;
             let mut next = old.successor();
             next.keys.drop_oldest_layers(1);
             Some(next)
@@ -189,4 +213,11 @@ impl Engine {
             self.evicted_layers.fetch_add(1, Relaxed);
         }
     }
+}
+
+/// The bytes of a principal's layers. `None` if it has none, or the oldest one must stay.
+fn evictable_bytes(principal: &Principal, window: Window) -> Option<u64> {
+    let oldest = principal.keys.layers.last()?;
+    let must_stay = principal.has_key_limit() && window.is_live(oldest.start_ms);
+    (!must_stay).then(|| principal.keys.layer_bytes())
 }

@@ -68,14 +68,14 @@ impl Engine {
         };
         let mut were_all_recent = true;
         for (keys, decisions) in keys.chunks(GROUP).zip(decisions.chunks_mut(GROUP)) {
-            let loaded = call.slot.load();
+            let loaded = call.seat.slot.load();
             let Some(principal) = call.enter(&loaded) else {
                 decisions.fill(Decision::Stale);
                 continue;
             };
             let known = principal.keys.count_recent(keys, self.config.seed(), call.window);
             decisions[..known].fill(Decision::Known);
-            self.count_known(&call, known);
+            call.count_known(known);
             if known < keys.len() {
                 for &key in &keys[known..] {
                     principal.keys.prefetch(self.hashed(key).hash);
@@ -86,7 +86,7 @@ impl Engine {
         }
         // Recent keys change nothing, and their call must stay wait-free.
         if !were_all_recent {
-            free_pending_list(call.slot);
+            free_pending_list(call.seat.slot);
         }
     }
 

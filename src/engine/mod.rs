@@ -11,13 +11,14 @@ use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use crossbeam_utils::CachePadded;
 use principal::Principal;
 use quotas::Quotas;
-use registry::Registry;
+use registry::{Registry, Rows};
 use shortage::Shortage;
 use time::EngineTime;
 use totals::LastingCounts;
 
 mod call;
 mod calls;
+mod capacity;
 mod decide;
 mod draft;
 mod free;
@@ -25,6 +26,7 @@ mod growth;
 mod known;
 mod many;
 mod names;
+mod pages;
 mod pinned;
 mod principal;
 mod quotas;
@@ -50,7 +52,8 @@ pub use principal::PrincipalId;
 /// cannot be right. The engine reads no clock and does no I/O.
 ///
 /// Decisions never fail. If there is no room for a new principal or layer, the call is decided
-/// without it. If no layer can take a key, the engine does not remember it.
+/// without it. If no layer can take a key, the engine does not remember it. Under a key limit
+/// it refuses such a key instead, and never forgets an active one early.
 pub struct Engine {
     config: Config,
     /// Kept, because to compute it takes a division.
@@ -67,6 +70,7 @@ pub struct Engine {
     overflow_interns: AtomicU64,
     evicted_layers: AtomicU64,
     ignored_sources: AtomicU64,
+    refused_for_memory: AtomicU64,
     /// Counts of dropped principals.
     dropped: LastingCounts,
     /// Known keys that a pinned handle reported after its principal was dropped.
@@ -105,6 +109,7 @@ impl Engine {
             budget,
             overflow_interns: AtomicU64::new(0),
             evicted_layers: AtomicU64::new(0),
+            refused_for_memory: AtomicU64::new(0),
             ignored_sources: AtomicU64::new(0),
             dropped: LastingCounts::default(),
             known_of_dropped: AtomicU64::new(0),
@@ -130,6 +135,9 @@ impl Engine {
     /// If there is no slot or no memory for it, returns [`PrincipalId::OVERFLOW`]. All names
     /// without a principal share that gate, under the default quota. Do not keep this handle: there
     /// may be room when the name is interned again.
+    ///
+    /// A name with a [key limit of its own](Self::set_key_limit) also gets a slot beyond
+    /// `max_principals`.
     pub fn intern(&self, name: &str, now_ms: u64) -> PrincipalId {
         let mut found = self.registry.find(name);
         if let Some(id) = found {
@@ -147,7 +155,8 @@ impl Engine {
         let now_ms = self.time.advance(now_ms);
         if found.is_none() {
             let bytes = Principal::bytes_for(name, self.config.limiter());
-            found = self.registry.add(name, now_ms, || self.reserve_for_name(bytes));
+            let rows = if self.has_own_key_limit(name) { Rows::MainOrSpare } else { Rows::Main };
+            found = self.registry.add(name, now_ms, rows, bytes, |bytes| self.reserve_for_name(bytes));
         }
         let Some(id) = found else {
             self.overflow_interns.fetch_add(1, Relaxed);

@@ -10,7 +10,7 @@ use crate::sync::Ordering::Relaxed;
 ///
 /// Its answers are those of the engine's own calls with that time. Known keys are about twice as
 /// fast, because the principal stays loaded. They count in the statistics when the handle is
-/// dropped.
+/// dropped. A key that [ends](Engine::forget) meanwhile may still be known to it.
 ///
 /// Drop it when the request ends. While it lives, it keeps the principal's layers in memory, even
 /// evicted ones. If the memory is full, one call waits a tenth of a second for them, and later ones
@@ -51,7 +51,7 @@ impl Engine {
 
 #[inline]
 fn load_unless_stale(call: &Call<'_>) -> Option<Loaded> {
-    let loaded = call.slot.load();
+    let loaded = call.seat.slot.load();
     call.enter(&loaded)?;
     Some(loaded)
 }
@@ -90,7 +90,7 @@ impl<'a> Pinned<'a> {
     fn decide_on_newest_value(&mut self, call: Call<'a>, key: u64) -> Decision {
         // Otherwise the call could wait for memory that this handle holds.
         self.loaded = None;
-        let outcome = self.engine.decide_one(call, call.slot.load(), key);
+        let outcome = self.engine.decide_one(call, call.seat.slot.load(), key);
         let call = self.engine.at_latest_time(&call);
         self.loaded = load_unless_stale(&call);
         self.call = Some(call);
@@ -103,7 +103,7 @@ impl Drop for Pinned<'_> {
     fn drop(&mut self) {
         let Some(call) = &self.call else { return };
         if self.engine.is_live(call.id) {
-            self.engine.count_known(call, self.known);
+            call.count_known(self.known);
         } else {
             // The slot may belong to another principal by now.
             self.engine.known_of_dropped.fetch_add(self.known as u64, Relaxed);

@@ -3,6 +3,7 @@
 //! All that decides about a new key stands in this value. It never changes; src/engine/slot.rs
 //! replaces it as a whole. What changes with nearly every call stands beside it, in [`Shared`].
 
+use crate::decision::Refusal;
 use crate::filter::{Keys, SmallSet, Window};
 use crate::quota::gate::{Gate, Payment, Refused};
 use crate::quota::{sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
@@ -16,9 +17,9 @@ use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
 ///
 /// # Reuse of slots
 /// The number holds the principal's slot and the slot's generation. The slot takes as many of the
-/// 32 bits as `max_principals` needs. The generation has the rest: 18 bits at the default of 10,000
-/// principals, 12 at 1,000,000. A principal holds its slot for at least a window. So an old handle
-/// could only be taken for another principal's if its holder did not use it for 2^18 (2^12)
+/// 32 bits as twice `max_principals` need. The generation has the rest: 17 bits at the default of
+/// 10,000 principals, 11 at 1,000,000. A principal holds its slot for at least a window. So an old
+/// handle could only be taken for another principal's if its holder did not use it for 2^17 (2^11)
 /// windows. Threads that intern one new name at once use up a generation each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct PrincipalId(pub(crate) u32);
@@ -141,6 +142,11 @@ impl Principal {
         }
     }
 
+    #[inline]
+    pub(crate) fn has_key_limit(&self) -> bool {
+        self.key_limit != NO_KEY_LIMIT
+    }
+
     /// What a source brought recently. Without memory for the counts, each has brought nothing.
     fn count_of(&self, source: u64, window: Window) -> f64 {
         let Some(sources) = &self.sources else { return 0.0 };
@@ -154,7 +160,7 @@ impl Principal {
         const SPREAD_MS: u64 = 1000;
         let brought = source.map(|source| self.count_of(source, window));
         let payment = self.gate.payment(brought, window.now_ms);
-        let wait_ms = self.wait_for_room_ms(0, window);
+        let wait_ms = self.wait_for_room_ms(brought, 0, window);
         match payment {
             Ok(payment) if wait_ms == 0 => Ok(payment),
             Err(refused) if refused.wait_ms >= wait_ms => Err(refused),
@@ -166,15 +172,53 @@ impl Principal {
     pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32, window: Window) -> u64 {
         let brought = source.map(|source| self.count_of(source, window));
         let for_token_ms = self.gate.wait_ms(brought, ahead, window.now_ms);
-        for_token_ms.max(self.wait_for_room_ms(ahead, window))
+        for_token_ms.max(self.wait_for_room_ms(brought, ahead, window))
+    }
+
+    /// Which limit keeps a new key waiting longer. `None` if neither does.
+    pub(crate) fn refusal(&self, source: Option<u64>, window: Window) -> Option<Refusal> {
+        let brought = source.map(|source| self.count_of(source, window));
+        let for_token_ms = self.gate.wait_ms(brought, 0, window.now_ms);
+        let for_room_ms = self.wait_for_room_ms(brought, 0, window);
+        match (for_token_ms, for_room_ms) {
+            (0, 0) => None,
+            _ if self.id == PrincipalId::OVERFLOW => Some(Refusal::Overflow),
+            _ if for_token_ms >= for_room_ms => Some(Refusal::Quota),
+            _ => Some(Refusal::KeyLimit),
+        }
+    }
+
+    /// The places under the key limit that a source must leave to others: as many as it brings in a
+    /// window, up to a tenth of the limit. A source that has always been alone leaves none.
+    fn places_to_leave(&self, brought: Option<f64>, window: Window) -> u64 {
+        let (Some(brought), Some(sources)) = (brought, &self.sources) else { return 0 };
+        if sources.counts.seen() < 2 {
+            return 0;
+        }
+        // Under a quota with a small burst, a count covers only a part of the window.
+        let periods = window.window_ms as f64 / self.gate.period_ms(window.window_ms);
+        ((brought * periods.max(1.0)) as u64).min(self.key_limit / 10)
+    }
+
+    /// Whether a refused source would be the first to show that another one is not alone.
+    pub(crate) fn is_second_source(&self, source: u64) -> bool {
+        let is_second =
+            |sources: &Arc<CountedSources>| sources.counts.seen() == 1 && !sources.counts.has_seen(source);
+        self.has_key_limit() && self.sources.as_ref().is_some_and(is_second)
+    }
+
+    pub(crate) fn note_source(&mut self, source: u64) {
+        if let Some(sources) = &mut self.sources {
+            Arc::make_mut(sources).counts.note(source);
+        }
     }
 
     #[inline]
-    fn wait_for_room_ms(&self, ahead: u32, window: Window) -> u64 {
-        if self.key_limit == NO_KEY_LIMIT {
+    fn wait_for_room_ms(&self, brought: Option<f64>, ahead: u32, window: Window) -> u64 {
+        if !self.has_key_limit() {
             return 0;
         }
-        match self.key_limit.checked_sub(u64::from(ahead) + 1) {
+        match self.key_limit.checked_sub(self.places_to_leave(brought, window) + u64::from(ahead) + 1) {
             Some(most_live) => self.keys.wait_for_at_most(most_live, window),
             // The others fill the limit by themselves, or it is 0.
             None => window.window_ms,
@@ -189,16 +233,24 @@ impl Principal {
         }
     }
 
+    /// The principal's part of its slot's Known count.
+    pub(crate) fn known(&self, of_slot: u64) -> u64 {
+        of_slot.wrapping_sub(self.shared.known_before)
+    }
+
     /// `known` is the slot's Known count.
     pub(crate) fn stats(&self, known: u64, window: Window) -> Stats {
         let sources_bytes = if self.sources.is_some() { CountedSources::BYTES } else { 0 };
         Stats {
-            known: known.wrapping_sub(self.shared.known_before),
+            known: self.known(known),
             admitted: self.admitted,
             throttled: self.shared.throttled.load(Relaxed),
             re_recorded: self.shared.re_recorded.load(Relaxed),
             ghost_hits: self.ghost_hits,
-            bytes: self.keys.layer_bytes() + self.shared.memory.bytes() + sources_bytes,
+            bytes: self.keys.layer_bytes()
+                + self.keys.table_bytes()
+                + self.shared.memory.bytes()
+                + sources_bytes,
             rate_per_hour: self.shared.rate.per_hour(window.now_ms, window.window_ms),
             tokens: self.gate.tokens(window.now_ms).unwrap_or(f64::NAN),
             quota_per_hour: self.gate.quota.map_or(f64::NAN, |quota| quota.rate_per_hour()),

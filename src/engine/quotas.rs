@@ -91,9 +91,13 @@ impl Engine {
     /// active, and a lower limit drops none of them. If the name also has a quota, a new key must
     /// pass both.
     ///
-    /// [`Stats::live_pids`](crate::Stats::live_pids) is the count. It is exact until the principal
-    /// outgrows 64 keys. After that, false positives pass the limit. Keys that the host records
-    /// with [`remember`](Self::remember) count, but are never refused.
+    /// [`Stats::live_pids`](crate::Stats::live_pids) is the count. It is exact for keys that came
+    /// under a limit. Keys that the host records with [`remember`](Self::remember) count, but are
+    /// never refused.
+    ///
+    /// No active key is forgotten for lack of memory. If the memory is full, new keys are refused
+    /// below the limit, and [`refusal`](Self::refusal) says so.
+    /// [`Config::memory_for_keys`] tells how much a limit needs.
     ///
     /// # Errors
     /// Returns an error if there is no room for the name, like [`set_quota`](Self::set_quota).
@@ -139,6 +143,10 @@ impl Engine {
         (limit != NO_KEY_LIMIT).then_some(limit)
     }
 
+    pub(super) fn has_own_key_limit(&self, name: &str) -> bool {
+        self.quotas.own.get(name, |entry| entry.limits.key_limit.is_some()) == Some(true)
+    }
+
     /// A name has an entry while something is set for it.
     fn change_own_limits(
         &self,
@@ -168,7 +176,7 @@ impl Engine {
 
     fn apply_defaults(&self) {
         fence(SeqCst); // before the slots are read
-        for slot in &self.registry.slots {
+        for slot in self.registry.slots() {
             slot.change(|old| Some(self.with_quota(old)));
         }
     }

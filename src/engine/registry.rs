@@ -8,92 +8,207 @@
 //! A principal is new, and safe from sweeps, until its name is in the map and its quota applied. To
 //! drop a principal, a sweep empties the slot, takes the name out of the map and frees the slot.
 //! The slot's next principal gets the next generation.
+//!
+//! A name with a key limit of its own must not share the overflow gate, where that limit would not
+//! hold. So if it finds the row full, a second row is made for such names.
 
 use super::{free::FreeSlots, known::KnownCounts, names::Names, slot::Slot, Principal, PrincipalId};
-use crate::sync::{Arc, Ordering::Relaxed};
-use crate::{config::Config, memory::NameMemory};
+use crate::config::{Config, BYTES_PER_PRINCIPAL_SLOT};
+use crate::memory::NameMemory;
+use crate::sync::{Arc, OnceLock, Ordering::Relaxed};
 
 pub(super) struct Registry {
-    /// One for each principal, and the last for the overflow gate.
-    pub(super) slots: Box<[Slot]>,
+    /// A slot for each principal, and the last for the overflow gate.
+    main: Row,
+    /// Its slots have the numbers after those of the main row.
+    spare: OnceLock<(Row, NameMemory)>,
     slot_bits: u32,
     names: Names<PrincipalId>,
+}
+
+struct Row {
+    slots: Box<[Slot]>,
     free: FreeSlots,
-    pub(super) known: KnownCounts,
+    known: KnownCounts,
+}
+
+impl Row {
+    /// The first `free` slots can be given to names.
+    fn new(slots: u32, free: u32) -> Self {
+        Self {
+            slots: (0..slots).map(|_| Slot::vacant()).collect(),
+            free: FreeSlots::new(free),
+            known: KnownCounts::new(slots as usize),
+        }
+    }
+
+    #[inline(always)]
+    fn seat(&self, index: usize) -> Option<Seat<'_>> {
+        Some(Seat { slot: self.slots.get(index)?, row: self, index })
+    }
+}
+
+/// A slot, and what stands beside it in its row.
+#[derive(Clone, Copy)]
+pub(super) struct Seat<'a> {
+    pub(super) slot: &'a Slot,
+    row: &'a Row,
+    index: usize,
+}
+
+impl Seat<'_> {
+    /// The Known count of all principals that have had this slot.
+    pub(super) fn known(self) -> u64 {
+        self.row.known.of(self.index)
+    }
+
+    #[inline(always)]
+    pub(super) fn add_known(self, known: u64) {
+        self.row.known.add(self.index, known);
+    }
+
+    pub(super) fn restore_known(self, known: u64) {
+        self.row.known.restore(self.index, known);
+    }
+
+    fn free(self) {
+        self.row.free.push(self.index as u32);
+    }
+}
+
+/// Which rows a name may use.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Rows {
+    Main,
+    MainOrSpare,
 }
 
 impl Registry {
     pub(super) fn new(config: &Config, overflow: Principal) -> Self {
         let count = config.max_principals();
-        let slots: Box<[_]> = (0..=count).map(|_| Slot::vacant()).collect();
-        slots[count as usize].store(Some(overflow), 0);
+        let main = Row::new(count + 1, count);
+        main.slots[count as usize].store(Some(overflow), 0);
         Self {
-            known: KnownCounts::new(slots.len()),
-            slots,
-            slot_bits: count.ilog2() + 1,
+            main,
+            spare: OnceLock::new(),
+            slot_bits: count.ilog2() + 2,
             names: Names::new(count, config.seed()),
-            free: FreeSlots::new(count),
         }
     }
 
-    /// The slot may hold another principal by now. If the number is no handle, it may not exist.
+    fn rows(&self) -> impl Iterator<Item = &Row> {
+        [&self.main].into_iter().chain(self.spare.get().map(|(row, _)| row))
+    }
+
+    /// All slots, in the order of their numbers.
+    pub(super) fn slots(&self) -> impl Iterator<Item = &Slot> {
+        self.rows().flat_map(|row| &row.slots)
+    }
+
+    pub(super) fn known_total(&self) -> u64 {
+        self.rows().map(|row| row.known.total()).fold(0, u64::saturating_add)
+    }
+
+    /// Which rows a restore may use for a principal that has this handle now.
+    pub(super) fn rows_of(&self, id: PrincipalId) -> Rows {
+        if self.slot_of(id) < self.main.slots.len() {
+            return Rows::Main;
+        }
+        Rows::MainOrSpare
+    }
+
+    /// The slot may hold another principal by now. `None` if the number is no handle.
+    #[inline(always)]
+    pub(super) fn seat(&self, id: PrincipalId) -> Option<Seat<'_>> {
+        self.seat_at(self.slot_of(id))
+    }
+
+    #[inline(always)]
+    pub(super) fn seat_at(&self, number: usize) -> Option<Seat<'_>> {
+        self.main.seat(number).or_else(|| self.spare_seat(number))
+    }
+
+    #[cold]
+    fn spare_seat(&self, number: usize) -> Option<Seat<'_>> {
+        self.spare.get()?.0.seat(number - self.main.slots.len())
+    }
+
     #[inline]
-    pub(super) fn slot_of(&self, id: PrincipalId) -> usize {
+    fn slot_of(&self, id: PrincipalId) -> usize {
         match id {
-            PrincipalId::OVERFLOW => self.slots.len() - 1,
+            PrincipalId::OVERFLOW => self.main.slots.len() - 1,
             PrincipalId(raw) => (raw & ((1 << self.slot_bits) - 1)) as usize,
         }
     }
 
     /// Runs `read` on the handle's principal. `None` if the handle is stale. Wait-free.
     pub(super) fn with<T>(&self, id: PrincipalId, read: impl FnOnce(&Principal) -> T) -> Option<T> {
-        let loaded = self.slots.get(self.slot_of(id))?.load();
+        let loaded = self.seat(id)?.slot.load();
         let principal = loaded.as_deref().filter(|principal| principal.id == id)?;
         Some(read(principal))
     }
 
     /// [`Slot::change`], for a handle that was given out. `false` if nothing has changed.
     pub(super) fn change(&self, id: PrincipalId, next: impl Fn(&Principal) -> Option<Principal>) -> bool {
-        let slot = &self.slots[self.slot_of(id)];
+        let Some(Seat { slot, .. }) = self.seat(id) else { return false };
         let before = slot.change(|old| if old.id == id { next(old) } else { None });
         before.is_some()
     }
 
-    /// All principals, the overflow gate last.
+    /// All principals, and the overflow gate.
     pub(super) fn principals(&self) -> impl Iterator<Item = Arc<Principal>> + '_ {
-        self.slots.iter().filter_map(|slot| slot.load().clone())
+        self.slots().filter_map(|slot| slot.load().clone())
     }
 
     pub(super) fn find(&self, name: &str) -> Option<PrincipalId> {
         self.names.get(name, |&id| id)
     }
 
-    /// Adds a name and its principal. `None` if there is no slot, or `reserve` finds no memory.
+    /// The number of a free slot, which no other thread gets.
+    fn take_slot(&self, rows: Rows, reserve: impl Fn(u64) -> Option<NameMemory>) -> Option<u32> {
+        let in_main = self.main.free.pop();
+        if in_main.is_some() || rows == Rows::Main {
+            return in_main;
+        }
+        // At most as many names have limits of their own as there may be principals.
+        let count = self.main.slots.len() as u32 - 1;
+        if self.spare.get().is_none() {
+            let memory = reserve(u64::from(count) * BYTES_PER_PRINCIPAL_SLOT)?;
+            // Another thread may have been faster. Then its row serves.
+            let _ = self.spare.set((Row::new(count, count), memory));
+        }
+        Some(count + 1 + self.spare.get()?.0.free.pop()?)
+    }
+
+    /// Adds a name and its principal of `bytes`. `None` if there is no slot, or no memory.
     pub(super) fn add(
         &self,
         name: &str,
         at_ms: u64,
-        reserve: impl Fn() -> Option<NameMemory>,
+        rows: Rows,
+        bytes: u64,
+        reserve: impl Fn(u64) -> Option<NameMemory>,
     ) -> Option<PrincipalId> {
         // The slot comes first. Without one, the reservation might evict layers for nothing.
-        let number = self.free.pop()?;
-        let Some(memory) = reserve() else {
-            self.free.push(number);
+        let number = self.take_slot(rows, &reserve)?;
+        let seat = self.seat_at(number as usize)?;
+        let Some(memory) = reserve(bytes) else {
+            seat.free();
             return None;
         };
-        let slot = &self.slots[number as usize];
+        let slot = seat.slot;
         let name = Arc::from(name);
         let generation = slot.generation.fetch_add(1, Relaxed).wrapping_add(1);
         let id = PrincipalId(generation << self.slot_bits | number);
         debug_assert_ne!(id, PrincipalId::OVERFLOW, "no slot number has all its bits set");
-        let principal = Principal::new(id, Arc::clone(&name), memory, self.known.of(number as usize));
+        let principal = Principal::new(id, Arc::clone(&name), memory, seat.known());
         // Stored before the map publishes its handle, so whoever finds the handle finds it.
         slot.store(Some(principal), at_ms);
         let winner = self.names.update(&name, |entry| Some(*entry.unwrap_or(&id)));
         if winner != Some(id) {
             // No sweep has taken it, because it is new, and no caller has its handle.
             slot.store(None, 0);
-            self.free.push(number);
+            seat.free();
         }
         winner
     }
@@ -106,6 +221,8 @@ impl Registry {
     /// Frees the slot of a principal that a sweep has taken out.
     pub(super) fn free(&self, principal: &Principal) {
         self.forget(&principal.shared.name, principal.id);
-        self.free.push(self.slot_of(principal.id) as u32);
+        if let Some(seat) = self.seat(principal.id) {
+            seat.free();
+        }
     }
 }

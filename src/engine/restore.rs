@@ -1,14 +1,46 @@
 //! Saves an engine to a snapshot and restores it. src/snapshot.rs has the format.
 //!
 //! Principals are saved one by one while calls go on, and restored as if their names were interned.
+//! A restore adds all names first. Then it shares out the memory that is left in rounds: the newest
+//! layer of each principal, then the next of each, and so on.
 
+use super::registry::{Rows, Seat};
 use super::{Engine, Principal, PrincipalId};
-use crate::config::Config;
-use crate::filter::{Keys, Window};
-use crate::memory::{Budget, NameMemory};
+use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
+use crate::filter::{SavedKeys, Window};
+use crate::memory::NameMemory;
 use crate::quota::gate::Gate;
-use crate::snapshot::{Reader, Restored, SnapshotError, Writer};
+use crate::snapshot::{out_of_memory, Reader, Restored, SnapshotError, Writer};
 use crate::sync::Ordering::Relaxed;
+use std::io;
+
+/// When a snapshot was taken, and under which layer period. Older versions have 0 for the period.
+#[derive(Clone, Copy)]
+struct Taken {
+    at_ms: u64,
+    period_ms: u64,
+}
+
+impl Taken {
+    /// A key may have come until the end of the period in which it was recorded. If periods are
+    /// shorter now, the record moves to the last of them, or the key would be forgotten too soon.
+    fn converted(self, recorded_ms: u64, window: Window) -> u64 {
+        let last_seen_ms = recorded_ms.saturating_add(self.period_ms).min(self.at_ms);
+        recorded_ms.max(last_seen_ms.saturating_sub(window.period_ms))
+    }
+}
+
+/// A principal of a snapshot that has a slot, but no keys yet.
+struct Saved<'a> {
+    id: PrincipalId,
+    last_call_ms: u64,
+    /// Known, admitted, throttled, recorded again, and ghosts.
+    counts: [u64; 5],
+    gate: Gate,
+    keys: SavedKeys<'a>,
+    /// How many parts of its keys get memory.
+    parts: usize,
+}
 
 impl Engine {
     /// Creates an engine that knows what a snapshot holds, and returns it with what could be kept.
@@ -19,7 +51,10 @@ impl Engine {
     ///
     /// # Errors
     /// Returns an error if the bytes are cut, damaged, or of another version. In that case, create
-    /// an empty engine with [`new`](Self::new).
+    /// an empty engine with [`new`](Self::new), and keep the bytes if you may want them back.
+    ///
+    /// If the system has no memory for the engine, the process ends, as it does for any allocation
+    /// in Rust. [`try_restore`](Self::try_restore) returns an error instead.
     ///
     /// # Examples
     /// ```
@@ -42,54 +77,94 @@ impl Engine {
         Self::read(config, &mut Reader::new(snapshot)?, now_ms).ok_or(SnapshotError::Damaged)
     }
 
-    fn read(config: Config, reader: &mut Reader<'_>, now_ms: u64) -> Option<(Self, Restored)> {
-        let [seed, taken_ms] = reader.numbers()?;
-        let lead_ms = reader.number_since(3)?;
-        let engine = Self::new(config.with_seed(seed));
-        engine.time.resume(taken_ms, lead_ms, now_ms);
-        let mut restored = Restored::default();
-        reader.list(|reader| engine.read_principal(reader, taken_ms, &mut restored))?;
-        reader.rest.is_empty().then_some((engine, restored))
+    /// Like [`restore`](Self::restore), but first asks the system for the memory.
+    ///
+    /// # Errors
+    /// Returns `OutOfMemory` with the bytes that are needed, or `InvalidData` with a
+    /// [`SnapshotError`] inside.
+    pub fn try_restore(config: Config, snapshot: &[u8], now_ms: u64) -> io::Result<(Self, Restored)> {
+        let invalid = |error| io::Error::new(io::ErrorKind::InvalidData, error);
+        let mut reader = Reader::new(snapshot).map_err(invalid)?;
+        let bytes = most_bytes_to_restore(&config, reader.clone());
+        // An `Arc` can't be allocated in a way that may fail. So this tries, and gives it back.
+        let mut trial = Vec::<u8>::new();
+        trial.try_reserve_exact(bytes as usize).map_err(|_| out_of_memory("a restore", bytes))?;
+        drop(std::hint::black_box(trial));
+        Self::read(config, &mut reader, now_ms).ok_or_else(|| invalid(SnapshotError::Damaged))
     }
 
-    fn read_principal(&self, reader: &mut Reader<'_>, taken_ms: u64, restored: &mut Restored) -> Option<()> {
+    fn read(config: Config, reader: &mut Reader<'_>, now_ms: u64) -> Option<(Self, Restored)> {
+        let (seed, taken, lead_ms) = read_head(reader)?;
+        let engine = Self::new(config.with_seed(seed));
+        engine.time.resume(taken.at_ms, lead_ms, now_ms);
+        let window = engine.window(engine.time.latest_ms());
+        let mut restored = Restored::default();
+        let mut principals = Vec::new();
+        reader.list(|reader| {
+            principals.extend(engine.read_principal(reader, taken, window, &mut restored)?);
+            Some(())
+        })?;
+        if !reader.rest.is_empty() {
+            return None;
+        }
+        share_out(engine.budget.limit - engine.budget.used(), &mut principals);
+        for saved in principals {
+            restored.layers += saved.parts as u64;
+            restored.layers_left_out += (saved.keys.parts() - saved.parts) as u64;
+            engine.fill_in(saved, window)?;
+        }
+        Some((engine, restored))
+    }
+
+    /// `Some(None)` if the principal is left out.
+    fn read_principal<'a>(
+        &self,
+        reader: &mut Reader<'a>,
+        taken: Taken,
+        window: Window,
+        restored: &mut Restored,
+    ) -> Option<Option<Saved<'a>>> {
         let name = str::from_utf8(reader.slice::<1>()?.as_flattened()).ok()?;
         let is_overflow = reader.flag()?;
-        let [last_call_ms, known, admitted, throttled, re_recorded, ghost_hits] = reader.numbers()?;
-        let id = if is_overflow { Some(PrincipalId::OVERFLOW) } else { self.add_saved(name, last_call_ms) };
-        let window = self.window(self.time.latest_ms());
-        let gate = Gate::read(reader, taken_ms, window.now_ms + window.window_ms)?;
-        // The layers of a principal that is left out are only skipped.
-        let budget = if id.is_some() { &self.budget } else { &Budget::new(0) };
-        let (keys, saved_layers) = Keys::read(reader, window, self.config.seed(), budget)?;
-        restored.layers += keys.layers.len() as u64;
-        restored.layers_left_out += (saved_layers - keys.layers.len()) as u64;
+        let rows = if reader.version >= 5 && reader.flag()? { Rows::MainOrSpare } else { Rows::Main };
+        let [last_call_ms] = reader.numbers()?;
+        let counts = reader.numbers()?;
+        let gate = Gate::read(reader, taken.at_ms, window.now_ms + window.window_ms)?;
+        let keys = SavedKeys::read(reader, window, |recorded_ms| taken.converted(recorded_ms, window))?;
+        let id =
+            if is_overflow { Some(PrincipalId::OVERFLOW) } else { self.add_saved(name, last_call_ms, rows) };
         let Some(id) = id else {
             restored.principals_left_out += 1;
-            return Some(());
+            restored.layers_left_out += keys.parts() as u64;
+            return Some(None);
         };
         restored.principals += u64::from(!is_overflow);
-
-        let number = self.registry.slot_of(id);
-        let empty = self.registry.with(id, Principal::successor)?;
-        self.registry.known.restore(number, known);
-        empty.shared.throttled.store(throttled, Relaxed);
-        empty.shared.re_recorded.store(re_recorded, Relaxed);
-        let principal = Principal { keys, gate, admitted, ghost_hits, ..empty };
-        self.registry.slots[number].store(Some(principal), last_call_ms);
-        self.apply_quota(id);
-        Some(())
+        Some(Some(Saved { id, last_call_ms, counts, gate, keys, parts: 0 }))
     }
 
     /// Adds a name of a snapshot, and evicts nothing for it. A name that comes twice is left out.
-    fn add_saved(&self, name: &str, last_call_ms: u64) -> Option<PrincipalId> {
+    fn add_saved(&self, name: &str, last_call_ms: u64, rows: Rows) -> Option<PrincipalId> {
         if self.registry.find(name).is_some() {
             return None;
         }
         let bytes = Principal::bytes_for(name, self.config.limiter());
         let reserve =
-            || Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?));
-        self.registry.add(name, last_call_ms, reserve)
+            |bytes| Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?));
+        self.registry.add(name, last_call_ms, rows, bytes, reserve)
+    }
+
+    fn fill_in(&self, saved: Saved<'_>, window: Window) -> Option<()> {
+        let [known, admitted, throttled, re_recorded, ghost_hits] = saved.counts;
+        let keys = saved.keys.restore(saved.parts, window, self.config.seed(), &self.budget)?;
+        let seat = self.registry.seat(saved.id)?;
+        let empty = self.registry.with(saved.id, Principal::successor)?;
+        seat.restore_known(known);
+        empty.shared.throttled.store(throttled, Relaxed);
+        empty.shared.re_recorded.store(re_recorded, Relaxed);
+        let principal = Principal { keys, gate: saved.gate, admitted, ghost_hits, ..empty };
+        seat.slot.store(Some(principal), saved.last_call_ms);
+        self.apply_quota(saved.id);
+        Some(())
     }
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
@@ -97,26 +172,84 @@ impl Engine {
     /// Calls may go on. A key that is admitted meanwhile may or may not be in the snapshot. The
     /// quotas and key limits of names are not in it, because the host keeps them. The seed is in
     /// it, so keep the bytes secret.
+    ///
+    /// # Panics
+    /// Panics if the system has no memory for the bytes. [`try_snapshot`](Self::try_snapshot) does
+    /// not.
     #[must_use]
     pub fn snapshot(&self, now_ms: u64) -> Vec<u8> {
-        let window = self.window(self.time.without_leap(now_ms));
-        let mut writer = Writer::new(self.budget.used());
-        writer.numbers([self.config.seed(), window.now_ms, self.time.lead_ms()]);
-        // A new principal holds nothing yet, and may still lose the race for its name.
-        let principals = self.registry.principals().filter(|principal| !principal.is_new);
-        writer.list(principals, |writer, principal| self.write_principal(writer, &principal, window));
-        writer.finish()
+        self.try_snapshot(now_ms).unwrap_or_else(|error| panic!("{error}"))
     }
 
-    fn write_principal(&self, writer: &mut Writer, principal: &Principal, window: Window) {
-        let number = self.registry.slot_of(principal.id);
-        let last_call_ms = self.registry.slots[number].last_call_ms.load(Relaxed);
-        let stats = principal.stats(self.registry.known.of(number), window);
-        writer.list(principal.shared.name.bytes(), |writer, byte| writer.0.push(byte));
-        writer.0.push((principal.id == PrincipalId::OVERFLOW).into());
-        writer.numbers([last_call_ms, stats.known]);
-        writer.numbers([stats.admitted, stats.throttled, stats.re_recorded, stats.ghost_hits]);
+    /// Like [`snapshot`](Self::snapshot), for a host that must go on without one.
+    ///
+    /// # Errors
+    /// Returns `OutOfMemory` if the system has no memory for the bytes.
+    pub fn try_snapshot(&self, now_ms: u64) -> io::Result<Vec<u8>> {
+        let window = self.window(self.time.without_leap(now_ms));
+        let most_bytes = self.budget.used();
+        let mut writer = Writer::new(most_bytes);
+        writer.numbers([self.config.seed(), window.now_ms, self.time.lead_ms(), window.period_ms]);
+        // A new principal holds nothing yet, and may still lose the race for its name.
+        let principals = self.registry.principals().filter(|principal| !principal.is_new);
+        let seated = principals.filter_map(|principal| Some((self.registry.seat(principal.id)?, principal)));
+        writer
+            .list(seated, |writer, (seat, principal)| self.write_principal(writer, seat, &principal, window));
+        writer.finish().ok_or_else(|| out_of_memory("a snapshot", most_bytes))
+    }
+
+    fn write_principal(&self, writer: &mut Writer, seat: Seat<'_>, principal: &Principal, window: Window) {
+        writer.list(principal.shared.name.bytes(), Writer::byte);
+        writer.byte((principal.id == PrincipalId::OVERFLOW).into());
+        writer.byte((self.registry.rows_of(principal.id) == Rows::MainOrSpare).into());
+        writer.numbers([
+            seat.slot.last_call_ms.load(Relaxed),
+            principal.known(seat.known()),
+            principal.admitted,
+        ]);
+        let shared = &principal.shared;
+        writer.numbers([
+            shared.throttled.load(Relaxed),
+            shared.re_recorded.load(Relaxed),
+            principal.ghost_hits,
+        ]);
         principal.gate.write(writer, window.now_ms);
         principal.keys.write(writer, window);
     }
+}
+
+/// The seed, the time, and the lead of the engine's time.
+fn read_head(reader: &mut Reader<'_>) -> Option<(u64, Taken, u64)> {
+    let [seed, at_ms] = reader.numbers()?;
+    let lead_ms = reader.number_since(3)?;
+    let period_ms = reader.number_since(5)?;
+    Some((seed, Taken { at_ms, period_ms }, lead_ms))
+}
+
+/// Gives each principal one more part of its keys in each round, while that fits into `room`.
+fn share_out(mut room: u64, principals: &mut [Saved<'_>]) {
+    let mut waiting: Vec<_> = principals.iter_mut().collect();
+    while !waiting.is_empty() {
+        waiting.retain_mut(|saved| {
+            let Some(bytes) = saved.keys.cost_of(saved.parts).filter(|&bytes| bytes <= room) else {
+                return false;
+            };
+            room -= bytes;
+            saved.parts += 1;
+            true
+        });
+    }
+}
+
+/// The memory of the restored engine and of the lists on the way, rounded up.
+fn most_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
+    /// A principal with its exact set, its `Saved`, and what its layers take beside their bits.
+    const BYTES_PER_PRINCIPAL: u64 = 4096;
+    let length = reader.rest.len() as u64;
+    let saved_principals = read_head(&mut reader).and_then(|_| reader.numbers()).map_or(0, |[count]| count);
+    let slots = u64::from(config.max_principals());
+    let principals = saved_principals.min(2 * slots) * BYTES_PER_PRINCIPAL;
+    // A page is a little larger than its keys.
+    let keys = (length + length / 4).min(config.max_memory_bytes());
+    BYTES_PER_ENGINE + slots * BYTES_PER_PRINCIPAL_SLOT + principals + keys
 }

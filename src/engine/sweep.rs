@@ -1,4 +1,4 @@
-//! Gives back the memory of expired layers and idle principals.
+//! Gives back the memory of expired keys and idle principals.
 
 use super::{slot::Slot, Engine, Principal};
 use crate::filter::Window;
@@ -9,12 +9,14 @@ impl Engine {
     pub fn sweep(&self, now_ms: u64) -> Swept {
         let window = self.window(self.time.advance(now_ms));
         let mut swept = Swept::default();
-        for slot in &self.registry.slots {
-            swept.layers += drop_expired_layers(slot, window);
+        for slot in self.registry.slots() {
+            swept.layers += drop_expired(slot, window);
             if let Some(idle) = slot.retire(window) {
                 self.registry.free(&idle);
                 self.keep_counts_of_dropped(&idle, window);
                 swept.principals += 1;
+            } else if let Some(principal) = slot.load().as_deref() {
+                self.shrink_pages(principal, window);
             }
         }
         swept
@@ -22,9 +24,9 @@ impl Engine {
 }
 
 /// Returns how many layers it has dropped.
-fn drop_expired_layers(slot: &Slot, window: Window) -> u32 {
+pub(super) fn drop_expired(slot: &Slot, window: Window) -> u32 {
     let pruned = |old: &Principal| {
-        if old.keys.expired(window) == 0 {
+        if old.keys.expired(window) == 0 && !old.keys.has_expired_table(window) {
             return None;
         }
         let mut next = old.successor();

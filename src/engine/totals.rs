@@ -32,7 +32,7 @@ impl Engine {
     /// Returns the statistics of one principal, or `None` for a stale handle.
     #[must_use]
     pub fn stats(&self, id: PrincipalId, now_ms: u64) -> Option<Stats> {
-        let known = self.registry.known.of(self.registry.slot_of(id));
+        let known = self.registry.seat(id)?.known();
         let window = self.window(self.time.at(now_ms));
         self.registry.with(id, |principal| principal.stats(known, window))
     }
@@ -41,7 +41,7 @@ impl Engine {
     #[must_use]
     pub fn totals(&self, now_ms: u64) -> Totals {
         let window = self.window(self.time.at(now_ms));
-        let known = self.registry.known.total().saturating_add(self.known_of_dropped.load(Relaxed));
+        let known = self.registry.known_total().saturating_add(self.known_of_dropped.load(Relaxed));
         let mut sum = Stats { known, tokens: f64::NAN, quota_per_hour: f64::NAN, ..Stats::default() };
         for (count, dropped) in lasting_counts(&mut sum).into_iter().zip(&self.dropped) {
             // Before the principals, so that none is counted both here and there.
@@ -72,6 +72,12 @@ impl Engine {
     #[must_use]
     pub fn ignored_sources(&self) -> u64 {
         self.ignored_sources.load(Relaxed)
+    }
+
+    /// Returns how often a new key was refused below its key limit, because the memory was full.
+    #[must_use]
+    pub fn refused_for_memory(&self) -> u64 {
+        self.refused_for_memory.load(Relaxed)
     }
 
     /// For a principal that a sweep has taken out of its slot.

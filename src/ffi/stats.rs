@@ -19,7 +19,8 @@ pub struct tollgate_stats {
     pub known: u64,
     /// New keys that were charged to the quota. Their calls were answered Admitted.
     pub admitted: u64,
-    /// Calls refused because the quota was used up. They were answered Throttled.
+    /// Calls refused because the quota was used up. They were answered Throttled. That includes the
+    /// refusals under a key limit.
     pub throttled: u64,
     /// Keys that were recorded again, without a charge. These are known keys that moved to the
     /// newest layer, and keys that tollgate_remember recorded. If callers race to record the same
@@ -28,9 +29,11 @@ pub struct tollgate_stats {
     /// New keys that had been forgotten less than a layer period before. If this grows, use a
     /// longer window or more layers.
     pub ghost_hits: u64,
-    /// Keys remembered now. Exact up to 64, an estimate above.
+    /// Keys remembered now. Exact up to 64, an estimate above. Under a key limit it is exact at any
+    /// size.
     pub live_pids: u64,
-    /// Live layers of the filter. A principal with up to 64 keys needs none.
+    /// Live layers of the filter. A principal with up to 64 keys needs none. Neither does one under
+    /// a key limit.
     pub layers: u64,
     /// Bytes held for the principal and its keys.
     pub bytes: u64,
@@ -155,6 +158,17 @@ pub unsafe extern "C" fn tollgate_read_ignored_sources(
 ) -> tollgate_status {
     // SAFETY: NULL, live or writable, by the caller's promise.
     unsafe { read(engine, calls, |engine| Some(engine.ignored_sources())) }
+}
+
+/// Reads into `keys` how often a new key was refused below its key limit, because the memory was
+/// full.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_read_refused_for_memory(
+    engine: *const tollgate_engine,
+    keys: *mut u64,
+) -> tollgate_status {
+    // SAFETY: NULL, live or writable, by the caller's promise.
+    unsafe { read(engine, keys, |engine| Some(engine.refused_for_memory())) }
 }
 
 /// Reads into `keys` the key limit in force for one principal, or TOLLGATE_NO_KEY_LIMIT.

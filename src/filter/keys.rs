@@ -4,6 +4,9 @@
 //! |---|---|
 //! | up to 64 live keys | the exact set |
 //! | more, or a live layer | the newest layer; the exact set is still read until its keys expire |
+//! | more under a key limit | the table; keys of the exact set and of layers move there when due |
+//!
+//! A key of the table stays there until it expires, even if the limit is removed.
 //!
 //! Expiry is by age, so it needs no write. A layer is live for a window W from its start. For one
 //! more period it is a ghost, in which only new keys are looked up. After that, the next change
@@ -15,6 +18,7 @@ use super::layer::{Layer, Place};
 use super::pending::{Pending, MOST_PENDING};
 use super::shape::{Shape, Sizing};
 use super::small::{SmallSet, SMALL_CAPACITY};
+use super::table::{Spot, Table};
 use super::window::Window;
 use crate::sync::Arc;
 
@@ -23,6 +27,7 @@ use crate::sync::Arc;
 pub(crate) struct Keys {
     /// The newest first.
     pub(crate) layers: Arc<[Layer]>,
+    pub(super) table: Option<Arc<Table>>,
     pub(super) small: SmallSet,
     /// Keys that swaps have added to the newest layer, including the pending ones. It stands here
     /// and not in the layer, so that a swap publishes a key and its count at once.
@@ -40,6 +45,8 @@ pub(crate) enum Found {
     OlderInLayer(usize),
     /// The same, in the exact set.
     OlderInSet,
+    /// The same, in the table.
+    OlderInTable,
     Absent,
 }
 
@@ -48,7 +55,8 @@ pub(crate) enum Found {
 pub(crate) enum Destination {
     Set,
     NewestLayer,
-    /// There is no live layer, and no memory for one.
+    Table(Spot),
+    /// There is no live layer or no page with room, and no memory for one.
     Nowhere,
 }
 
@@ -60,7 +68,7 @@ pub(crate) enum Overfill {
     /// As many again, while another thread makes the next layer.
     Double,
     /// Any number, because the call has added a layer, or found no memory for one. An overfull
-    /// layer has more false positives, which let traffic pass.
+    /// layer has more false positives, which let traffic pass. A table is never overfilled.
     Any,
 }
 
@@ -70,7 +78,7 @@ impl Keys {
     }
 
     pub(super) fn holding(layers: Vec<Layer>, small: SmallSet) -> Self {
-        Self { layers: layers.into(), small, added_to_newest: 0, pending: Pending::default() }
+        Self { layers: layers.into(), table: None, small, added_to_newest: 0, pending: Pending::default() }
     }
 
     /// A copy to change. It names no pending key, so their bits are set first.
@@ -79,23 +87,27 @@ impl Keys {
         self.settle();
         Self {
             layers: Arc::clone(&self.layers),
+            table: self.table.as_ref().map(Table::successor),
             small: self.small.clone(),
             added_to_newest: self.added_to_newest,
             pending: Pending::default(),
         }
     }
 
-    /// Sets the bits of the pending keys.
+    /// Sets the bits of the pending keys, and writes their words.
     #[inline]
     pub(crate) fn settle(&self) {
         if let Some(newest) = self.layers.first() {
             self.pending.settle(newest);
         }
+        if let Some(table) = &self.table {
+            table.settle();
+        }
     }
 
     /// Whether the pending keys take memory of their own.
     pub(crate) fn has_pending_list(&self) -> bool {
-        self.pending.is_allocated()
+        self.pending.is_allocated() || self.table.as_ref().is_some_and(|table| table.has_list_of_writes())
     }
 
     pub(super) fn live_layers(&self, window: Window) -> &[Layer] {
@@ -122,8 +134,13 @@ impl Keys {
     pub(crate) fn is_recent(&self, key: HashedKey, window: Window) -> bool {
         match self.recent_layer(window) {
             Some(newest) => newest.contains(key.hash),
-            None => self.is_recent_in_set(key.key, window),
+            None => self.is_recent_in_table(key.hash, window) || self.is_recent_in_set(key.key, window),
         }
+    }
+
+    #[inline]
+    fn is_recent_in_table(&self, hash: KeyHash, window: Window) -> bool {
+        self.table.as_ref().is_some_and(|table| table.is_recent(hash, window))
     }
 
     #[inline]
@@ -136,7 +153,7 @@ impl Keys {
     pub(crate) fn count_recent(&self, keys: &[u64], seed: u64, window: Window) -> usize {
         debug_assert!(keys.len() <= MOST_PENDING);
         let Some(newest) = self.recent_layer(window) else {
-            return keys.iter().take_while(|&&key| self.is_recent_in_set(key, window)).count();
+            return self.count_recent_without_layer(keys, seed, window);
         };
         // All blocks are on their way before the first one is tested.
         let mut places = [Place::default(); MOST_PENDING];
@@ -147,30 +164,69 @@ impl Keys {
         places[..keys.len()].iter().take_while(|&&place| newest.contains_at(place)).count()
     }
 
+    fn count_recent_without_layer(&self, keys: &[u64], seed: u64, window: Window) -> usize {
+        let mut count = 0;
+        loop {
+            if let Some(table) = &self.table {
+                count += table.count_recent(&keys[count..], seed, window);
+            }
+            // In a table's first period, some keys are still in the set.
+            let in_set = keys[count..].iter().take_while(|&&key| self.is_recent_in_set(key, window)).count();
+            count += in_set;
+            if in_set == 0 || count == keys.len() {
+                return count;
+            }
+        }
+    }
+
     /// Lets the processor fetch all that [`find`](Self::find) may read, so that the misses overlap.
     #[inline]
     pub(crate) fn prefetch(&self, hash: KeyHash) {
         for layer in self.layers.iter() {
             layer.prefetch(layer.place_of(hash));
         }
+        if let Some(table) = &self.table {
+            table.prefetch(hash);
+        }
+    }
+
+    #[inline(always)]
+    fn recorded_in_table_ms(&self, hash: KeyHash) -> Option<u64> {
+        self.table.as_ref()?.recorded_ms(hash)
     }
 
     #[inline(always)]
     pub(crate) fn find(&self, key: HashedKey, window: Window) -> Found {
+        match self.recorded_in_table_ms(key.hash) {
+            Some(recorded_ms) if window.is_recent(recorded_ms) => return Found::Recent,
+            Some(recorded_ms) if window.is_live(recorded_ms) => return Found::OlderInTable,
+            _ => {}
+        }
+        // A key that has moved from a layer to the set is still in that layer.
+        let in_set = match self.small.recorded_ms(key.key) {
+            Some(recorded_ms) if window.is_recent(recorded_ms) => return Found::Recent,
+            Some(recorded_ms) if window.is_live(recorded_ms) => Found::OlderInSet,
+            _ => Found::Absent,
+        };
+        match self.find_in_layers(key.hash, window) {
+            Found::OlderInLayer(_) if in_set == Found::OlderInSet => in_set,
+            Found::Absent => in_set,
+            in_layer => in_layer,
+        }
+    }
+
+    #[inline(always)]
+    fn find_in_layers(&self, hash: KeyHash, window: Window) -> Found {
         let live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms));
         for (index, layer) in live.enumerate() {
-            let place = layer.place_of(key.hash);
+            let place = layer.place_of(hash);
             let is_pending = index == 0 && self.pending.completes(layer, place);
             if is_pending || layer.contains_at(place) {
                 let is_recent = window.is_recent(layer.start_ms);
                 return if is_recent { Found::Recent } else { Found::OlderInLayer(index) };
             }
         }
-        match self.small.recorded_ms(key.key) {
-            Some(recorded_ms) if window.is_recent(recorded_ms) => Found::Recent,
-            Some(recorded_ms) if window.is_live(recorded_ms) => Found::OlderInSet,
-            _ => Found::Absent,
-        }
+        Found::Absent
     }
 
     /// Whether an absent key expired less than a period ago. If so, it was forgotten too soon.
@@ -179,10 +235,38 @@ impl Keys {
         let is_ghost = |recorded_ms| window.is_retained(recorded_ms) && !window.is_live(recorded_ms);
         let is_in_layer =
             self.layers.iter().any(|layer| is_ghost(layer.start_ms) && layer.contains(key.hash));
-        is_in_layer || self.small.recorded_ms(key.key).is_some_and(is_ghost)
+        let is_in_table = self.recorded_in_table_ms(key.hash).is_some_and(is_ghost);
+        is_in_layer || is_in_table || self.small.recorded_ms(key.key).is_some_and(is_ghost)
     }
 
-    /// Where a key goes now. `None` if it needs another layer.
+    /// `None` if there is no table, or the key's page must be rebuilt.
+    pub(crate) fn destination_in_table(&self, hash: KeyHash, window: Window) -> Option<Destination> {
+        self.table.as_ref()?.spot_for(hash, window).map(Destination::Table)
+    }
+
+    pub(crate) fn has_table(&self) -> bool {
+        self.table.is_some()
+    }
+
+    /// Where a key goes now under a key limit. `None` if it needs a page.
+    pub(crate) fn exact_destination(
+        &self,
+        key: HashedKey,
+        window: Window,
+        overfill: Overfill,
+    ) -> Option<Destination> {
+        if let Some(in_table) = self.destination_in_table(key.hash, window) {
+            return Some(in_table);
+        }
+        let has_given_up = self.table.as_ref().is_some_and(|table| table.has_given_up(key.hash, window));
+        let is_out_of_memory = has_given_up || overfill == Overfill::Any;
+        if (self.table.is_none() || is_out_of_memory) && self.small.has_room_for(key.key, window) {
+            return Some(Destination::Set);
+        }
+        is_out_of_memory.then_some(Destination::Nowhere)
+    }
+
+    /// Where a key goes now without a key limit. `None` if it needs another layer.
     #[inline]
     pub(crate) fn destination(&self, key: u64, window: Window, overfill: Overfill) -> Option<Destination> {
         let Some(newest) = self.layers.first().filter(|newest| window.is_live(newest.start_ms)) else {
@@ -211,7 +295,25 @@ impl Keys {
                 self.pending.push(self.layers[0].place_of(key.hash));
                 self.added_to_newest += 1;
             }
+            Destination::Table(spot) => {
+                self.small.remove(key.key);
+                let table = self.table.as_mut().expect("a spot is in a table");
+                Arc::make_mut(table).record(key.hash, spot, window);
+            }
             Destination::Nowhere => {}
+        }
+    }
+
+    /// Whether a key is live, and no layer would go on calling it known.
+    pub(crate) fn can_end(&self, key: HashedKey, window: Window) -> bool {
+        self.find(key, window) != Found::Absent && self.find_in_layers(key.hash, window) == Found::Absent
+    }
+
+    /// Ends a key in this value alone.
+    pub(crate) fn end(&mut self, key: HashedKey) {
+        self.small.remove(key.key);
+        if let Some(table) = &mut self.table {
+            Arc::make_mut(table).end(key.hash);
         }
     }
 
@@ -270,10 +372,19 @@ impl Keys {
         self.layers.iter().skip_while(|layer| window.is_retained(layer.start_ms)).count()
     }
 
-    /// Drops the layers and the keys of the exact set that are past their ghost period.
+    /// Whether there is a table without a live key.
+    pub(crate) fn has_expired_table(&self, window: Window) -> bool {
+        self.table.as_ref().is_some_and(|table| !window.is_live(table.newest_start_ms()))
+    }
+
+    /// Drops the layers and the keys of the exact set that are past their ghost period, and a table
+    /// without a live key.
     pub(crate) fn drop_expired(&mut self, window: Window) {
         self.drop_oldest_layers(self.expired(window));
         self.small.drop_expired(window);
+        if self.has_expired_table(window) {
+            self.table = None;
+        }
     }
 
     pub(crate) fn drop_oldest_layers(&mut self, count: usize) {
@@ -283,6 +394,10 @@ impl Keys {
 
     pub(crate) fn layer_bytes(&self) -> u64 {
         self.layers.iter().map(|layer| layer.info.memory.bytes()).sum()
+    }
+
+    pub(crate) fn table_bytes(&self) -> u64 {
+        self.table.as_ref().map_or(0, |table| table.bytes())
     }
 }
 

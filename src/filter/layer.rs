@@ -29,6 +29,18 @@ pub(super) struct Place {
     bits: u64,
 }
 
+impl Place {
+    /// No layer has this block.
+    pub(super) const NONE: Self = Self { block: usize::MAX, bits: 0 };
+}
+
+/// The keys that were recorded in a layer, and those of them that have moved on.
+#[derive(Clone, Copy)]
+pub(super) struct Counts {
+    pub(super) recorded: u64,
+    pub(super) moved: u64,
+}
+
 /// Clones share their bits and their `info`.
 #[derive(Clone)]
 pub(crate) struct Layer {
@@ -57,6 +69,7 @@ pub(crate) struct Info {
 pub(super) struct SavedLayer<'a> {
     pub(super) start_ms: u64,
     pub(super) shape: Shape,
+    salt: u64,
     recorded: u64,
     moved: u64,
     words: &'a [[u8; 8]],
@@ -65,13 +78,15 @@ pub(super) struct SavedLayer<'a> {
 impl<'a> SavedLayer<'a> {
     pub(super) fn read(reader: &mut Reader<'a>) -> Option<Self> {
         let [start_ms, capacity, growth, recorded, moved] = reader.numbers()?;
+        let saved_salt = reader.number_since(5)?;
         let words = reader.slice()?;
         if capacity == 0 || words.is_empty() || !words.len().is_multiple_of(WORDS) {
             return None;
         }
         let growth = if reader.version < 3 { UNSALTED } else { growth.try_into().ok()? };
         let shape = Shape { capacity, blocks: (words.len() / WORDS) as u64, growth };
-        Some(Self { start_ms, shape, recorded, moved, words })
+        let salt = if reader.version < 5 { salt(start_ms, growth) } else { saved_salt };
+        Some(Self { start_ms, shape, salt, recorded, moved, words })
     }
 
     pub(super) fn restore(&self, memory: Reservation) -> Layer {
@@ -79,6 +94,8 @@ impl<'a> SavedLayer<'a> {
         for (held, &word) in layer.words().zip(self.words) {
             held.store(u64::from_le_bytes(word), Relaxed);
         }
+        // A restore may have moved the start, from which the salt was made.
+        layer.salt = self.salt;
         layer.published = self.recorded;
         layer.info.moved.store(self.moved, Relaxed);
         layer
@@ -101,9 +118,9 @@ impl Layer {
         }
     }
 
-    pub(super) fn write(&self, writer: &mut Writer, recorded: u64) {
+    pub(super) fn write(&self, writer: &mut Writer, counts: Counts) {
         let Shape { capacity, growth, .. } = self.info.shape;
-        writer.numbers([self.start_ms, capacity, growth.into(), recorded, self.moved()]);
+        writer.numbers([self.start_ms, capacity, growth.into(), counts.recorded, counts.moved, self.salt]);
         writer.list(self.words().map(|held| [held.load(Relaxed)]), Writer::numbers);
     }
 
@@ -122,7 +139,7 @@ impl Layer {
         self.info.moved.load(Acquire)
     }
 
-    /// Notes that a key of this layer was inserted into a newer one.
+    /// Notes that a key of this layer was recorded again somewhere else.
     pub(crate) fn note_moved(&self) {
         // Whoever sees this layer lose the key must see the newer one gain it. Otherwise a limit on
         // keys would seem to have room.

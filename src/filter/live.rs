@@ -1,11 +1,12 @@
 //! Counts the keys that a principal remembers, and calculates when there will be fewer.
 //!
-//! A key counts once, where it was last recorded: in the exact set, or in a layer. When it is
-//! recorded again, the newer layer gains it and the older one loses it. The oldest
+//! A key counts once, where it was last recorded: in the exact set, in the table, or in a layer.
+//! When it is recorded again, the newer layer gains it and the older one loses it. The oldest
 //! layer is read first, so a key that moves between the layers of this value may count twice, but
 //! is not missed. If it moves to the layer of a newer value, no swap can follow on this one.
 
 use super::keys::Keys;
+use super::layer::{Counts, Layer};
 use super::small::SMALL_CAPACITY;
 use super::window::Window;
 use crate::stats::Stats;
@@ -13,20 +14,29 @@ use std::cmp::Ordering;
 
 /// Live keys that expire together, a window after `recorded_ms`.
 #[derive(Clone, Copy)]
-struct Cohort {
-    recorded_ms: u64,
-    count: u64,
+pub(super) struct Cohort {
+    pub(super) recorded_ms: u64,
+    pub(super) count: u64,
 }
 
 impl Keys {
-    /// One cohort for each key of the exact set, and one for each layer.
+    /// The oldest layer first.
+    pub(super) fn counts_of_layers(&self) -> impl Iterator<Item = (&Layer, Counts)> {
+        self.layers.iter().enumerate().rev().map(|(index, layer)| {
+            let moved = layer.moved();
+            (layer, Counts { recorded: self.recorded_in(index), moved })
+        })
+    }
+
+    /// One cohort for each key of the exact set, for each period of the table, and for each layer.
     fn cohorts(&self, window: Window) -> impl Iterator<Item = Cohort> + '_ {
         let of_set = self.small.entries().map(|(_, recorded_ms)| Cohort { recorded_ms, count: 1 });
-        let of_layers = self.layers.iter().enumerate().rev().map(|(index, layer)| {
-            let moved = layer.moved();
-            Cohort { recorded_ms: layer.start_ms, count: self.recorded_in(index).saturating_sub(moved) }
+        let of_table = self.table.as_ref().map_or(&[][..], |table| table.periods()).iter().copied();
+        let of_layers = self.counts_of_layers().map(|(layer, counts)| Cohort {
+            recorded_ms: layer.start_ms,
+            count: counts.recorded.saturating_sub(counts.moved),
         });
-        of_set.chain(of_layers).filter(move |cohort| window.is_live(cohort.recorded_ms))
+        of_set.chain(of_table).chain(of_layers).filter(move |cohort| window.is_live(cohort.recorded_ms))
     }
 
     /// The sum saturates, because a restored count may be any number.
@@ -63,9 +73,10 @@ impl Keys {
     pub(crate) fn stats(&self, window: Window) -> Stats {
         let live_pids = self.live_count(window);
         let layers = self.live_layers(window);
+        let exact_capacity = SMALL_CAPACITY as u64 + self.table.as_ref().map_or(0, |table| table.capacity());
         let fill = match layers.first() {
             Some(newest) => self.recorded_in(0) as f64 / newest.info.shape.capacity as f64,
-            None => live_pids as f64 / SMALL_CAPACITY as f64,
+            None => live_pids as f64 / exact_capacity as f64,
         };
         let passes_all: f64 = layers.iter().map(|layer| 1.0 - layer.false_positive_rate()).product();
         Stats {

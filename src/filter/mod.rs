@@ -9,11 +9,12 @@
 //! | layer | one Bloom filter, for the keys of one stretch of time |
 //! | block, vector | one cache line of a layer, and its test in vector instructions |
 //! | small | the exact set of a principal with up to 64 keys |
+//! | table | the fingerprints of a larger principal under a key limit |
 //! | shape, size | how large a layer must be for its false-positive rate |
 //! | hash | a key's place in a layer |
 //! | window | what an age means |
 //!
-//! All are plain values, except the bits and counts of a layer.
+//! All are plain values, except the bits and counts of a layer, and the words of a table.
 
 mod block;
 mod hash;
@@ -25,6 +26,7 @@ mod saved;
 mod shape;
 mod size;
 mod small;
+mod table;
 mod vector;
 mod window;
 
@@ -32,7 +34,9 @@ pub(crate) use hash::{key_of, HashedKey};
 pub(crate) use keys::{Destination, Found, Keys, Overfill};
 pub(crate) use layer::Layer;
 pub(crate) use pending::MOST_PENDING;
+pub(crate) use saved::SavedKeys;
 pub(crate) use shape::Sizing;
 pub use size::FilterSize;
 pub(crate) use small::SmallSet;
+pub(crate) use table::{most_bytes as most_table_bytes, Rebuild};
 pub(crate) use window::Window;

@@ -12,8 +12,25 @@ pub(crate) const MOST_PENDING: usize = 64;
 #[derive(Default)]
 pub(super) struct Pending {
     /// Stands apart, so that a single key allocates nothing.
-    first: Option<Place>,
+    first: OptionalPlace,
     further: Option<Box<List>>,
+}
+
+/// Eight bytes less than an `Option`. A larger principal would not fit where older releases' did.
+#[derive(Clone, Copy)]
+struct OptionalPlace(Place);
+
+impl Default for OptionalPlace {
+    fn default() -> Self {
+        Self(Place::NONE)
+    }
+}
+
+impl OptionalPlace {
+    #[inline]
+    fn get(self) -> Option<Place> {
+        (self.0.block != Place::NONE.block).then_some(self.0)
+    }
 }
 
 struct List {
@@ -51,8 +68,8 @@ impl List {
 impl Pending {
     #[inline]
     pub(super) fn push(&mut self, place: Place) {
-        match self.first {
-            None => self.first = Some(place),
+        match self.first.get() {
+            None => self.first = OptionalPlace(place),
             Some(_) => self.further.get_or_insert_with(|| Box::new(List::new())).push(place),
         }
     }
@@ -70,7 +87,7 @@ impl Pending {
     /// that many keys in one call get the answers of one call each.
     #[inline]
     pub(super) fn completes(&self, layer: &Layer, place: Place) -> bool {
-        let Some(first) = &self.first else { return false };
+        let Some(first) = &self.first.get() else { return false };
         let is_in_list = self.further.as_ref().is_some_and(|list| list.may_share_block_with(place));
         if first.block != place.block && !is_in_list {
             return false;
@@ -82,7 +99,7 @@ impl Pending {
     /// Sets the bits. Doing that twice does no harm.
     #[inline]
     pub(super) fn settle(&self, layer: &Layer) {
-        let Some(first) = self.first else { return };
+        let Some(first) = self.first.get() else { return };
         layer.set(first);
         for &place in self.further() {
             layer.set(place);

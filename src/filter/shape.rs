@@ -107,7 +107,7 @@ impl Sizing {
         Self { loads, most_blocks, most_at_start, most_spare: 0 }
     }
 
-    /// The sizing for principals that have a quota or a key limit.
+    /// The sizing for principals that have a quota.
     pub(crate) fn under_quota(&self) -> Self {
         let most_spare = MOST_SPARE.min((self.most_blocks as f64 * START_PART) as u64);
         Self { most_spare, ..self.clone() }

@@ -60,6 +60,20 @@ impl Sources {
         }
     }
 
+    /// How many sources have a counter, however low it has fallen.
+    pub(crate) fn seen(&self) -> usize {
+        self.moments.len()
+    }
+
+    pub(crate) fn has_seen(&self, source: u64) -> bool {
+        self.moments.get(source).is_some()
+    }
+
+    /// Gives a source a counter with the count 0. One must be free.
+    pub(crate) fn note(&mut self, source: u64) {
+        self.moments.insert(source, f64::NEG_INFINITY);
+    }
+
     /// Counts one more key.
     pub(crate) fn add(&mut self, source: u64, period_ms: f64, now_ms: u64) {
         let now = self.since_first(now_ms);

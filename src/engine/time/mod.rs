@@ -15,8 +15,8 @@
 //! A call in time ends a run (run.rs). After a run that is long enough, the engine follows the new
 //! clock: it changes its *lead*, the difference between its own time and the host's.
 //!
-//! A host is *busy* once it has called for five minutes without a pause of over two. There one wrong
-//! time would expire the keys of all principals, and a call in time soon shows that it was wrong. A
+//! A host is *busy* once it has called for five minutes without a pause of over two. There one
+//! wrong time would expire the keys of all principals, and a call in time soon shows the mistake. A
 //! host that calls seldom could never show that, so its leaps count at once.
 //!
 //! The lead changes by compare-and-swap, and publishes the clock that is left. All other orderings

@@ -1,0 +1,38 @@
+//! Calculates the memory that an engine needs to keep its key limits.
+
+use super::Principal;
+use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT, MIN_MEMORY_BYTES};
+use crate::filter::{most_table_bytes, Window};
+
+/// The names for which the result holds.
+const NAME_BYTES: u64 = 64;
+/// A page that grows is held twice for a moment. This is room for a few of them.
+const BYTES_FOR_GROWTH: u64 = 256 << 10;
+
+impl Config {
+    /// Returns the `max_memory_bytes` with which `principals` may each have `keys` active keys,
+    /// under a key limit of `keys` and a `max_principals` of `principals`.
+    ///
+    /// It holds for names of up to 64 bytes. Limits of single names, and the counts of sources,
+    /// take more: see docs/sizing.md.
+    ///
+    /// # Examples
+    /// ```
+    /// let config = tollgate::Config::builder().seed(0x5eed).build()?;
+    /// assert!(config.memory_for_keys(6_000, 1_000) < 64 << 20);
+    /// assert!(config.memory_for_keys(1, 20_000_000) > 64 << 20);
+    /// # Ok::<(), tollgate::ConfigError>(())
+    /// ```
+    #[must_use]
+    pub fn memory_for_keys(&self, principals: u32, keys: u64) -> u64 {
+        let principals = u64::from(principals);
+        let window = Window { now_ms: 0, window_ms: self.window_ms(), period_ms: self.layer_period_ms() };
+        let slots = principals * BYTES_PER_PRINCIPAL_SLOT;
+        // One more for the overflow gate.
+        let names = (principals + 1) * (Principal::bytes_for("", self.limiter()) + NAME_BYTES);
+        let tables = principals.saturating_mul(most_table_bytes(keys, window));
+        let all = tables.saturating_add(BYTES_PER_ENGINE + slots + names + BYTES_FOR_GROWTH);
+        // Names may take half of the memory.
+        all.max(2 * names).max(MIN_MEMORY_BYTES)
+    }
+}

@@ -1,0 +1,260 @@
+//! The keys of a principal that has a key limit and has outgrown its exact set.
+//!
+//! Each key has one word: its fingerprint, and the layer period in which it was last recorded. So a
+//! key that keeps coming needs no new memory, and nothing has to be evicted for it. The words stand
+//! in pages (page.rs), which all values of the principal share.
+//!
+//! Only a swap changes a word. The value names the change (writes.rs), and holds the count of each
+//! period. So the counts are exact, and a copy of a page is whole if its swap succeeds.
+//! A call with an old value may read newer words. Then its swap fails, and it begins again.
+
+mod page;
+mod rebuild;
+mod saved;
+mod writes;
+
+pub(crate) use rebuild::{most_bytes, Rebuild};
+pub(super) use saved::SavedTable;
+
+use super::block::WORDS;
+use super::hash::KeyHash;
+use super::live::Cohort;
+use super::pending::MOST_PENDING;
+use super::window::Window;
+use crate::sync::Arc;
+use page::{Entry, Page, EMPTY, FINGERPRINT_BITS};
+use writes::{Write, Writes};
+
+#[derive(Clone)]
+pub(super) struct Table {
+    /// Sorted by their fingerprints. The first one begins with 0.
+    pages: Arc<[Page]>,
+    /// The number of the newest period. A period begins with the first write after the last one.
+    newest: u64,
+    /// The keys that were last recorded in each period, the newest first. Never empty.
+    periods: Box<[Cohort]>,
+    writes: Writes,
+}
+
+/// The word for a key.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Spot {
+    page: usize,
+    place: usize,
+    /// The period of the key if the word holds it already, live or not.
+    own_period: Option<u64>,
+}
+
+/// The high bits of a hash. A snapshot holds them, so they must never change.
+#[inline(always)]
+fn fingerprint_of(hash: KeyHash) -> u64 {
+    hash.block >> (u64::BITS - FINGERPRINT_BITS)
+}
+
+impl Table {
+    /// The table for the next value. It names no writes, so settle this one first.
+    #[inline]
+    pub(super) fn successor(self: &Arc<Self>) -> Arc<Self> {
+        if self.writes.is_empty() {
+            return Arc::clone(self);
+        }
+        Arc::new(self.with_pages(Arc::clone(&self.pages)))
+    }
+
+    fn with_pages(&self, pages: Arc<[Page]>) -> Self {
+        Self { pages, newest: self.newest, periods: self.periods.clone(), writes: Writes::default() }
+    }
+
+    /// Carries out the writes that this value names.
+    #[inline]
+    pub(super) fn settle(&self) {
+        for write in self.writes.iter() {
+            self.pages[write.page].write(write.place, write.word);
+        }
+    }
+
+    pub(super) fn has_list_of_writes(&self) -> bool {
+        self.writes.is_allocated()
+    }
+
+    pub(super) fn periods(&self) -> &[Cohort] {
+        &self.periods
+    }
+
+    pub(super) fn newest_start_ms(&self) -> u64 {
+        self.periods[0].recorded_ms
+    }
+
+    pub(super) fn bytes(&self) -> u64 {
+        self.pages.iter().map(|page| page.info.memory.bytes()).sum()
+    }
+
+    /// Keys for which the pages have room.
+    pub(super) fn capacity(&self) -> u64 {
+        self.pages.iter().map(Page::capacity).sum()
+    }
+
+    fn live_periods(&self, window: Window) -> &[Cohort] {
+        let live = self.periods.iter().take_while(|period| window.is_live(period.recorded_ms)).count();
+        &self.periods[..live]
+    }
+
+    /// Keys of earlier periods have expired.
+    #[inline]
+    fn oldest_live(&self, window: Window) -> u64 {
+        self.newest + 1 - self.live_periods(window).len() as u64
+    }
+
+    /// The period in which a key is recorded now.
+    #[inline]
+    fn current(&self, window: Window) -> u64 {
+        self.newest + u64::from(!window.is_recent(self.newest_start_ms()))
+    }
+
+    #[inline(always)]
+    fn page_of(&self, fingerprint: u64) -> usize {
+        self.pages[1..].partition_point(|page| page.first <= fingerprint)
+    }
+
+    /// The quick test. It misses keys whose word is not written yet.
+    #[inline]
+    pub(super) fn is_recent(&self, hash: KeyHash, window: Window) -> bool {
+        let fingerprint = fingerprint_of(hash);
+        let page = &self.pages[self.page_of(fingerprint)];
+        window.is_recent(self.newest_start_ms()) && page.contains(Entry { fingerprint, period: self.newest })
+    }
+
+    /// How many of the first keys pass [`is_recent`](Self::is_recent).
+    #[inline(never)]
+    pub(super) fn count_recent(&self, keys: &[u64], seed: u64, window: Window) -> usize {
+        if !window.is_recent(self.newest_start_ms()) {
+            return 0;
+        }
+        // All buckets are on their way before the first one is tested.
+        let mut wanted = [(&self.pages[0], 0); MOST_PENDING];
+        for (wanted, &key) in wanted.iter_mut().zip(keys) {
+            let fingerprint = fingerprint_of(KeyHash::new(key, seed));
+            let page = &self.pages[self.page_of(fingerprint)];
+            page.prefetch(fingerprint);
+            *wanted = (page, fingerprint);
+        }
+        let period = self.newest;
+        let is_here = |&&(page, fingerprint): &&(&Page, u64)| page.contains(Entry { fingerprint, period });
+        wanted[..keys.len()].iter().take_while(is_here).count()
+    }
+
+    #[inline]
+    pub(super) fn prefetch(&self, hash: KeyHash) {
+        let fingerprint = fingerprint_of(hash);
+        self.pages[self.page_of(fingerprint)].prefetch(fingerprint);
+    }
+
+    /// Shows `visit` the place and the word of each step of a key's search, until it has a result.
+    /// The last word is the first empty one.
+    #[inline(always)]
+    fn search<T>(
+        &self,
+        page: usize,
+        fingerprint: u64,
+        mut visit: impl FnMut(usize, u64) -> Option<T>,
+    ) -> Option<T> {
+        for bucket in self.pages[page].path_of(fingerprint) {
+            let mut words = self.pages[page].read(bucket);
+            self.writes.apply_to(page, bucket, &mut words);
+            for (index, word) in words.into_iter().enumerate() {
+                let result = visit(bucket * WORDS + index, word);
+                if result.is_some() || word == EMPTY {
+                    return result;
+                }
+            }
+        }
+        None
+    }
+
+    /// The word that holds a key, however long ago it was recorded.
+    #[inline]
+    fn own_spot(&self, fingerprint: u64) -> Option<Spot> {
+        let page = self.page_of(fingerprint);
+        self.search(page, fingerprint, |place, word| {
+            let is_own = word != EMPTY && Page::holds(word, fingerprint);
+            is_own.then(|| Spot { page, place, own_period: Some(self.pages[page].period_of(word)) })
+        })
+    }
+
+    /// The start of the period in which a key was last recorded, if that is not long past.
+    #[inline]
+    pub(super) fn recorded_ms(&self, hash: KeyHash) -> Option<u64> {
+        let period = self.own_spot(fingerprint_of(hash))?.own_period?;
+        let age = self.newest.saturating_sub(period);
+        self.periods.get(age as usize).map(|period| period.recorded_ms)
+    }
+
+    /// Where a key can be recorded now. `None` if its page must be rebuilt first.
+    pub(super) fn spot_for(&self, hash: KeyHash, window: Window) -> Option<Spot> {
+        let fingerprint = fingerprint_of(hash);
+        let index = self.page_of(fingerprint);
+        let page = &self.pages[index];
+        let current = self.current(window);
+        page.word_of(Entry { fingerprint, period: current })?;
+        if let Some(own) = self.own_spot(fingerprint) {
+            return Some(own);
+        }
+        let oldest_live = self.oldest_live(window);
+        let (place, word) = self.search(index, fingerprint, |place, word| {
+            let free_before = if Page::has_ended(word) { current } else { oldest_live };
+            (word == EMPTY || page.period_of(word) < free_before).then_some((place, word))
+        })?;
+        if word == EMPTY && self.is_full(index) {
+            return None;
+        }
+        Some(Spot { page: index, place, own_period: None })
+    }
+
+    /// Whether a page may use no further word, once the writes of this value are carried out.
+    fn is_full(&self, index: usize) -> bool {
+        let page = &self.pages[index];
+        let room = page.capacity().saturating_sub(page.used());
+        if room > MOST_PENDING as u64 {
+            return false;
+        }
+        let filling = self.writes.iter().filter(|write| write.page == index && page.is_empty_at(write.place));
+        filling.count() as u64 >= room
+    }
+
+    /// Records a key in this value alone. The spot must be of this value and this time.
+    pub(super) fn record(&mut self, hash: KeyHash, spot: Spot, window: Window) {
+        if let Some(period) = spot.own_period {
+            self.count_one_less(period);
+        }
+        if self.current(window) > self.newest {
+            self.begin_period(window);
+        }
+        self.periods[0].count += 1;
+        let entry = Entry { fingerprint: fingerprint_of(hash), period: self.newest };
+        let word = self.pages[spot.page].word_of(entry).expect("a spot has a stamp");
+        self.writes.push(Write { page: spot.page, place: spot.place, word });
+    }
+
+    /// Ends a key in this value alone.
+    pub(super) fn end(&mut self, hash: KeyHash) {
+        let fingerprint = fingerprint_of(hash);
+        let Some(Spot { page, place, own_period: Some(period) }) = self.own_spot(fingerprint) else { return };
+        let word = self.pages[page].word_of(Entry { fingerprint, period }).expect("it was read there");
+        self.count_one_less(period);
+        self.writes.push(Write { page, place, word: Page::ended(word) });
+    }
+
+    /// It saturates, because a call with an old value may have read a newer word.
+    fn count_one_less(&mut self, period: u64) {
+        if let Some(cohort) = self.periods.get_mut(self.newest.saturating_sub(period) as usize) {
+            cohort.count = cohort.count.saturating_sub(1);
+        }
+    }
+
+    fn begin_period(&mut self, window: Window) {
+        let retained = self.periods.iter().take_while(|period| window.is_retained(period.recorded_ms));
+        let begun = Cohort { recorded_ms: window.now_ms, count: 0 };
+        self.periods = [begun].into_iter().chain(retained.copied()).collect();
+        self.newest += 1;
+    }
+}
