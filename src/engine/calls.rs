@@ -1,8 +1,8 @@
 //! The public calls about keys. decide.rs has what they share.
 
 use super::{call::Ask, Engine, Principal, PrincipalId};
-use crate::decision::{Decision, Touch};
-use crate::filter::{key_of, Found};
+use crate::decision::{Decision, Refusal, Touch};
+use crate::filter::{key_of, Destination, Found, Overfill};
 use crate::quota::SourceCount;
 
 impl Engine {
@@ -45,6 +45,9 @@ impl Engine {
     /// that. The rate is the same. With [`Limiter::Windowed`](crate::Limiter::Windowed) sources are
     /// counted, but not held back.
     ///
+    /// Under a key limit, a source leaves as many places free as it brought keys recently, up to a
+    /// tenth of the limit. A source that has always been alone may fill the limit.
+    ///
     /// [`track`](Self::track) answers as if no call named a source.
     #[inline]
     pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
@@ -82,6 +85,78 @@ impl Engine {
         self.ask(id, key, Ask::Record, now_ms).decision()
     }
 
+    /// Ends an active key, such as a session at its logout. Its place under the key limit is free
+    /// at once. The quota gets no token back.
+    ///
+    /// Returns `false` if it did nothing: the key is not active, the handle is stale, or the key is
+    /// in a Bloom filter, which can't forget one key. Only a principal that had more than 64 keys
+    /// without a key limit has such a filter.
+    ///
+    /// # Examples
+    /// ```
+    /// use tollgate::{Config, Decision, Engine};
+    ///
+    /// let engine = Engine::new(Config::builder().seed(0x5eed).default_key_limit(Some(1)).build()?);
+    /// let alice = engine.intern("alice", 0);
+    /// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
+    /// assert!(engine.forget(alice, 7, 0));
+    /// assert_eq!(engine.track(alice, 8, 0), Decision::Admitted);
+    /// # Ok::<(), tollgate::ConfigError>(())
+    /// ```
+    pub fn forget(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
+        self.time.advance(now_ms);
+        let key = self.hashed(key);
+        let has_ended = self.registry.change(id, |old| {
+            if !old.keys.can_end(key, self.window(self.time.latest_ms())) {
+                return None;
+            }
+            let mut next = old.successor();
+            next.keys.end(key);
+            Some(next)
+        });
+        // The quick test of a known key reads only the table's words.
+        self.registry.with(id, |principal| principal.keys.settle());
+        has_ended
+    }
+
+    /// Returns why [`track`](Self::track) would refuse a key, or with a source
+    /// [`track_from`](Self::track_from). Changes nothing.
+    ///
+    /// Ask after [`Decision::Throttled`], with the same arguments. If both the quota and the key
+    /// limit refuse, the result is the one with the longer wait. `None` means that the key would
+    /// pass by now, or that the handle is stale.
+    ///
+    /// # Examples
+    /// ```
+    /// use tollgate::{Config, Decision, Engine, Refusal};
+    ///
+    /// let engine = Engine::new(Config::builder().seed(0x5eed).default_key_limit(Some(0)).build()?);
+    /// let alice = engine.intern("alice", 0);
+    /// assert!(matches!(engine.track(alice, 7, 0), Decision::Throttled { .. }));
+    /// assert_eq!(engine.refusal(alice, None, 7, 0), Some(Refusal::KeyLimit));
+    /// # Ok::<(), tollgate::ConfigError>(())
+    /// ```
+    #[must_use]
+    pub fn refusal(&self, id: PrincipalId, source: Option<u64>, key: u64, now_ms: u64) -> Option<Refusal> {
+        let window = self.window(self.time.without_leap(now_ms));
+        let key = self.hashed(key);
+        let reason = |principal: &Principal| {
+            let keys = &principal.keys;
+            if keys.find(key, window) != Found::Absent {
+                return None;
+            }
+            if let Some(refusal) = principal.refusal(source, window) {
+                return Some(refusal);
+            }
+            // A page knows that it has found no memory. For the first one, only the engine does.
+            let lacks_first_page = !keys.has_table() && self.shortage.is_fresh(window.now_ms);
+            let overfill = if lacks_first_page { Overfill::Any } else { Overfill::None };
+            let has_no_place = keys.exact_destination(key, window, overfill) == Some(Destination::Nowhere);
+            (principal.has_key_limit() && has_no_place).then_some(Refusal::Memory)
+        };
+        self.registry.with(id, reason).flatten()
+    }
+
     /// Returns `true` if [`track`](Self::track) would answer Known, and `false` for a stale handle.
     /// Changes nothing. Wait-free.
     #[must_use]
@@ -96,7 +171,8 @@ impl Engine {
     ///
     /// 0 means at once, and `None` a stale handle. The result assumes that `ahead` other new keys
     /// are admitted first, and that no more come. Under a key limit, it also assumes that the
-    /// live keys do not come again. Nothing is charged or counted. Wait-free.
+    /// live keys do not come again, and that there is memory. Nothing is charged or counted.
+    /// Wait-free.
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
         let window = self.window(self.time.at(now_ms));
@@ -106,7 +182,7 @@ impl Engine {
     /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key.
     ///
     /// Like [`wait_ms`](Self::wait_ms), but the `ahead` others come from the same source. If there
-    /// are any, the result is an estimate.
+    /// are any, or under a key limit, the result is an estimate.
     #[must_use]
     pub fn wait_ms_from(&self, id: PrincipalId, source: u64, ahead: u32, now_ms: u64) -> Option<u64> {
         let window = self.window(self.time.at(now_ms));
