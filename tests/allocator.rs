@@ -28,6 +28,30 @@ fn long_the_bytes_counted_are_those_allocated() {
     fill("a window", Limiter::Windowed, quota(1e9));
 }
 
+#[test]
+fn the_bytes_counted_for_tables_are_those_allocated() {
+    let _alone = ALONE.lock().unwrap();
+    let keys: Vec<u64> = (0..100).collect();
+    for (layers, tenants, requests) in [(4, 500, 1), (64, 500, 1), (4, 2, 500)] {
+        let config = Config::builder().seed(1).max_principals(500).layers(layers);
+        let before = allocated();
+        let engine = Engine::new(config.default_key_limit(Some(100 * requests)).build().unwrap());
+        let mut now = 0;
+        for _ in 0..6 {
+            now += engine.config().layer_period_ms();
+            for tenant in 0..tenants {
+                let id = engine.intern(&tenant.to_string(), now);
+                for request in 0..requests {
+                    let keys: Vec<_> = keys.iter().map(|key| request * 100 + key).collect();
+                    engine.track_many(id, &keys, now, &mut [Decision::Known; 100]);
+                }
+            }
+        }
+        let (counted, real) = (engine.totals(now).memory_bytes, allocated() - before);
+        assert!(real <= counted && counted <= 2 * real, "{real} bytes allocated, {counted} counted");
+    }
+}
+
 fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
     const LIMIT: u64 = 16 << 20;
     let before = allocated();

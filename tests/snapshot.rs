@@ -1,6 +1,8 @@
 //! Snapshot and restore.
 
+use proptest::prelude::*;
 use std::fs;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use tollgate::{
     snapshot, Config, ConfigBuilder, Decision, Engine, Limiter, PrincipalId, Quota, Restored, SnapshotError,
 };
@@ -288,6 +290,101 @@ fn a_shorter_window_keeps_what_is_live_in_it() {
     let large = after.intern("large", now);
     assert!((1000..2000).all(|pid| after.contains(large, pid, now)));
     assert!(!after.contains(large, 0, now));
+}
+
+/// The keys were recorded when their period began, and have only been read since.
+#[test]
+fn a_shorter_window_keeps_keys_that_came_a_second_ago() {
+    for key_limit in [None, Some(1_000)] {
+        let config = || builder().default_key_limit(key_limit).false_positive_rate(1e-6);
+        let before = engine(config());
+        let now = PERIOD - 1;
+        for at in [0, now - 1000] {
+            admit(&before, before.intern("alice", at), 0..1_000, at);
+        }
+        let (first, _) = restore(config().window_ms(60_000), &before.snapshot(now), now);
+        let (second, _) = restore(config().window_ms(60_000), &first.snapshot(now), now);
+        for engine in [first, second] {
+            let alice = engine.intern("alice", now);
+            let known = |at| (0..1_000).filter(|&key| engine.contains(alice, key, at)).count();
+            assert_eq!([known(now + 44_000), known(now + 60_000)], [1_000, 0]);
+        }
+    }
+}
+
+/// Version 4 has layers where a table is now. Their keys move over as they come.
+#[test]
+fn a_snapshot_of_version_4_goes_on_under_a_key_limit() {
+    let start = 1_796_004_200_000;
+    let config = || builder().default_key_limit(Some(1_010));
+    let mut snapshot = fs::read("tests/compat/cb59bd6/snapshots/bucket@1796004200000.tollgate").unwrap();
+    assert_eq!(snapshot[8], 4);
+    for now in (0..8).map(|period| start + period * PERIOD) {
+        let (engine, _) = restore(config(), &snapshot, now);
+        let large = engine.intern("large", now);
+        assert!((1..=1010).all(|key| engine.track(large, key, now) == Decision::Known));
+        let stats = engine.stats(large, now).unwrap();
+        if now > start + HOUR {
+            assert_eq!((stats.live_pids, stats.layers), (1_010, 0));
+        }
+        assert!(stats.live_pids.abs_diff(1_010) <= 1, "{stats:?}");
+        snapshot = engine.snapshot(now);
+    }
+}
+
+/// The same keys come in each period, so that most snapshots meet some on their way.
+#[test]
+fn a_snapshot_taken_under_calls_counts_each_key_of_a_key_limit_once() {
+    const KEYS: u64 = 10_000;
+    let config = || builder().default_key_limit(Some(KEYS)).monotonic_clock(true);
+    let engine = engine(config());
+    let alice = engine.intern("alice", 0);
+    admit(&engine, alice, 0..KEYS, 0);
+    let (taken, now) = (AtomicU64::new(0), AtomicU64::new(0));
+    std::thread::scope(|scope| {
+        let reader = scope.spawn(|| {
+            while taken.load(Relaxed) < 100 {
+                // Time 0 is late, so it stands for the engine's own.
+                let (after, _) = restore(config(), &engine.snapshot(0), 0);
+                assert_eq!(after.stats(after.intern("alice", 0), 0).unwrap().live_pids, KEYS);
+                taken.fetch_add(u64::from(now.load(Relaxed) > 0), Relaxed);
+            }
+        });
+        while !reader.is_finished() {
+            admit(&engine, alice, 0..KEYS, now.fetch_add(PERIOD, Relaxed));
+        }
+    });
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        rng_seed: prop::test_runner::RngSeed::Fixed(5),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
+
+    /// Another program could write such bytes with the right checksum.
+    #[test]
+    fn a_forged_table_is_refused_or_works(
+        changes in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..6)
+    ) {
+        let config = || builder().default_key_limit(Some(200));
+        let before = engine(config());
+        admit(&before, before.intern("a", 0), 0..66, 0);
+        admit(&before, before.intern("a", 0), 0..70, PERIOD);
+        let mut bytes = before.snapshot(PERIOD);
+        bytes.truncate(bytes.len() - 8);
+        for (place, byte) in changes {
+            *place.get_mut(&mut bytes[12..]) = byte;
+        }
+        bytes.extend(xxhash_rust::xxh3::xxh3_64(&bytes).to_le_bytes());
+        if let Ok((after, _)) = Engine::restore(config().build().unwrap(), &bytes, PERIOD) {
+            let id = after.intern("a", PERIOD);
+            (0..300).for_each(|key| _ = after.track(id, key, 2 * PERIOD));
+            prop_assert!(after.stats(id, 2 * PERIOD).unwrap().live_pids <= 200);
+            restore(config(), &after.snapshot(2 * PERIOD), 2 * PERIOD);
+        }
+    }
 }
 
 #[test]

@@ -16,8 +16,10 @@ fn quota(per_hour: f64) -> Option<Quota> {
 }
 
 /// Alice has layers that are all but full, bob a full exact set, and carol nothing.
-fn engine() -> Engine {
+/// Under a key limit, alice has a table in place of the layers.
+fn engine(key_limit: Option<u64>) -> Engine {
     let config = Config::builder().seed(7).default_quota(quota(400.0)).max_principals(8);
+    let config = config.default_key_limit(key_limit);
     let engine = Engine::new(config.build().unwrap());
     for (name, keys) in [("alice", 399), ("bob", 64), ("carol", 0)] {
         let id = engine.intern(name, 0);
@@ -76,9 +78,18 @@ fn all_calls(engine: &Engine) -> [u8; 3] {
 
 #[test]
 fn a_thread_that_is_stopped_anywhere_holds_up_nobody() {
+    stop_at_each_step(None);
+}
+
+#[test]
+fn a_thread_that_is_stopped_anywhere_under_a_key_limit_holds_up_nobody() {
+    stop_at_each_step(Some(10_000));
+}
+
+fn stop_at_each_step(key_limit: Option<u64>) {
     for name in ["track", "many", "next period", "quota", "default quota", "sweep", "intern", "read"] {
         let stops_at = |&stop: &u32| {
-            let (engine, (answer, answers), mut steps) = (Arc::new(engine()), mpsc::channel(), 0..);
+            let (engine, (answer, answers), mut steps) = (Arc::new(engine(key_limit)), mpsc::channel(), 0..);
             let mut shared = Some(Arc::clone(&engine));
             STEP.set(Some(Box::new(move || {
                 let Some(engine) = shared.take_if(|_| steps.next() == Some(stop)) else { return };

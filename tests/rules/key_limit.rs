@@ -3,7 +3,7 @@
 use super::random::Random;
 use super::{admitted, builder, engine, quota, HOUR, PERIOD};
 use std::collections::HashMap;
-use tollgate::{Decision, Engine, PrincipalId};
+use tollgate::{Decision, Engine, PrincipalId, Refusal};
 
 fn live(engine: &Engine, id: PrincipalId, now: u64) -> u64 {
     engine.stats(id, now).unwrap().live_pids
@@ -114,6 +114,88 @@ fn a_restored_engine_counts_the_same_keys() {
     assert_eq!(admitted(&engine, engine.intern("alice", PERIOD), 0..2_000, PERIOD), 100);
 }
 
+#[test]
+fn a_names_own_limit_holds_beyond_max_principals_also_after_a_restore() {
+    let config = || builder().max_principals(2).default_key_limit(Some(1));
+    let engine = engine(config());
+    engine.set_key_limit("early", Some(3), 0).unwrap();
+    let [_, _, third] = ["a", "b", "c"].map(|name| engine.intern(name, 0));
+    assert_eq!(third, PrincipalId::OVERFLOW);
+    engine.set_key_limit("late", Some(100), 0).unwrap();
+    let [early, late] = ["early", "late"].map(|name| engine.intern(name, 0));
+    assert_eq!([early, late, third].map(|id| admitted(&engine, id, 0..200, 0)), [3, 100, 1]);
+    assert_eq!(admitted(&engine, late, 0..10, 0), 0);
+    assert_eq!([late, third].map(|id| engine.stats(id, 0).unwrap().known), [10, 0]);
+    assert_eq!(engine.refusal(third, None, 7, 0), Some(Refusal::Overflow));
+
+    let (after, restored) = Engine::restore(config().build().unwrap(), &engine.snapshot(0), 0).unwrap();
+    assert_eq!((restored.principals, restored.principals_left_out), (4, 0));
+    assert_eq!(live(&after, after.intern("late", 0), 0), 100);
+    assert_eq!(engine.sweep(HOUR).principals, 4);
+    assert_eq!(engine.track(late, 0, HOUR), Decision::Stale);
+}
+
+#[test]
+fn a_refusal_names_the_limit_with_the_longer_wait() {
+    let engine = engine(builder().default_quota(quota(2.0, 1.0)));
+    let alice = engine.intern("alice", 0);
+    let reason = |key| engine.refusal(alice, None, key, 0);
+    assert_eq!(reason(9), None);
+    assert_eq!(admitted(&engine, alice, 0..5, 0), 2);
+    assert_eq!([reason(0), reason(9)], [None, Some(Refusal::Quota)]);
+    engine.set_key_limit("alice", Some(2), 0).unwrap();
+    assert_eq!([reason(0), reason(9)], [None, Some(Refusal::KeyLimit)]);
+}
+
+#[test]
+fn a_key_that_ends_makes_room_at_once() {
+    for limit in [2, 1_000] {
+        let engine = engine(builder().default_key_limit(Some(limit)));
+        let alice = engine.intern("alice", 0);
+        assert_eq!(admitted(&engine, alice, 0..limit, 0), limit);
+        // Far more logins within one period than a page has words.
+        for oldest in 0..5_000 {
+            assert_eq!([0; 2].map(|_| engine.forget(alice, oldest, 0)), [true, false]);
+            assert_eq!(admitted(&engine, alice, oldest + limit..oldest + limit + 2, 0), 1);
+            assert!(matches!(engine.track(alice, oldest, 0), Decision::Throttled { .. }));
+        }
+        assert!(engine.stats(alice, 0).unwrap().bytes < 16_000);
+        assert!(engine.forget(alice, 5_000, 0));
+        assert_eq!([0; 2].map(|_| engine.track(alice, 5_000, 0)), [Decision::Admitted, Decision::Known]);
+    }
+}
+
+#[test]
+fn a_key_in_a_bloom_filter_does_not_end_and_the_call_says_so() {
+    let engine = engine(builder());
+    let alice = engine.intern("alice", 0);
+    assert_eq!(admitted(&engine, alice, 0..100, 0), 100);
+    assert!(!engine.forget(alice, 99, 0) && engine.contains(alice, 99, 0));
+    assert_eq!(live(&engine, alice, 0), 100);
+}
+
+/// The flood fills the limit before any other source is seen.
+#[test]
+fn a_noisy_source_leaves_room_once_it_is_not_alone() {
+    for quota in [None, quota(10_000.0, 1.0), quota(10_000.0, 0.05)] {
+        let engine = engine(builder().default_key_limit(Some(500)).default_quota(quota));
+        let alice = engine.intern("alice", 0);
+        let mut flood = 1 << 40..;
+        let mut quiet_ones_refused = 0;
+        for minute in 0..240 {
+            let now = minute * 60_000;
+            flood.by_ref().take(600).for_each(|key| _ = engine.track_from(alice, 1, key, now));
+            assert!(minute > 0 || live(&engine, alice, now) == 500, "alone, it gets the whole limit");
+            if minute % 5 == 4 {
+                let decision = engine.track_from(alice, 2 + minute % 3, minute, now);
+                quiet_ones_refused += u32::from(minute >= 60 && decision != Decision::Admitted);
+            }
+            assert!(live(&engine, alice, now) <= 500);
+        }
+        assert_eq!(quiet_ones_refused, 0, "{quota:?}");
+    }
+}
+
 /// When each key last passed. The engine must know a key for three periods, and may for four.
 #[derive(Default)]
 struct ExactModel(HashMap<u64, u64>);
@@ -132,8 +214,6 @@ fn the_count_stays_between_the_keys_of_three_periods_and_those_of_four() {
     for limit in [40, 1_000, 5_000] {
         let engine = engine(builder().default_key_limit(Some(limit)));
         let alice = engine.intern("alice", 0);
-        // P, which is 0.001, and nothing in the exact set.
-        let slack = limit / 1_000;
         let mut model = ExactModel::default();
         let mut random = Random::new(limit);
         let mut steps_with_refusals = 0;
@@ -154,9 +234,9 @@ fn the_count_stays_between_the_keys_of_three_periods_and_those_of_four() {
             let most = model.passed_within(HOUR, now);
             let count = live(&engine, alice, now);
             let what = format!("limit {limit}, step {step}: {count} counted, {least} to {most} active");
-            assert!(least <= count + slack && count <= most + slack, "{what}");
-            assert!(least <= limit + slack, "{what}");
-            assert!(!has_refused || most + slack >= limit, "refused, {what}");
+            assert!(least <= count && count <= most, "{what}");
+            assert!(least <= limit, "{what}");
+            assert!(!has_refused || most >= limit, "refused, {what}");
             steps_with_refusals += u64::from(has_refused);
         }
         assert!((200..700).contains(&steps_with_refusals), "{limit}: {steps_with_refusals}");

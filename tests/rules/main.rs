@@ -2,6 +2,7 @@
 
 mod bounds;
 mod clock;
+mod full_memory;
 mod key_limit;
 mod many;
 mod memory;

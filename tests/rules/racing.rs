@@ -137,9 +137,34 @@ fn racing_threads_never_admit_more_than_the_key_limit() {
             racers.map(|racer| racer.join().unwrap()).concat()
         });
         active.extend(admitted);
-        assert!(active.len() as u64 <= (round + 1) * ROOM, "{} in round {round}", active.len());
-        // A key that is on its way between two layers counts twice, so one place may be left.
-        assert!(active.len() as u64 + 1 >= (round + 1) * ROOM, "{} in round {round}", active.len());
+        assert_eq!(active.len() as u64, (round + 1) * ROOM, "in round {round}");
+    }
+}
+
+/// Threads add, keep and end keys of their own, while the pages grow and split under them.
+#[test]
+fn no_key_of_a_table_is_lost_or_revived_by_racing_threads() {
+    const THREADS: u64 = 4;
+    const KEYS: u64 = 2_000;
+    let engine = engine(builder().window_ms(4000).default_key_limit(Some(1_000_000)));
+    let alice = engine.intern("alice", 0);
+    for round in 1..=8 {
+        let now = round * 1000;
+        let work = |thread: u64| {
+            for n in 0..round * KEYS {
+                let key = thread << 32 | n;
+                let has_ended = n % 10 == 0;
+                let is_new = has_ended || n >= (round - 1) * KEYS;
+                let expected = if is_new { Decision::Admitted } else { Decision::Known };
+                assert_eq!(engine.track(alice, key, now), expected, "{key:x} in round {round}");
+                assert!(!has_ended || engine.forget(alice, key, now));
+            }
+        };
+        std::thread::scope(|scope| (0..THREADS).for_each(|thread| _ = scope.spawn(move || work(thread))));
+        // By then, only the keys that this round has recorded are left.
+        let live = engine.stats(alice, now + 3999).unwrap().live_pids;
+        assert_eq!(live, THREADS * round * KEYS * 9 / 10);
+        assert!((0..round * KEYS).all(|key| engine.contains(alice, key, now + 3999) == (key % 10 != 0)));
     }
 }
 
