@@ -129,14 +129,18 @@ fn racers_for_the_last_place_under_a_key_limit() {
     });
 }
 
-/// An ID that moves to the newest layer must not leave its place free on the way.
+/// An ID that moves to the newest layer must not leave its place free on the way. Under a limit no
+/// ID moves like that, so the limit comes meanwhile.
 #[test]
 fn a_key_limit_against_an_id_that_moves() {
     explore(3, || {
         let model = model(8, 1..4);
-        model.0.set_default_key_limit(Some(3), 0);
         assert_eq!(model.track(1, PERIOD), Known);
-        let decisions = race(&model, [|model| model.track(3, PERIOD), |model| model.track(7, PERIOD)]);
+        let limit_and_track = |model: &Model| {
+            model.0.set_key_limit("alice", Some(3), PERIOD).unwrap();
+            model.track(7, PERIOD)
+        };
+        let decisions = race(&model, [|model| model.track(3, PERIOD), limit_and_track]);
         assert!(matches!(decisions, [Known, Decision::Throttled { .. }]), "{decisions:?}");
     });
 }
@@ -150,6 +154,60 @@ fn two_calls_move_one_id_and_it_counts_once() {
         let decisions = race(&model, [|model| model.track(3, PERIOD), |model| model.track(3, PERIOD)]);
         assert_eq!(decisions, [Known, Known]);
         assert_eq!(model.stats(WINDOW).live_pids, 2);
+    });
+}
+
+/// Under a key limit, the IDs after the first two go to a table. Its first page holds six.
+fn model_with_table(pids: std::ops::Range<u64>) -> Arc<Model> {
+    let engine = Engine::new(config(1).default_key_limit(Some(20)).build().unwrap());
+    let id = engine.intern("alice", 0);
+    pids.for_each(|pid| assert_eq!(engine.track(id, pid, 0), Admitted));
+    Arc::new(Model(engine, id))
+}
+
+/// A thread may be stopped between its swap and the word of its ID.
+#[test]
+fn racers_on_one_new_id_in_a_table() {
+    explore(2, || {
+        let model = model_with_table(1..4);
+        let decisions = race(
+            &model,
+            [|model| [Known, model.track(7, 0)], |model| [model.track(8, 0), model.track(7, 0)]],
+        );
+        assert_eq!(admitted(decisions.as_flattened()), 2, "{decisions:?}");
+        assert_eq!(model.stats(0).live_pids, 5);
+    });
+}
+
+/// An ID is recorded again in a page that another call is copying.
+#[test]
+fn a_re_record_against_a_rebuild() {
+    explore(2, || {
+        let model = model_with_table(1..9);
+        let bytes_before = model.stats(0).bytes;
+        let decisions = race(&model, [|model| model.track(5, PERIOD), |model| model.track(9, PERIOD)]);
+        assert_eq!(decisions, [Known, Admitted]);
+        assert!(model.stats(PERIOD).bytes > bytes_before, "no page has grown");
+        assert!(model.contains(5, WINDOW) && model.contains(9, WINDOW));
+        assert_eq!(model.stats(WINDOW).live_pids, 2);
+    });
+}
+
+/// The call that has admitted an ID may write its word after another call has ended it.
+#[test]
+fn a_late_write_revives_no_id_that_has_ended() {
+    explore(2, || {
+        let model = model_with_table(1..4);
+        let forget = |model: &Model| {
+            let has_ended = model.0.forget(model.1, 7, 0);
+            // The next value no longer names the end.
+            assert_eq!(model.track(8, 0), Admitted);
+            has_ended
+        };
+        let [is_admitted, has_ended] = race(&model, [|model| model.track(7, 0) == Admitted, forget]);
+        assert!(is_admitted);
+        assert_eq!(model.contains(7, 0), !has_ended);
+        assert_eq!(model.stats(0).live_pids, 5 - u64::from(has_ended));
     });
 }
 
