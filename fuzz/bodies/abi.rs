@@ -259,6 +259,8 @@ impl Caller {
                     let mut number = 0;
                     let ahead = now as u32;
                     assert_eq!(tollgate_read_key_limit(engine, id, &raw mut number), status);
+                    let reason = tollgate_refusal(engine, id, &raw const number, number, now);
+                    assert!(status == OK || reason == tollgate_reason::None);
                     assert_eq!(tollgate_wait_ms(engine, id, ahead, now, &raw mut number), status);
                     assert_eq!(tollgate_wait_ms_from(engine, id, 224, ahead, now, &raw mut number), status);
                     assert!(count <= 64 && sources.is_sorted_by(|a, b| a.new_pids >= b.new_pids));

@@ -1,10 +1,10 @@
 //! The engine, and the calls that decide.
 
-use super::boundary::{ask, guard, put, readable, take, text};
+use super::boundary::{ask, guard, put, readable, shared, take, text};
 use super::config::tollgate_config;
 use super::status::{attempt, tollgate_status};
 use crate::decision::{KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STALE, KIND_THROTTLED};
-use crate::{Engine, PrincipalId};
+use crate::{Engine, PrincipalId, Refusal};
 use std::os::raw::{c_char, c_void};
 
 /// The handle of the gate that all principals beyond max_principals share. It is never stale. Do
@@ -33,6 +33,23 @@ pub enum tollgate_kind {
     New = 4,
     /// The engine is NULL or failed inside. Let the ID pass, and count the fault.
     Fault = 255,
+}
+
+/// Why a new key is refused. tollgate_refusal returns it. Numbers are never reused.
+#[repr(u8)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum tollgate_reason {
+    /// The key would pass by now, the handle is stale, or the engine is NULL.
+    None = 0,
+    /// The quota is spent, or the source must leave the rest to others.
+    Quota = 1,
+    /// The key limit is reached, or the source must leave the rest to others.
+    KeyLimit = 2,
+    /// The key limit has room, but the engine's memory is full. Raise max_memory_bytes.
+    Memory = 3,
+    /// The name found no room, and shares a quota and a key limit with all such names. Raise
+    /// max_principals, and max_memory_bytes with it.
+    Overflow = 4,
 }
 
 // The header has the same numbers as src/decision.rs.
@@ -88,8 +105,8 @@ pub unsafe extern "C" fn tollgate_engine_free(engine: *mut tollgate_engine) {
 
 /// Gets the handle of the principal with this name, and creates the principal if there is none.
 ///
-/// Beyond max_principals the handle is TOLLGATE_PRINCIPAL_OVERFLOW. A name keeps its handle until
-/// the principal was idle for a window and was swept.
+/// Beyond max_principals the handle is TOLLGATE_PRINCIPAL_OVERFLOW, unless the name has a key limit
+/// of its own. A name keeps its handle until the principal was idle for a window and was swept.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_intern(
     engine: *const tollgate_engine,
@@ -169,7 +186,8 @@ pub unsafe extern "C" fn tollgate_track(
 /// A source is any number, such as a hash of the caller's address. Sources share the quota. One
 /// that brought many new IDs recently has to leave as many for the others. One source alone can
 /// have what the quota allows at once, and all sources together twice that. The rate is the same.
-/// With a windowed limiter, sources are counted but not held back.
+/// With a windowed limiter, sources are counted but not held back. Under a key limit, a source that
+/// is not alone leaves up to a tenth of the limit to the others.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_track_from(
     engine: *const tollgate_engine,
@@ -210,6 +228,49 @@ pub unsafe extern "C" fn tollgate_remember(
 ) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
     unsafe { hot(engine, |engine| engine.remember(PrincipalId::from_raw(principal), pid, now_ms).pack()) }
+}
+
+/// Ends an active key, such as a session at its logout. Its place under the key limit is free at
+/// once. The quota gets no token back.
+///
+/// Returns false if it did nothing: for NULL, a stale handle, a key that is not active, or a key in
+/// a Bloom filter. Only a principal that had more than 64 keys without a key limit has one.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_forget(
+    engine: *const tollgate_engine,
+    principal: u32,
+    key: u64,
+    now_ms: u64,
+) -> bool {
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { ask(engine, false, |engine| engine.0.forget(PrincipalId::from_raw(principal), key, now_ms)) }
+}
+
+/// Returns why tollgate_track would refuse a key. With a `source` that is not NULL, it answers for
+/// tollgate_track_from. Ask after a Throttled, with the same arguments. Changes nothing.
+///
+/// If both the quota and the key limit refuse, the result is the one with the longer wait.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_refusal(
+    engine: *const tollgate_engine,
+    principal: u32,
+    source: *const u64,
+    key: u64,
+    now_ms: u64,
+) -> tollgate_reason {
+    let reason = |engine: &tollgate_engine| {
+        // SAFETY: NULL or readable, by the caller's promise.
+        let source = unsafe { shared(source) }.copied();
+        match engine.0.refusal(PrincipalId::from_raw(principal), source, key, now_ms) {
+            None => tollgate_reason::None,
+            Some(Refusal::Quota) => tollgate_reason::Quota,
+            Some(Refusal::KeyLimit) => tollgate_reason::KeyLimit,
+            Some(Refusal::Memory) => tollgate_reason::Memory,
+            Some(Refusal::Overflow) => tollgate_reason::Overflow,
+        }
+    };
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { ask(engine, tollgate_reason::None, reason) }
 }
 
 /// Returns true if the ID is known, and false for NULL or a stale handle. Changes nothing.

@@ -135,6 +135,8 @@ pub unsafe extern "C" fn tollgate_clear_default_quota(
 /// At the limit, known keys pass and new ones are throttled. A lower limit drops no key. 0 refuses
 /// every new key, and TOLLGATE_NO_KEY_LIMIT exempts the principal from the default limit. A quota
 /// holds as well. If there is no room for another setting, returns TOLLGATE_STATUS_FULL.
+///
+/// If the memory is full, new keys are refused below the limit, and tollgate_refusal says so.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_set_key_limit(
     engine: *const tollgate_engine,

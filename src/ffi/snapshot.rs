@@ -7,6 +7,7 @@ use super::status::{attempt, tollgate_status};
 use crate::snapshot::{read_file, write_file, Restored};
 use crate::Engine;
 use std::fmt::Display;
+use std::io::ErrorKind;
 use std::os::raw::c_char;
 use std::path::Path;
 use std::ptr;
@@ -21,7 +22,7 @@ pub struct tollgate_snapshot(Vec<u8>);
 pub struct tollgate_restored {
     /// Principals that were restored.
     pub principals: u64,
-    /// Layers that were restored.
+    /// Layers that were restored. Under a key limit, the keys of a layer period count as one.
     pub layers: u64,
     /// Principals that were left out, because of max_principals or for lack of memory.
     pub principals_left_out: u64,
@@ -44,8 +45,8 @@ impl From<Restored> for tollgate_restored {
 /// Takes a snapshot of what an engine remembers. Free it with tollgate_snapshot_free.
 ///
 /// Calls may go on. An ID that is admitted meanwhile may or may not be in the snapshot. The
-/// snapshot holds the hash seed, so keep it secret. Returns NULL for NULL, or after an internal
-/// error.
+/// snapshot holds the hash seed, so keep it secret. Returns NULL for NULL, if the system has no
+/// memory for it, or after an internal error.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_snapshot_new(
     engine: *const tollgate_engine,
@@ -53,8 +54,8 @@ pub unsafe extern "C" fn tollgate_snapshot_new(
 ) -> *mut tollgate_snapshot {
     guard(ptr::null_mut(), || {
         // SAFETY: NULL or live, by the caller's promise.
-        unsafe { shared(engine) }
-            .map_or(ptr::null_mut(), |engine| give(tollgate_snapshot(engine.0.snapshot(now_ms))))
+        let bytes = unsafe { shared(engine) }.and_then(|engine| engine.0.try_snapshot(now_ms).ok());
+        bytes.map_or(ptr::null_mut(), |bytes| give(tollgate_snapshot(bytes)))
     })
 }
 
@@ -142,15 +143,19 @@ impl Outputs {
             // SAFETY: this function's own contract.
             Err(refused) => return unsafe { self.refuse(tollgate_status::OutOfRange, refused) },
         };
-        match Engine::restore(config, snapshot, now_ms) {
+        match Engine::try_restore(config, snapshot, now_ms) {
             Ok((engine, restored)) => {
                 // SAFETY: this function's own contract. NULL leaves that output out.
                 let _ = unsafe { put(self.restored, restored.into()) };
                 // SAFETY: not NULL, so writable by this function's contract.
                 tollgate_status::from_written(unsafe { put(self.engine, give(tollgate_engine(engine))) })
             }
-            // SAFETY: this function's own contract.
-            Err(refused) => unsafe { self.refuse(tollgate_status::Damaged, refused) },
+            Err(refused) => {
+                let is_full = refused.kind() == ErrorKind::OutOfMemory;
+                let status = if is_full { tollgate_status::Full } else { tollgate_status::Damaged };
+                // SAFETY: this function's own contract.
+                unsafe { self.refuse(status, refused) }
+            }
         }
     }
 
@@ -169,8 +174,8 @@ impl Outputs {
 /// quotas and key limits of principals again: a snapshot does not hold them.
 ///
 /// If the bytes are damaged, returns TOLLGATE_STATUS_DAMAGED, and the error text says why. In that
-/// case, create an empty engine with tollgate_engine_new. Free the engine with
-/// tollgate_engine_free.
+/// case, create an empty engine with tollgate_engine_new. If the system has no memory for the
+/// engine, returns TOLLGATE_STATUS_FULL. Free the engine with tollgate_engine_free.
 #[allow(clippy::too_many_arguments, reason = "C has no slices and no results: two of them take four")]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_engine_restore(

@@ -21,7 +21,7 @@ pub enum tollgate_status {
     NotUtf8 = 2,
     /// A value is out of its range. The error text names the value and the range.
     OutOfRange = 3,
-    /// There is no room left, because of max_principals or max_memory_bytes.
+    /// There is no room left, because of max_principals or max_memory_bytes, or in the system.
     Full = 4,
     /// The handle is stale, because its principal was idle for a window and was dropped. Intern the
     /// name again.

@@ -48,7 +48,7 @@ static tollgate_config *settings(tollgate_limiter limiter) {
     SUCCEEDS(tollgate_config_set_max_memory_bytes(config, 1 << 20));
     SUCCEEDS(tollgate_config_set_monotonic_clock(config, false));
     SUCCEEDS(tollgate_config_set_seed(config, 42));
-    SUCCEEDS(tollgate_config_set_default_key_limit(config, 1000000));
+    SUCCEEDS(tollgate_config_set_default_key_limit(config, TOLLGATE_NO_KEY_LIMIT));
     SUCCEEDS(tollgate_config_set_default_quota(config, 8000.0, 1.0, text, sizeof text));
     CHECK(tollgate_config_set_default_quota(config, -1e-300, 1.0, text, sizeof text) == TOLLGATE_STATUS_OUT_OF_RANGE);
     SUCCEEDS(tollgate_config_size(config, KEYS, &size, text, sizeof text));
@@ -98,6 +98,7 @@ static void key_limits(const tollgate_engine *engine, uint32_t alice, uint64_t n
     SUCCEEDS(tollgate_read_key_limit(engine, alice, &number));
     const uint64_t key = tollgate_key_of(engine, NAME("a key that is new"));
     CHECK(exported_kind(tollgate_track(engine, alice, key, now)) == TOLLGATE_KIND_THROTTLED);
+    CHECK(tollgate_refusal(engine, alice, NULL, key, now) == TOLLGATE_REASON_KEY_LIMIT);
     SUCCEEDS(tollgate_wait_ms(engine, alice, 1, now, &number));
     SUCCEEDS(tollgate_wait_ms_from(engine, alice, 2, 1, now, &number));
     SUCCEEDS(tollgate_clear_key_limit(engine, NAME("alice"), now));
@@ -155,6 +156,30 @@ static void fill_the_memory(const tollgate_engine *engine, uint32_t bob, uint64_
     CHECK(totals.evicted_layers > 0);
 }
 
+/* Under a key limit, pages grow and split until the memory is full. */
+static void fill_a_table(const tollgate_config *config) {
+    tollgate_engine *engine = NULL;
+    uint32_t carol, dave;
+    uint64_t refused = 0;
+    SUCCEEDS(tollgate_engine_new(config, &engine, text, sizeof text));
+    SUCCEEDS(tollgate_clear_default_quota(engine, 0));
+    SUCCEEDS(tollgate_set_default_key_limit(engine, 1000000, 0));
+    SUCCEEDS(tollgate_intern(engine, NAME("dave"), 0, &dave));
+    SUCCEEDS(tollgate_intern(engine, NAME("carol"), 0, &carol));
+    uint64_t now = 0;
+    for (uint64_t call = 0; refused == 0; call++) {
+        for (uint64_t i = 0; i < KEYS; i++) {
+            keys[i] = call * KEYS + i;
+        }
+        now = call < 2 ? call * 15 * MINUTE : 30 * MINUTE;
+        SUCCEEDS(tollgate_track_many(engine, carol, keys, KEYS, now, decisions));
+        SUCCEEDS(tollgate_read_refused_for_memory(engine, &refused));
+    }
+    CHECK(tollgate_forget(engine, carol, 100, now));
+    restarts(config, engine, now);
+    tollgate_engine_free(engine);
+}
+
 static void an_engine(tollgate_limiter limiter) {
     tollgate_config *config = settings(limiter);
     tollgate_engine *engine = NULL;
@@ -172,6 +197,7 @@ static void an_engine(tollgate_limiter limiter) {
     fill_the_memory(engine, bob, now);
     CHECK(tollgate_sweep(engine, now + 180 * MINUTE) == 2);
     tollgate_engine_free(engine);
+    fill_a_table(config);
     tollgate_config_free(config);
 }
 

@@ -649,6 +649,13 @@ static int key_limits(void) {
     CHECK(kind(tollgate_track(engine, alice, 4, 0)) == TOLLGATE_KIND_ADMITTED);
     CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == 4);
 
+    CHECK(tollgate_refusal(engine, alice, NULL, 5, 0) == TOLLGATE_REASON_KEY_LIMIT);
+    CHECK(tollgate_refusal(engine, alice, &limit, 5, 0) == TOLLGATE_REASON_KEY_LIMIT);
+    CHECK(tollgate_refusal(NULL, alice, NULL, 5, 0) == TOLLGATE_REASON_NONE && !tollgate_forget(NULL, alice, 4, 0));
+    CHECK(tollgate_forget(engine, alice, 4, 0) && !tollgate_forget(engine, alice, 4, 0));
+    CHECK(tollgate_refusal(engine, alice, NULL, 5, 0) == TOLLGATE_REASON_NONE);
+    CHECK(tollgate_read_refused_for_memory(engine, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == 0);
+
     CHECK(tollgate_set_key_limit(engine, NAME("\xff"), 1, 0) == TOLLGATE_STATUS_NOT_UTF8);
     CHECK(tollgate_set_key_limit(NULL, NAME("alice"), 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_clear_key_limit(engine, NULL, 1, 0) == TOLLGATE_STATUS_NULL_POINTER);

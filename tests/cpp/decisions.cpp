@@ -134,7 +134,11 @@ void key_limits_hold_from_the_next_call() {
     CHECK(engine.try_set_default_key_limit(3, 0ms).ok() && track("c").admitted() && track("d").throttled());
     CHECK(must(engine.try_key_limit(bob)) == 3);
     CHECK(engine.try_key_limit(Principal()).status() == Status::Stale);
+    CHECK(engine.refusal(bob, std::nullopt, 7, 0ms) == tollgate::Refusal::KeyLimit);
+    CHECK(engine.forget(bob, engine.key_of("a"), 0ms) && !engine.refusal(bob, std::uint64_t{9}, 7, 0ms));
+    CHECK(must(engine.try_refused_for_memory()) == 0);
 #if TOLLGATE_HAS_EXCEPTIONS
+    CHECK(engine.refused_for_memory() == 0);
     engine.set_key_limit("bob", 5, 0ms);
     engine.set_default_key_limit(6, 0ms);
     CHECK(engine.key_limit(bob) == 5);

@@ -1,0 +1,65 @@
+/* A snapshot or a restore for which the system has no memory fails, and the process goes on. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <tollgate.h>
+#include <unistd.h>
+
+static int checks;
+
+#define CHECK(condition)                                                \
+    do {                                                                \
+        checks++;                                                       \
+        if (!(condition)) {                                             \
+            fprintf(stderr, "line %d: %s\n", __LINE__, #condition);     \
+            exit(1);                                                    \
+        }                                                               \
+    } while (0)
+
+/* Lets the process have one mebibyte more than it has now. */
+static void limit_the_memory(struct rlimit limit) {
+    unsigned long pages = 0;
+    FILE *sizes = fopen("/proc/self/statm", "r");
+    CHECK(sizes != NULL && fscanf(sizes, "%lu", &pages) == 1);
+    fclose(sizes);
+    limit.rlim_cur = pages * (unsigned long)sysconf(_SC_PAGESIZE) + (1 << 20);
+    CHECK(setrlimit(RLIMIT_AS, &limit) == 0);
+}
+
+int main(void) {
+    char error[160] = "";
+    tollgate_config *config = tollgate_config_new();
+    tollgate_engine *engine = NULL, *restored = NULL;
+    uint32_t alice;
+    size_t length;
+    struct rlimit before;
+    /* Each of these principals starts with a layer of a mebibyte. */
+    CHECK(tollgate_config_set_default_quota(config, 1e9, 1, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    for (char name = 'a'; name <= 'z'; name++) {
+        tollgate_intern(engine, &name, 1, 0, &alice);
+        for (uint64_t key = 0; key < 100; key++) {
+            tollgate_track(engine, alice, key, 0);
+        }
+    }
+    tollgate_snapshot *snapshot = tollgate_snapshot_new(engine, 0);
+    const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
+    CHECK(length > 20 << 20 && getrlimit(RLIMIT_AS, &before) == 0);
+
+    limit_the_memory(before);
+    CHECK(tollgate_snapshot_new(engine, 0) == NULL);
+    CHECK(tollgate_engine_restore(config, bytes, length, 0, &restored, NULL, error, sizeof error) ==
+          TOLLGATE_STATUS_FULL);
+    CHECK(strstr(error, "not enough memory for a restore") != NULL && restored == NULL);
+    CHECK(tollgate_contains(engine, alice, 99, 0));
+
+    CHECK(setrlimit(RLIMIT_AS, &before) == 0);
+    CHECK(tollgate_engine_restore(config, bytes, length, 0, &restored, NULL, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_engine_free(restored);
+    tollgate_snapshot_free(snapshot);
+    tollgate_engine_free(engine);
+    tollgate_config_free(config);
+    printf("memory: %d checks\n", checks);
+    return 0;
+}
