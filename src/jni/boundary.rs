@@ -35,6 +35,10 @@ pub(super) enum Refused {
     Argument(String),
     /// A limit of the engine: IllegalStateException.
     Full(String),
+    /// The engine was closed a moment ago: IllegalStateException.
+    Closed,
+    /// The system or the heap has no room for a snapshot: OutOfMemoryError.
+    Memory(String),
     /// A file or a snapshot that cannot be used: IOException.
     Io(String),
     /// Ours: TollgateNativeException.
@@ -44,9 +48,12 @@ pub(super) enum Refused {
 impl fmt::Display for Refused {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Argument(text) | Self::Full(text) | Self::Io(text) | Self::Defect(text) => {
-                f.write_str(text)
-            }
+            Self::Closed => f.write_str("this Tollgate is closed"),
+            Self::Argument(text)
+            | Self::Full(text)
+            | Self::Memory(text)
+            | Self::Io(text)
+            | Self::Defect(text) => f.write_str(text),
         }
     }
 }
@@ -75,7 +82,8 @@ impl Throw {
         }
         let name = match refused {
             Refused::Argument(_) => jni_str!("java/lang/IllegalArgumentException"),
-            Refused::Full(_) => jni_str!("java/lang/IllegalStateException"),
+            Refused::Full(_) | Refused::Closed => jni_str!("java/lang/IllegalStateException"),
+            Refused::Memory(_) => jni_str!("java/lang/OutOfMemoryError"),
             Refused::Io(_) => jni_str!("java/io/IOException"),
             Refused::Defect(_) => jni_str!("io/tollgate/TollgateNativeException"),
         };

@@ -1,6 +1,7 @@
 //! The native methods of `io.tollgate.NativeEngine` for the engine, its principals and single keys.
 
-use super::boundary::{behind_or_defect, cold, count, free, give, hot, time, Untouched, FAULT, STALE};
+use super::boundary::{behind_or_defect, cold, count, free, hot, time, Untouched, FAULT, STALE};
+use super::closable::{give_engine, if_open, open, Closable};
 use crate::decision::KIND_FAULT;
 use crate::{Config, Engine, PrincipalId};
 use jni::objects::{JByteArray, JClass, JObject, JObjectArray, JString};
@@ -17,11 +18,11 @@ const _: () = assert!(PrincipalId::OVERFLOW.raw() as jint == -1);
 /// Makes a hot call that answers with a packed word.
 ///
 /// # Safety
-/// As for [`behind`](super::boundary::behind), with an engine.
+/// As for [`open`].
 #[inline(always)]
 unsafe fn packed(handle: jlong, call: impl FnOnce(&Engine) -> u64) -> jlong {
     // SAFETY: this function's own contract.
-    unsafe { hot(handle, KIND_FAULT, call) as jlong }
+    unsafe { if_open(handle, KIND_FAULT, call) as jlong }
 }
 
 #[inline(always)]
@@ -43,7 +44,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_create<'frame>(
     cold(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/config.rs.
         let config: &Config = unsafe { behind_or_defect(config) }?;
-        Ok(give(Engine::new(config.clone())))
+        Ok(give_engine(Engine::new(config.clone())))
     })
 }
 
@@ -51,7 +52,13 @@ extern "system" fn Java_io_tollgate_NativeEngine_create<'frame>(
 extern "system" fn Java_io_tollgate_NativeEngine_free(_: Untouched, _: Untouched, handle: jlong) {
     // SAFETY: 0, or from `create` or a restore, and the Cleaner that calls this runs once, when no
     // call can be under way.
-    unsafe { free::<Engine>(handle) };
+    unsafe { free::<Closable>(handle) };
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_close(_: Untouched, _: Untouched, handle: jlong) {
+    // SAFETY: 0 or live; see src/jni/boundary.rs.
+    unsafe { hot(handle, (), |cell: &Closable| cell.store(None)) };
 }
 
 #[unsafe(no_mangle)]
@@ -111,13 +118,50 @@ extern "system" fn Java_io_tollgate_NativeEngine_remember(
     unsafe { packed(handle, |engine| engine.remember(principal(id), pid as u64, time(now_ms)).pack()) }
 }
 
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_forget<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    id: jint,
+    key: jlong,
+    now_ms: jlong,
+) -> jboolean {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine = unsafe { open(handle) }?;
+        Ok(engine.forget(principal(id), key as u64, time(now_ms)))
+    })
+}
+
+/// Returns the number of a `Refusal`, or 0 for none.
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_refusal<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    id: jint,
+    has_source: jboolean,
+    source: jlong,
+    key: jlong,
+    now_ms: jlong,
+) -> jint {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine = unsafe { open(handle) }?;
+        let source = has_source.then_some(source as u64);
+        let refusal = engine.refusal(principal(id), source, key as u64, time(now_ms));
+        Ok(refusal.map_or(0, |refusal| refusal as jint))
+    })
+}
+
 /// Makes a hot call that answers with milliseconds, [`STALE`] or [`FAULT`].
 ///
 /// # Safety
-/// As for [`behind`](super::boundary::behind), with an engine.
+/// As for [`open`].
 unsafe fn wait(handle: jlong, call: impl FnOnce(&Engine) -> Option<u64>) -> jlong {
     // SAFETY: this function's own contract.
-    unsafe { hot(handle, FAULT, |engine| call(engine).map_or(STALE, count)) }
+    unsafe { if_open(handle, FAULT, |engine| call(engine).map_or(STALE, count)) }
 }
 
 #[unsafe(no_mangle)]
@@ -158,7 +202,9 @@ extern "system" fn Java_io_tollgate_NativeEngine_contains(
     now_ms: jlong,
 ) -> jboolean {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, false, |engine: &Engine| engine.contains(principal(id), pid as u64, time(now_ms))) }
+    unsafe {
+        if_open(handle, false, |engine: &Engine| engine.contains(principal(id), pid as u64, time(now_ms)))
+    }
 }
 
 #[unsafe(no_mangle)]
@@ -169,7 +215,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_isLive(
     id: jint,
 ) -> jboolean {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, false, |engine: &Engine| engine.is_live(principal(id))) }
+    unsafe { if_open(handle, false, |engine: &Engine| engine.is_live(principal(id))) }
 }
 
 #[unsafe(no_mangle)]
@@ -182,7 +228,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_intern<'frame>(
 ) -> jint {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let name = name.try_to_string(env)?;
         Ok(engine.intern(&name, time(now_ms)).raw() as jint)
     })
@@ -197,7 +243,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_keyOf<'frame>(
 ) -> jlong {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let bytes = env.convert_byte_array(&bytes)?;
         Ok(engine.key_of(&bytes) as jlong)
     })
@@ -212,7 +258,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_name<'frame>(
 ) -> JString<'frame> {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         match engine.name(principal(id)) {
             Some(name) => Ok(JString::from_str(env, &*name)?),
             None => Ok(JString::null()),
@@ -229,7 +275,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_sweep<'frame>(
 ) -> jint {
     cold(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         Ok(jint::try_from(engine.sweep(time(now_ms)).principals).unwrap_or(jint::MAX))
     })
 }
@@ -242,7 +288,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_principals<'frame>(
 ) -> JObject<'frame> {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let mut names = Vec::new();
         engine.for_each_principal(|_, name| names.push(name.to_owned()));
         let array = JObjectArray::<JString>::new(env, names.len(), JString::null())?;

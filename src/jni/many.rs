@@ -3,9 +3,11 @@
 //! They copy keys and decisions through the stack. A critical section would save the copies, but it
 //! holds up the garbage collector, and the engine may wait for memory.
 
-use super::boundary::{cold, hot, time, Refused};
+use super::boundary::{cold, time, Refused};
+use super::closable::open;
 use super::engine::principal;
 use crate::decision::KIND_FAULT;
+use crate::ffi::boundary::guard;
 use crate::{Decision, Engine};
 use jni::objects::{JClass, JLongArray};
 use jni::sys::{jint, jlong};
@@ -15,12 +17,10 @@ use std::ops::Range;
 /// Keys in one call of the engine.
 const CHUNK: usize = 256;
 
-/// Replaces each key in `words` by its packed decision, or by a Fault after an internal error.
-///
-/// # Safety
-/// As for [`behind`](super::boundary::behind), with an engine.
-unsafe fn decide(handle: jlong, words: &mut [jlong], track: impl Fn(&Engine, &[u64], &mut [Decision])) {
-    let replace = |engine: &Engine| {
+/// Replaces each key in `words` by its packed decision. Without an engine, and after an internal
+/// error, that is a Fault.
+fn decide(engine: Option<&Engine>, words: &mut [jlong], track: impl Fn(&Engine, &[u64], &mut [Decision])) {
+    let mut replace = |engine: &Engine| {
         let mut keys = [0; CHUNK];
         let mut answers = [Decision::Known; CHUNK];
         for (key, word) in keys.iter_mut().zip(words.iter()) {
@@ -30,10 +30,13 @@ unsafe fn decide(handle: jlong, words: &mut [jlong], track: impl Fn(&Engine, &[u
         for (word, answer) in words.iter_mut().zip(&answers) {
             *word = answer.pack() as jlong;
         }
-        true
     };
-    // SAFETY: this function's own contract.
-    let is_decided = unsafe { hot(handle, false, replace) };
+    let is_decided = engine.is_some_and(|engine| {
+        guard(false, || {
+            replace(engine);
+            true
+        })
+    });
     if !is_decided {
         words.fill(KIND_FAULT as jlong);
     }
@@ -75,9 +78,11 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackMany<'frame>(
     let track = |engine: &Engine, keys: &[u64], answers: &mut [Decision]| {
         engine.track_many(principal(id), keys, time(now_ms), answers);
     };
-    // SAFETY: 0 or live; see src/jni/boundary.rs.
-    let replace = |words: &mut [jlong]| unsafe { decide(handle, words, track) };
-    cold(&mut env, |env| in_chunks(env, &keys, &decisions, start..end, replace));
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine = (handle != 0).then(|| unsafe { open(handle) }).transpose()?;
+        in_chunks(env, &keys, &decisions, start..end, |words| decide(engine.as_deref(), words, track))
+    });
 }
 
 #[unsafe(no_mangle)]
@@ -96,7 +101,9 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackManyFrom<'frame>(
     let track = |engine: &Engine, keys: &[u64], answers: &mut [Decision]| {
         engine.track_many_from(principal(id), source as u64, keys, time(now_ms), answers);
     };
-    // SAFETY: 0 or live; see src/jni/boundary.rs.
-    let replace = |words: &mut [jlong]| unsafe { decide(handle, words, track) };
-    cold(&mut env, |env| in_chunks(env, &keys, &decisions, start..end, replace));
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine = (handle != 0).then(|| unsafe { open(handle) }).transpose()?;
+        in_chunks(env, &keys, &decisions, start..end, |words| decide(engine.as_deref(), words, track))
+    });
 }

@@ -10,6 +10,7 @@
 #![allow(non_snake_case, reason = "the JVM finds native methods by these names")]
 
 mod boundary;
+mod closable;
 mod config;
 mod dispatch;
 mod engine;

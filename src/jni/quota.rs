@@ -1,8 +1,9 @@
 //! The native methods of `io.tollgate.NativeEngine` for quotas and key limits.
 
-use super::boundary::{behind_or_defect, cold, count, time, Refused, STALE};
+use super::boundary::{cold, count, time, Refused, STALE};
+use super::closable::open;
 use super::engine::principal;
-use crate::{Engine, Quota};
+use crate::Quota;
 use jni::objects::{JClass, JString};
 use jni::sys::{jdouble, jint, jlong};
 use jni::EnvUnowned;
@@ -30,7 +31,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_setQuota<'frame>(
 ) {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let quota = Quota::per_hour(per_hour, burst)?;
         let name = name.try_to_string(env)?;
         engine.set_quota(&name, Some(quota), time(now_ms)).map_err(|full| Refused::Full(full.to_string()))
@@ -47,7 +48,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_setUnlimited<'frame>(
 ) {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let name = name.try_to_string(env)?;
         engine.set_quota(&name, None, time(now_ms)).map_err(|full| Refused::Full(full.to_string()))
     });
@@ -63,7 +64,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_clearQuota<'frame>(
 ) {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let name = name.try_to_string(env)?;
         engine.clear_quota(&name, time(now_ms));
         Ok(())
@@ -81,7 +82,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_setDefaultQuota<'frame>(
 ) {
     cold(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         engine.set_default_quota(Some(Quota::per_hour(per_hour, burst)?), time(now_ms));
         Ok(())
     });
@@ -96,7 +97,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_clearDefaultQuota<'frame>(
 ) {
     cold(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         engine.set_default_quota(None, time(now_ms));
         Ok(())
     });
@@ -113,7 +114,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_setKeyLimit<'frame>(
 ) {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let limit = key_limit(keys)?;
         let name = name.try_to_string(env)?;
         engine.set_key_limit(&name, limit, time(now_ms)).map_err(|full| Refused::Full(full.to_string()))
@@ -130,7 +131,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_clearKeyLimit<'frame>(
 ) {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let name = name.try_to_string(env)?;
         engine.clear_key_limit(&name, time(now_ms));
         Ok(())
@@ -147,7 +148,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_setDefaultKeyLimit<'frame>(
 ) {
     cold(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         engine.set_default_key_limit(key_limit(keys)?, time(now_ms));
         Ok(())
     });
@@ -162,7 +163,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_keyLimit<'frame>(
 ) -> jlong {
     cold(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         Ok(match engine.key_limit(principal(id)) {
             Some(keys) => count(keys),
             None if engine.is_live(principal(id)) => NO_KEY_LIMIT,

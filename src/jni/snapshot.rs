@@ -1,7 +1,8 @@
 //! The native methods of `io.tollgate.NativeEngine` that save an engine and restore it.
 
-use super::boundary::{behind_or_defect, cold, count, give, time, Refused};
-use crate::snapshot::{read_file, write_file};
+use super::boundary::{behind_or_defect, cold, count, time, Refused};
+use super::closable::{give_engine, open};
+use crate::snapshot::{out_of_memory, read_file, write_file};
 use crate::{Config, Engine};
 use jni::objects::{JByteArray, JClass, JLongArray, JString};
 use jni::sys::{jint, jlong};
@@ -17,14 +18,20 @@ extern "system" fn Java_io_tollgate_NativeEngine_snapshot<'frame>(
 ) -> JByteArray<'frame> {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
-        let snapshot = engine.snapshot(time(now_ms));
+        let engine = unsafe { open(handle) }?;
+        let snapshot =
+            engine.try_snapshot(time(now_ms)).map_err(|failed| Refused::Memory(failed.to_string()))?;
         if jint::try_from(snapshot.len()).is_err() {
             return Err(Refused::Full(
                 "the snapshot is too large for an array: use writeSnapshot".to_owned(),
             ));
         }
-        Ok(env.byte_array_from_slice(&snapshot)?)
+        env.byte_array_from_slice(&snapshot).map_err(|_| {
+            let bytes = snapshot.len();
+            Refused::Memory(format!(
+                "the heap has no room for a snapshot of {bytes} bytes: use writeSnapshot"
+            ))
+        })
     })
 }
 
@@ -38,11 +45,28 @@ extern "system" fn Java_io_tollgate_NativeEngine_writeSnapshot<'frame>(
 ) {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let path = path.try_to_string(env)?;
-        let snapshot = engine.snapshot(time(now_ms));
-        write_file(Path::new(&path), &snapshot).map_err(|failed| Refused::Io(format!("{path}: {failed}")))
+        let written =
+            engine.try_snapshot(time(now_ms)).and_then(|snapshot| write_file(Path::new(&path), &snapshot));
+        written.map_err(|failed| Refused::Io(format!("{path}: {failed}")))
     });
+}
+
+/// Like `convert_byte_array`, which ends the process if the system has no memory.
+fn copy_of(env: &Env<'_>, array: &JByteArray<'_>) -> Result<Vec<u8>, Refused> {
+    const CHUNK: usize = 4096;
+    let length = array.len(env)?;
+    let mut bytes = Vec::new();
+    let failed = |_| Refused::Io(out_of_memory("a copy of the snapshot", length as u64).to_string());
+    bytes.try_reserve_exact(length).map_err(failed)?;
+    let mut buffer = [0; CHUNK];
+    for start in (0..length).step_by(CHUNK) {
+        let chunk = &mut buffer[..CHUNK.min(length - start)];
+        array.get_region(env, start as jint, chunk)?;
+        bytes.extend(chunk.iter().map(|&byte| byte as u8));
+    }
+    Ok(bytes)
 }
 
 /// Returns the handle of a restored engine, and writes the `counts` of a `Restored` in their order.
@@ -53,12 +77,12 @@ fn restore(
     now_ms: jlong,
     counts: &JLongArray<'_>,
 ) -> Result<jlong, Refused> {
-    let (engine, restored) = Engine::restore(config.clone(), snapshot, time(now_ms))
-        .map_err(|damaged| Refused::Io(damaged.to_string()))?;
+    let (engine, restored) = Engine::try_restore(config.clone(), snapshot, time(now_ms))
+        .map_err(|failed| Refused::Io(failed.to_string()))?;
     let numbers =
         [restored.principals, restored.layers, restored.principals_left_out, restored.layers_left_out];
     counts.set_region(env, 0, &numbers.map(count))?;
-    Ok(give(engine))
+    Ok(give_engine(engine))
 }
 
 #[unsafe(no_mangle)]
@@ -73,7 +97,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_restore<'frame>(
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/config.rs.
         let config: &Config = unsafe { behind_or_defect(config) }?;
-        let snapshot = env.convert_byte_array(&snapshot)?;
+        let snapshot = copy_of(env, &snapshot)?;
         restore(env, config, &snapshot, now_ms, &counts)
     })
 }

@@ -1,8 +1,9 @@
 //! The native methods of `io.tollgate.NativeEngine` that read counters.
 
-use super::boundary::{behind_or_defect, cold, count, time};
+use super::boundary::{cold, count, time};
+use super::closable::open;
 use super::engine::principal;
-use crate::{Engine, Stats};
+use crate::Stats;
 use jni::objects::{JClass, JDoubleArray, JLongArray};
 use jni::sys::{jboolean, jdouble, jint, jlong};
 use jni::EnvUnowned;
@@ -36,7 +37,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_stats<'frame>(
 ) -> jboolean {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let Some(stats) = engine.stats(principal(id), time(now_ms)) else {
             return Ok(false);
         };
@@ -61,7 +62,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_sources<'frame>(
 ) -> jint {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let Some(mut held) = engine.sources(principal(id), time(now_ms)) else {
             return Ok(-1);
         };
@@ -85,7 +86,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_totals<'frame>(
 ) {
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         let totals = engine.totals(time(now_ms));
         let (c, g) = spread(&totals.stats);
         let rest = [
@@ -110,7 +111,20 @@ extern "system" fn Java_io_tollgate_NativeEngine_ignoredSources<'frame>(
 ) -> jlong {
     cold(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine: &Engine = unsafe { behind_or_defect(handle) }?;
+        let engine = unsafe { open(handle) }?;
         Ok(count(engine.ignored_sources()))
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_refusedForMemory<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+) -> jlong {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine = unsafe { open(handle) }?;
+        Ok(count(engine.refused_for_memory()))
     })
 }

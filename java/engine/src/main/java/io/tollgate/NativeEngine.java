@@ -67,6 +67,12 @@ final class NativeEngine {
 
     static native void free(long handle);
 
+    /**
+     * Frees the engine once no call is under way. The handle stays good for {@link #free}. With it,
+     * the hot calls then answer as after an internal error, and the others throw.
+     */
+    static native void close(long handle);
+
     // The hot calls take only primitives, and the native side never uses the JNI environment.
 
     static native long track(long handle, int principal, long pid, long nowMs);
@@ -115,6 +121,11 @@ final class NativeEngine {
 
     static native long keyLimit(long handle, int principal);
 
+    static native boolean forget(long handle, int principal, long key, long nowMs);
+
+    /** @return the ordinal of a {@link Refusal} */
+    static native int refusal(long handle, int principal, boolean hasSource, long source, long key, long nowMs);
+
     static native long keyOf(long handle, byte[] bytes);
 
     static native String name(long handle, int principal);
@@ -137,6 +148,8 @@ final class NativeEngine {
     static native void totals(long handle, long nowMs, long[] counts, double[] gauges);
 
     static native long ignoredSources(long handle);
+
+    static native long refusedForMemory(long handle);
 
     static native String[] principals(long handle);
 }

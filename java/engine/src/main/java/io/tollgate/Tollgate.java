@@ -25,8 +25,8 @@ import java.util.stream.IntStream;
  * }</pre>
  *
  * <p>After {@link #close} calls throw {@link IllegalStateException}, and calls under way end as
- * usual. The native memory is freed once this object is unreachable. No call writes to shared
- * memory on the Java side.
+ * usual. The native memory is freed with the last of them, or without {@code close} once this
+ * object is unreachable. No call writes to shared memory on the Java side.
  */
 public final class Tollgate extends NativeObject {
     /**
@@ -67,7 +67,7 @@ public final class Tollgate extends NativeObject {
      *
      * @param nowMs by the clock of the engine that made the snapshot
      * @throws IOException if the bytes are cut, damaged or no snapshot. In that case, {@link
-     *     #create} an empty engine
+     *     #create} an empty engine. Also if the system has no memory for the engine
      * @throws IllegalArgumentException names the setting, its value and its range
      */
     public static Restored restore(TollgateConfig config, byte[] snapshot, long nowMs) throws IOException {
@@ -105,8 +105,9 @@ public final class Tollgate extends NativeObject {
 
     /**
      * Returns the handle of a principal, and creates the principal if necessary. Never fails:
-     * beyond {@code maxPrincipals} the handle is {@link #OVERFLOW}. A name keeps its handle until
-     * {@link #sweep} drops the principal, after a window without a call.
+     * beyond {@code maxPrincipals} the handle is {@link #OVERFLOW}, unless the name has a key limit
+     * of its own. A name keeps its handle until {@link #sweep} drops the principal, after a window
+     * without a call.
      */
     public int intern(String principal, long nowMs) {
         Objects.requireNonNull(principal, "principal");
@@ -149,7 +150,7 @@ public final class Tollgate extends NativeObject {
     public long track(int principal, long pid, long nowMs) {
         ensureOpen();
         try {
-            return NativeEngine.track(handle, principal, pid, nowMs);
+            return unlessClosed(NativeEngine.track(handle, principal, pid, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -163,14 +164,15 @@ public final class Tollgate extends NativeObject {
      * leave as many for the others. A source that brought none is only refused when nothing is
      * left. One source can bring at once what the quota allows at once; all sources together can
      * bring twice that. The rate is the same. With {@link Limiter#WINDOWED} sources are counted but
-     * not held back.
+     * not held back. Under a key limit, a source that is not alone leaves up to a tenth of the
+     * limit to the others.
      *
      * @return a packed {@link Decision}
      */
     public long trackFrom(int principal, long source, long pid, long nowMs) {
         ensureOpen();
         try {
-            return NativeEngine.trackFrom(handle, principal, source, pid, nowMs);
+            return unlessClosed(NativeEngine.trackFrom(handle, principal, source, pid, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -238,7 +240,7 @@ public final class Tollgate extends NativeObject {
     public long touch(int principal, long pid, long nowMs) {
         ensureOpen();
         try {
-            return NativeEngine.touch(handle, principal, pid, nowMs);
+            return unlessClosed(NativeEngine.touch(handle, principal, pid, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -252,7 +254,7 @@ public final class Tollgate extends NativeObject {
     public long remember(int principal, long pid, long nowMs) {
         ensureOpen();
         try {
-            return NativeEngine.remember(handle, principal, pid, nowMs);
+            return unlessClosed(NativeEngine.remember(handle, principal, pid, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -269,7 +271,7 @@ public final class Tollgate extends NativeObject {
     public long waitMs(int principal, int ahead, long nowMs) {
         ensureOpen();
         try {
-            return zeroIfFault(NativeEngine.waitMs(handle, principal, ahead, nowMs));
+            return zeroIfFault(unlessClosed(NativeEngine.waitMs(handle, principal, ahead, nowMs)));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -282,7 +284,7 @@ public final class Tollgate extends NativeObject {
     public long waitMsFrom(int principal, long source, int ahead, long nowMs) {
         ensureOpen();
         try {
-            return zeroIfFault(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs));
+            return zeroIfFault(unlessClosed(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs)));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -298,7 +300,7 @@ public final class Tollgate extends NativeObject {
     public long await(int principal, int ahead, long nowMs) {
         ensureOpen();
         try {
-            return packWait(NativeEngine.waitMs(handle, principal, ahead, nowMs));
+            return packWait(unlessClosed(NativeEngine.waitMs(handle, principal, ahead, nowMs)));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -313,7 +315,46 @@ public final class Tollgate extends NativeObject {
     public long awaitFrom(int principal, long source, int ahead, long nowMs) {
         ensureOpen();
         try {
-            return packWait(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs));
+            return packWait(unlessClosed(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs)));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Ends an active key, such as a session at its logout. Its place under the key limit is free at
+     * once. The quota gets no token back.
+     *
+     * @return false if it did nothing: the key is not active, the handle is stale, or the key is in
+     *     a Bloom filter. Only a principal that had more than 64 keys without a key limit has one
+     */
+    public boolean forget(int principal, long key, long nowMs) {
+        ensureOpen();
+        try {
+            return NativeEngine.forget(handle, principal, key, nowMs);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns why {@link #track} would refuse a key. Ask after a Throttled, with the same
+     * arguments. If both the quota and the key limit refuse, the result is the one with the longer
+     * wait. Changes nothing.
+     */
+    public Refusal refusal(int principal, long key, long nowMs) {
+        return refusal(principal, false, 0, key, nowMs);
+    }
+
+    /** Does the same as {@link #refusal(int, long, long)} for {@link #trackFrom}. */
+    public Refusal refusal(int principal, long source, long key, long nowMs) {
+        return refusal(principal, true, source, key, nowMs);
+    }
+
+    private Refusal refusal(int principal, boolean hasSource, long source, long key, long nowMs) {
+        ensureOpen();
+        try {
+            return Refusal.values()[NativeEngine.refusal(handle, principal, hasSource, source, key, nowMs)];
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -323,7 +364,7 @@ public final class Tollgate extends NativeObject {
     public boolean contains(int principal, long pid, long nowMs) {
         ensureOpen();
         try {
-            return NativeEngine.contains(handle, principal, pid, nowMs);
+            return unlessClosed(NativeEngine.contains(handle, principal, pid, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -333,7 +374,7 @@ public final class Tollgate extends NativeObject {
     public boolean isLive(int principal) {
         ensureOpen();
         try {
-            return NativeEngine.isLive(handle, principal);
+            return unlessClosed(NativeEngine.isLive(handle, principal));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -409,7 +450,7 @@ public final class Tollgate extends NativeObject {
     /**
      * Sets how many keys a principal may have at a time. A key counts until it is forgotten. At the
      * limit, known keys pass and new ones are throttled. A lower limit drops no key. A quota holds
-     * as well.
+     * as well. If the memory is full, new keys are refused below the limit: see {@link #refusal}.
      *
      * @param keys 0 refuses every new key, and {@link #NO_KEY_LIMIT} exempts the principal from the
      *     default limit
@@ -522,6 +563,16 @@ public final class Tollgate extends NativeObject {
         }
     }
 
+    /** Returns how often a new key was refused below its key limit, because the memory was full. */
+    public long refusedForMemory() {
+        ensureOpen();
+        try {
+            return NativeEngine.refusedForMemory(handle);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
     /** Returns the counts of all principals together. */
     public TollgateTotals totals(long nowMs) {
         ensureOpen();
@@ -559,6 +610,9 @@ public final class Tollgate extends NativeObject {
      * Returns what the engine remembers, as bytes for {@link #restore} in any language. Calls may
      * go on. A key that is admitted meanwhile may or may not be in the snapshot. The bytes hold the
      * hash seed, so keep them secret.
+     *
+     * @throws OutOfMemoryError if the system or the heap has no room for the bytes. The engine
+     *     stays usable
      */
     public byte[] snapshot(long nowMs) {
         ensureOpen();
@@ -585,6 +639,32 @@ public final class Tollgate extends NativeObject {
         } finally {
             Reference.reachabilityFence(this);
         }
+    }
+
+    /** Frees the native memory as soon as no call is under way. Closing twice does nothing. */
+    @Override
+    public void close() {
+        super.close();
+        try {
+            NativeEngine.close(handle);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /** A call that {@link #close} has overtaken looks like a fault, and must throw instead. */
+    private long unlessClosed(long answer) {
+        if (answer == Decision.FAULT || answer == NativeEngine.FAULT) {
+            ensureOpen();
+        }
+        return answer;
+    }
+
+    private boolean unlessClosed(boolean answer) {
+        if (!answer) {
+            ensureOpen();
+        }
+        return answer;
     }
 
     private static long zeroIfFault(long waitMs) {

@@ -6,14 +6,17 @@ package io.tollgate;
  *
  * @param known Calls whose key was used within the window. They were answered Known.
  * @param admitted New keys that were charged to the quota. Their calls were answered Admitted.
- * @param throttled Calls refused because the quota was used up. They were answered Throttled.
+ * @param throttled Calls refused because the quota was used up. They were answered Throttled. That
+ *     includes the refusals under a key limit.
  * @param reRecorded Keys that were recorded again, without a charge. These are known keys that
  *     moved to the newest layer, and keys that {@code remember} recorded. If callers race to record
  *     the same key again, each is counted.
  * @param ghostHits New keys that had been forgotten less than a layer period before. If this grows,
  *     use a longer window or more layers.
- * @param livePids Keys remembered now. Exact up to 64, an estimate above.
- * @param layers Live layers of the filter. A principal with up to 64 keys needs none.
+ * @param livePids Keys remembered now. Exact up to 64, an estimate above. Under a key limit it is
+ *     exact at any size.
+ * @param layers Live layers of the filter. A principal with up to 64 keys needs none. Neither does
+ *     one under a key limit.
  * @param bytes Bytes held for the principal and its keys.
  * @param fill How full the newest layer or the exact set is, from 0 to 1. In totals, the highest of
  *     any principal. Races can bring it a little above 1.

@@ -29,6 +29,41 @@ class KeyLimitTest {
     }
 
     @Test
+    void a_key_that_ends_makes_room_and_a_refusal_has_its_reason() {
+        try (Tollgate gate = Tollgate.create(config().defaultKeyLimit(1).build())) {
+            int alice = gate.intern("alice", 0);
+            assertEquals(Refusal.NONE, gate.refusal(alice, 1, 0));
+            gate.track(alice, 1, 0);
+            assertEquals(Refusal.KEY_LIMIT, gate.refusal(alice, 2, 0));
+            assertEquals(Refusal.KEY_LIMIT, gate.refusal(alice, 9, 2, 0));
+            assertEquals(List.of(true, false), List.of(gate.forget(alice, 1, 0), gate.forget(alice, 1, 0)));
+            gate.setQuota("alice", 1, 1, 0);
+            assertEquals(Decision.ADMITTED, Decision.kind(gate.track(alice, 2, 0)));
+            gate.forget(alice, 2, 0);
+            assertEquals(Refusal.QUOTA, gate.refusal(alice, 3, 0));
+            gate.track(gate.intern("bob", 0), 1, 0);
+            assertEquals(Refusal.OVERFLOW, gate.refusal(Tollgate.OVERFLOW, 2, 0));
+        }
+    }
+
+    @Test
+    void a_full_memory_refuses_new_keys_and_says_so() {
+        try (Tollgate gate = Tollgate.create(config().defaultKeyLimit(1_000_000).build())) {
+            int alice = gate.intern("alice", 0);
+            long key = 0;
+            while (!Decision.isThrottled(gate.track(alice, key, 0))) {
+                key++;
+            }
+            assertEquals(Refusal.MEMORY, gate.refusal(alice, key, 0));
+            assertEquals(1, gate.refusedForMemory());
+        }
+    }
+
+    private static TollgateConfig.Builder config() {
+        return TollgateConfig.builder().maxPrincipals(1).maxMemoryBytes(1 << 20);
+    }
+
+    @Test
     void limits_change_while_the_engine_runs() {
         try (Tollgate gate = Tollgate.create(TollgateConfig.builder().build())) {
             int alice = gate.intern("alice", 0);
