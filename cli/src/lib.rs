@@ -15,6 +15,7 @@ mod budget;
 pub mod chart;
 mod id_list;
 pub mod kafka_log;
+mod key_limit;
 mod options;
 pub mod output;
 mod properties;

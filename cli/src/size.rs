@@ -6,6 +6,7 @@ use serde::Serialize;
 use tollgate::{Config, FilterSize, Quota};
 
 use crate::budget::{Budget, Demand, Outlook, Settings, MIN_IDLE_MS};
+use crate::key_limit::Needs;
 use crate::options::{heap, milliseconds, rate, refused};
 use crate::output;
 use crate::report::{Report, Table};
@@ -29,10 +30,11 @@ const HOUR_MS: f64 = 3_600_000.0;
 #[command(after_help = "Examples:
   tollgate size --heap 6G --partitions 50
   tollgate size --rate 1000 --principals 200 --partitions 50
-  tollgate size --rate 1000 --principals 200 --partitions 50 --heap 6G")]
+  tollgate size --rate 1000 --principals 200 --partitions 50 --heap 6G
+  tollgate size --tenants 6000 --keys 1000")]
 pub struct Arguments {
     /// Quota: new producer IDs per hour and principal (producer_ids_rate)
-    #[arg(long, required_unless_present = "heap", value_parser = rate)]
+    #[arg(long, required_unless_present_any = ["heap", "keys"], value_parser = rate)]
     rate: Option<f64>,
     /// The broker's heap as in -Xmx, such as 6G, to see from which size the agent packs, forgets or
     /// refuses producers
@@ -52,6 +54,12 @@ pub struct Arguments {
     burst: f64,
     #[command(flatten)]
     load: Load,
+    /// For the library, not for a broker: the limit on each tenant's active keys
+    #[arg(long, conflicts_with_all = ["rate", "heap", "partitions", "window", "layers", "false_positive_rate", "burst"])]
+    keys: Option<u64>,
+    /// Number of tenants that reach this limit
+    #[arg(long, requires = "keys", conflicts_with_all = ["rate", "heap"], default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    tenants: u32,
     /// Print JSON
     #[arg(long)]
     json: bool,
@@ -260,6 +268,13 @@ impl Answer {
 }
 
 pub fn run(arguments: &Arguments) -> Result<(), String> {
+    if let Some(keys) = arguments.keys {
+        let needs = Needs::new(arguments.tenants, keys)?;
+        if arguments.json {
+            return output::print_json(&needs);
+        }
+        return output::print(needs.report().text().trim_start());
+    }
     let costs = arguments.rate.map(|rate| costs(rate, arguments)).transpose()?;
     let agent = arguments.heap.map(|heap| {
         let budget = Budget::new(heap, Settings::DEFAULT);
