@@ -7,8 +7,6 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::OnceLock;
-use std::time::UNIX_EPOCH;
-use tollgate::{Config, Engine};
 
 /// Built with rustc, because `cargo build --example` would first build all libraries of the tests.
 fn program() -> &'static Path {
@@ -61,10 +59,6 @@ fn old_series_go_on_the_explosion_is_cut_and_other_jobs_notice_nothing() {
     let most = old.len() + 500;
     assert!(offered.len() > most + 1_000, "{} series are no explosion", offered.len());
     let state = new_state("limit_series-real");
-    // An empty snapshot fixes the seed, so that no false positive comes by chance.
-    let empty = Engine::new(Config::builder().seed(1).build().expect("the defaults"));
-    let now_ms = UNIX_EPOCH.elapsed().expect("after 1970").as_millis() as u64;
-    fs::write(&state, empty.snapshot(now_ms)).expect("a scratch file");
     assert_eq!(printed(&limit(&state, "kafka", most, calm.as_bytes())), calm);
 
     let first = limit(&state, "kafka", most, exploded.as_bytes());
@@ -89,7 +83,8 @@ fn malformed_long_and_cut_lines_are_left_out() {
     let scrape = [b"a 1\nb{ 1\n", long.as_bytes(), b"c{d=\"\xff\"} 1\n# EOF\na{} 2\nf 1\ncut 12"].concat();
     let output = limit(&new_state("limit_series-malformed"), "job", 1, &scrape);
     assert_eq!(printed(&output), "a 1\n# EOF\na{} 2\n");
-    assert_eq!(errors(&output), "job: 1 known, 1 new, 1 refused, 4 malformed\n");
+    assert!(errors(&output).starts_with("job: 1 known, 1 new, 1 refused, 4 malformed\n"));
+    assert_eq!(output.status.code(), Some(1));
 }
 
 #[test]

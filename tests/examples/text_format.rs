@@ -87,15 +87,36 @@ proptest! {
 }
 
 #[test]
+fn quotes_exemplars_and_timestamps_do_not_change_a_series() {
+    let plain = parse(r#"a{b="1"} 1"#);
+    assert!(matches!(plain, Line::Sample(_)));
+    for line in [r#"{"a",b="1"} 1"#, r#"{"b"="1","a"} 1 17.25"#, r##"a{b="1"} 1 # {id="#}"} 0.3 17.5"##] {
+        assert_eq!(parse(line), plain, "{line}");
+    }
+    let dotted = parse(r#"{"a.b","c.d"="1"} 1"#);
+    assert!(matches!(dotted, Line::Sample(_)) && dotted != parse(r#"{"a.b,c.d=\"1\""} 1"#));
+}
+
+#[test]
 fn a_value_cannot_pose_as_two_labels() {
     assert_ne!(parse(r#"a{b="1",c="2"} 1"#), parse(r#"a{b="1\",c=\"2"} 1"#));
 }
 
 #[test]
 fn malformed_lines_are_no_samples() {
-    let bad_labels =
-        [r#"a{b="1",b=""} 1"#, r#"a{b="\t"} 1"#, r#"a{b="1" c="2"} 1"#, r#"a{b:c="1"} 1"#, "a{,} 1"];
-    for line in ["a", "a-1", "1a 1", "{} 1", "a one", "a 1 1.5", "a 1 2 3"].iter().chain(&bad_labels) {
+    let bad_labels = [
+        r#"a{b="1",b=""} 1"#,
+        r#"a{b="\t"} 1"#,
+        r#"a{b="1" c="2"} 1"#,
+        r#"a{b:c="1"} 1"#,
+        "a{,} 1",
+        r#"a{"b"} 1"#,
+        r#"{b="1"} 1"#,
+    ];
+    for line in ["a", "a-1", "1a 1", "{} 1", "a one", "a 1 noon", "a 1 # b", "a # {} 1", "a 1 2 3"]
+        .iter()
+        .chain(&bad_labels)
+    {
         assert_eq!(parse(line), Line::Malformed, "{line}");
     }
     assert_eq!([parse(""), parse(" # HELP a b")], [Line::Comment, Line::Comment]);

@@ -14,8 +14,9 @@ use tollgate::{snapshot, Config, Decision, Engine};
 
 const HELP: &str = "\
 Usage: limit_series STATE JOB LIMIT < SCRAPE
-Copies a scrape in Prometheus's text format, without the new series of a job that has LIMIT.
-A series counts for up to an hour after its last sample. Malformed lines are left out.
+Copies a scrape in Prometheus's text format or OpenMetrics, without the new series of a job that
+has LIMIT. A series counts for up to an hour after its last sample. Malformed lines are left out,
+and the run then ends with status 1.
 The file STATE keeps the series of all jobs between runs. Only one run at a time may use it.";
 
 /// Longer lines count as malformed, so that no input fills the memory.
@@ -54,6 +55,9 @@ fn run(state: &Path, job: &str, limit: &str) -> Result<(), Box<dyn Error>> {
         .map_err(|error| format!("{}: {error}", state.display()))?;
     let Counts { known, new, refused, malformed } = counts;
     eprintln!("{job}: {known} known, {new} new, {refused} refused, {malformed} malformed");
+    if malformed > 0 {
+        return Err("lines were left out that are neither Prometheus's text format nor OpenMetrics".into());
+    }
     Ok(())
 }
 
@@ -61,8 +65,7 @@ fn run(state: &Path, job: &str, limit: &str) -> Result<(), Box<dyn Error>> {
 /// named by mistake, so it must not be replaced.
 fn open(state: &Path, now_ms: u64) -> Result<Engine, Box<dyn Error>> {
     let secret = RandomState::new().hash_one(0);
-    // A false positive is a series that passes over the limit, and memory is plentiful here.
-    let config = Config::builder().seed(secret).false_positive_rate(0.000_001).build()?;
+    let config = Config::builder().seed(secret).build()?;
     match snapshot::read_file(state) {
         Ok(bytes) => Ok(Engine::restore(config, &bytes, now_ms)?.0),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Engine::new(config)),

@@ -1,6 +1,11 @@
-//! Reads a line of Prometheus's text format 0.0.4: `name{label="value",...} number [timestamp]`.
+//! Reads a line of Prometheus's text format or of OpenMetrics:
+//! `name{label="value",...} number [timestamp] [# {label="value",...} number [timestamp]]`.
+//!
+//! Names may be quoted. The quoted name of a series stands in the braces: `{"a.b","c.d"="e"} 1`.
 
 const BLANKS: [char; 2] = [' ', '\t'];
+/// To Prometheus, the name of a series is the value of this label.
+const NAME: &str = "__name__";
 
 #[derive(Debug, PartialEq, Eq)]
 pub enum Line {
@@ -21,40 +26,68 @@ pub fn parse(line: &str) -> Line {
     Scanner { rest: line }.sample().map_or(Line::Malformed, Line::Sample)
 }
 
+/// In quotes only if it needs them, so that no name can pose as a name with labels.
+fn spelled(name: &str) -> String {
+    if name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_' || c == ':') {
+        return name.to_owned();
+    }
+    format!("\"{name}\"")
+}
+
+/// OpenMetrics has timestamps in seconds, with a fraction.
+fn is_number_and_timestamp(text: &str) -> bool {
+    let mut words = text.split(BLANKS).filter(|word| !word.is_empty());
+    let has_number = words.next().is_some_and(|word| word.parse::<f64>().is_ok());
+    let has_no_bad_timestamp = words.next().is_none_or(|word| word.parse().is_ok_and(f64::is_finite));
+    has_number && has_no_bad_timestamp && words.next().is_none()
+}
+
 struct Scanner<'a> {
     rest: &'a str,
 }
 
 impl<'a> Scanner<'a> {
     fn sample(&mut self) -> Option<String> {
-        let mut series = self.name(|c| c == ':')?.to_owned();
+        let is_named_in_braces = self.rest.starts_with('{');
+        let name = if is_named_in_braces { None } else { Some(self.name(|c| c == ':')?) };
+        let mut labels = Vec::new();
         if self.take('{') {
-            for (label, value) in self.labels()? {
-                series.extend([",", label, "=\"", value, "\""]);
-            }
+            labels = self.labels()?;
         } else if !self.rest.starts_with(BLANKS) {
             return None;
         }
-        self.is_at_number_and_timestamp().then_some(series)
-    }
-
-    /// Reads up to the closing brace. Returns the labels that are not empty, sorted.
-    fn labels(&mut self) -> Option<Vec<(&'a str, &'a str)>> {
-        let mut labels = Vec::new();
-        while !self.take('}') {
-            let label = self.name(|_| false)?;
-            self.expect('=')?;
-            labels.push((label, self.quoted()?));
-            if !self.take(',') {
-                self.expect('}')?;
-                break;
-            }
-        }
+        labels.extend(name.map(|name| (NAME, name)));
         labels.sort_unstable();
         if labels.windows(2).any(|pair| pair[0].0 == pair[1].0) {
             return None;
         }
         labels.retain(|(_, value)| !value.is_empty());
+        let (_, name) = labels.remove(labels.iter().position(|(label, _)| *label == NAME)?);
+        let mut series = spelled(name);
+        for (label, value) in labels {
+            series.extend([",", &spelled(label), "=\"", value, "\""]);
+        }
+        self.values().map(|()| series)
+    }
+
+    /// Reads up to the closing brace. A quoted name without a value is the name of the series.
+    fn labels(&mut self) -> Option<Vec<(&'a str, &'a str)>> {
+        let mut labels = Vec::new();
+        while !self.take('}') {
+            let is_quoted = self.rest.trim_start_matches(BLANKS).starts_with('"');
+            let label = if is_quoted { self.quoted()? } else { self.name(|_| false)? };
+            if self.take('=') {
+                labels.push((label, self.quoted()?));
+            } else if is_quoted {
+                labels.push((NAME, label));
+            } else {
+                return None;
+            }
+            if !self.take(',') {
+                self.expect('}')?;
+                break;
+            }
+        }
         Some(labels)
     }
 
@@ -88,11 +121,15 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    fn is_at_number_and_timestamp(&self) -> bool {
-        let mut words = self.rest.split(BLANKS).filter(|word| !word.is_empty());
-        let has_number = words.next().is_some_and(|word| word.parse::<f64>().is_ok());
-        let has_no_bad_timestamp = words.next().is_none_or(|word| word.parse::<i64>().is_ok());
-        has_number && has_no_bad_timestamp && words.next().is_none()
+    /// Reads the rest of the line. An exemplar is no part of the series.
+    fn values(&mut self) -> Option<()> {
+        let Some((numbers, exemplar)) = self.rest.split_once('#') else {
+            return is_number_and_timestamp(self.rest).then_some(());
+        };
+        self.rest = exemplar;
+        self.expect('{')?;
+        self.labels()?;
+        (is_number_and_timestamp(numbers) && is_number_and_timestamp(self.rest)).then_some(())
     }
 
     /// Skips blanks and `mark`, if that comes next.
