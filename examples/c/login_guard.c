@@ -307,11 +307,11 @@ static tollgate_engine *open_gate(const struct options *options) {
         if (status == TOLLGATE_STATUS_OK) {
             fprintf(stderr, "login_guard: %s: %" PRIu64 " users restored\n", options->snapshot, restored.principals);
         } else if (status == TOLLGATE_STATUS_DAMAGED) {
-            fprintf(stderr, "login_guard: %s: %s\n", options->snapshot, error);
-            restores = false;
+            /* The file stays as it is, because it may be another one that was named by mistake. */
+            fprintf(stderr, "login_guard: %s: delete this file to start empty\n", options->snapshot);
         }
     }
-    if ((status == TOLLGATE_STATUS_OK && !restores) || status == TOLLGATE_STATUS_DAMAGED) {
+    if (status == TOLLGATE_STATUS_OK && !restores) {
         status = tollgate_engine_new(config, &gate, error, sizeof error);
     }
     if (status != TOLLGATE_STATUS_OK) {

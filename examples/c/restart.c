@@ -3,6 +3,7 @@
 #include <string.h>
 #include <time.h>
 #include <tollgate.h>
+#include <unistd.h>
 
 static const char PATH[] = "logins.tollgate"; /* contains the hash seed: keep it private */
 
@@ -20,19 +21,23 @@ int main(void) {
     tollgate_restored restored;
     tollgate_config *config = tollgate_config_new();
 
-    tollgate_status status = tollgate_engine_restore_file(config, PATH, strlen(PATH), now_ms(), &gate, &restored, error,
-                                                          sizeof error);
-    if (status == TOLLGATE_STATUS_OK) {
-        printf("restored %d users\n", (int)restored.principals);
-    } else if (status == TOLLGATE_STATUS_IO || status == TOLLGATE_STATUS_DAMAGED) {
-        printf("starting empty: %s\n", error); /* a bad snapshot must not stop a service */
+    tollgate_status status;
+    if (access(PATH, F_OK) != 0) {
         status = tollgate_engine_new(config, &gate, error, sizeof error);
+    } else {
+        /* A damaged file is an error, and stays as it is. */
+        status = tollgate_engine_restore_file(config, PATH, strlen(PATH), now_ms(), &gate, &restored, error,
+                                              sizeof error);
+        if (status == TOLLGATE_STATUS_OK) {
+            printf("restored %d users\n", (int)restored.principals);
+        }
     }
     tollgate_config_free(config);
     if (status != TOLLGATE_STATUS_OK) {
         fprintf(stderr, "%s\n", error);
         return 1;
     }
+    tollgate_sweep(gate, now_ms()); /* drops idle users; services also do this every few minutes */
     if (tollgate_intern(gate, "alice", 5, now_ms(), &alice) == TOLLGATE_STATUS_OK) {
         uint64_t decision = tollgate_track(gate, alice, 4711, now_ms());
         puts(tollgate_decision_kind(decision) == TOLLGATE_KIND_KNOWN ? "known" : "new");

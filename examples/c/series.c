@@ -3,6 +3,7 @@
 #include <string.h>
 #include <time.h>
 #include <tollgate.h>
+#include <unistd.h>
 
 static uint64_t now_ms(void) {
     return (uint64_t)time(NULL) * 1000;
@@ -14,13 +15,22 @@ int main(void) {
     tollgate_engine *engine = NULL;
     tollgate_config *config = tollgate_config_new();
     tollgate_config_set_default_key_limit(config, 1000);
-    if (tollgate_engine_restore_file(config, file, strlen(file), now_ms(), &engine, NULL, error, sizeof error)) {
-        fprintf(stderr, "starting empty: %s\n", error);
-        tollgate_engine_new(config, &engine, NULL, 0);
-    }
+    tollgate_status status =
+        access(file, F_OK) == 0
+            ? tollgate_engine_restore_file(config, file, strlen(file), now_ms(), &engine, NULL, error, sizeof error)
+            : tollgate_engine_new(config, &engine, error, sizeof error);
     tollgate_config_free(config);
+    if (status != TOLLGATE_STATUS_OK) { /* a damaged file stays as it is */
+        fprintf(stderr, "%s\n", error);
+        return 1;
+    }
+    uint64_t swept_ms = 0;
     int passed = 0, refused = 0;
     while (scanf("%255s %4095[^\n]", name, series) == 2) {
+        if (now_ms() - swept_ms >= 900000) {
+            swept_ms = now_ms();
+            tollgate_sweep(engine, swept_ms); /* idle tenants make room for new ones */
+        }
         uint32_t tenant = TOLLGATE_PRINCIPAL_OVERFLOW; /* stays if the name is not UTF-8 */
         tollgate_intern(engine, name, strlen(name), now_ms(), &tenant);
         uint64_t key = tollgate_key_of(engine, series, strlen(series));
@@ -32,9 +42,9 @@ int main(void) {
     }
     printf("%d passed, %d refused\n", passed, refused);
     tollgate_snapshot *snapshot = tollgate_snapshot_new(engine, now_ms());
-    tollgate_status status = tollgate_snapshot_write(snapshot, file, strlen(file), error, sizeof error);
+    status = tollgate_snapshot_write(snapshot, file, strlen(file), error, sizeof error);
     if (status != TOLLGATE_STATUS_OK) {
-        fprintf(stderr, "%s\n", error);
+        fprintf(stderr, "%s\n", snapshot ? error : "no memory for a snapshot");
     }
     tollgate_snapshot_free(snapshot);
     tollgate_engine_free(engine);

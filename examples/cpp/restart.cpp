@@ -2,20 +2,20 @@
 #include <chrono>
 #include <cstdio>
 #include <exception>
-#include <string>
+#include <filesystem>
 #include <tollgate.hpp>
 
 int main() try {
     const char* const file = "logins.tollgate";
     const auto now = std::chrono::system_clock::now(); // continues across the restart
     const tollgate::Config config;
-    auto saved = tollgate::Engine::try_restore_file(config, file, now);
-    if (!saved) {
-        std::printf("starting empty: %s\n", std::string(saved.failure().message()).c_str());
-    }
-    const tollgate::Engine gate = saved ? std::move(saved->engine) : tollgate::Engine(config);
+    // A damaged file is an error, and stays as it is.
+    const tollgate::Engine gate = std::filesystem::exists(file)
+                                      ? tollgate::Engine::restore_file(config, file, now).engine
+                                      : tollgate::Engine(config);
+    gate.sweep(now); // drops idle users; services also do this every few minutes
     std::puts(gate.track(gate.intern("alice", now), 4711, now).known() ? "known" : "new");
-    gate.snapshot(now).write(file); // services also do this every few minutes
+    gate.snapshot(now).write(file); // and this
 } catch (const std::exception& error) {
     std::fprintf(stderr, "%s\n", error.what());
     return 1;

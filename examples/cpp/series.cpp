@@ -1,4 +1,5 @@
 // Lets each tenant have 1,000 active series, across restarts. Reads `tenant series` lines.
+#include <filesystem>
 #include <iostream>
 #include <tollgate.hpp>
 
@@ -6,13 +7,17 @@ int main() try {
     const auto now = [] { return std::chrono::system_clock::now(); };
     const char* const file = "series.tollgate";
     const auto config = tollgate::Config().default_key_limit(1000);
-    auto saved = tollgate::Engine::try_restore_file(config, file, now());
-    if (!saved) {
-        std::cerr << "starting empty: " << saved.failure().message() << '\n';
-    }
-    const tollgate::Engine engine = saved ? std::move(saved->engine) : tollgate::Engine(config);
+    // A damaged file is an error, and stays as it is.
+    const tollgate::Engine engine = std::filesystem::exists(file)
+                                        ? tollgate::Engine::restore_file(config, file, now()).engine
+                                        : tollgate::Engine(config);
+    std::chrono::system_clock::time_point swept;
     int passed = 0, refused = 0;
     for (std::string name, series; std::getline(std::cin >> name >> std::ws, series);) {
+        if (std::chrono::abs(now() - swept) >= std::chrono::minutes(15)) {
+            swept = now();
+            engine.sweep(swept); // idle tenants make room for new ones
+        }
         const tollgate::Principal tenant = engine.intern(name, now());
         if (engine.track(tenant, engine.key_of(series), now()).throttled()) {
             refused++;

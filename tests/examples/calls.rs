@@ -46,7 +46,9 @@ fn lines_between<'a>(source: &'a str, start: &'a str, end: &'a str) -> impl Iter
 fn no_language_lacks_a_call_of_a_row() {
     // Rust takes `None` where the others have a call of their own.
     let extra = ["pin", "no_default_quota", "set_unlimited", "setUnlimited", "clear_default_quota"];
-    let extra = [&extra[..], &["clearDefaultQuota", "snapshot_bytes", "bytes"]].concat();
+    let extra =
+        [&extra[..], &["clearDefaultQuota", "snapshot_bytes", "bytes", "try_snapshot", "try_restore"]]
+            .concat();
     for row in rows() {
         let count = |cell: &String| names_in(cell).filter(|name| !extra.contains(&name.as_str())).count();
         let counts: Vec<usize> = row[1..].iter().map(count).collect();

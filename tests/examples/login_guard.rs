@@ -70,19 +70,18 @@ fn snapshot_makes_one_run_of_two() {
 }
 
 #[test]
-fn damaged_snapshot_is_reported_and_replaced() {
+fn damaged_snapshot_is_reported_and_kept() {
     let snapshot = fresh("login_guard.damaged");
     let path = snapshot.to_str().expect("a UTF-8 path");
     let log = b"1772438400 nora 192.0.2.17\n";
     guard(&["--snapshot", path], log);
     let mut bytes = fs::read(&snapshot).expect("a snapshot");
     bytes[20] ^= 1;
-    fs::write(&snapshot, bytes).expect("the snapshot");
+    fs::write(&snapshot, &bytes).expect("the snapshot");
     let (output, status) = guard(&["--snapshot", path], log);
-    assert_eq!((answers(&output), status), (vec!["admitted"], 0));
+    assert_eq!((answers(&output), status), (vec![], 1));
     assert!(errors(&output).contains("damaged: its checksum does not fit"), "{}", errors(&output));
-    let (output, _) = guard(&["--snapshot", path], log);
-    assert_eq!(answers(&output), ["known"]);
+    assert_eq!(fs::read(&snapshot).expect("still there"), bytes);
 }
 
 #[test]
