@@ -75,7 +75,7 @@ impl Engine {
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
         let next_layer = |principal: &Principal| {
             let rate = principal.gate.quota.map(|quota| quota.rate_per_hour());
-            let sizing = if rate.is_some() { &self.sizing.under_quota() } else { &self.sizing };
+            let sizing = if rate.is_some() { &self.sizing.under_quota() } else { &*self.sizing };
             let least = sizing.start_capacity(rate, window.window_ms, self.config.layers());
             principal.keys.next_layer(sizing, least, window)
         };

@@ -58,7 +58,8 @@ pub struct Engine {
     config: Config,
     /// Kept, because to compute it takes a division.
     period_ms: u64,
-    sizing: Sizing,
+    /// Boxed, because a restore has several copies of an engine on a stack that may be small.
+    sizing: Box<Sizing>,
     registry: Registry,
     quotas: Quotas,
     budget: Budget,
@@ -99,7 +100,7 @@ impl Engine {
         let engine = Self {
             _fixed: reserve(BYTES_PER_ENGINE + registry_bytes),
             period_ms: config.layer_period_ms(),
-            sizing: Sizing::new(config.false_positive_rate(), config.layers(), largest_layer_bytes),
+            sizing: Box::new(Sizing::new(config.false_positive_rate(), config.layers(), largest_layer_bytes)),
             registry: Registry::new(&config, overflow),
             quotas: Quotas::new(&config),
             names_budget: Budget::new(budget.limit / 2),

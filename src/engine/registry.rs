@@ -21,7 +21,7 @@ pub(super) struct Registry {
     /// A slot for each principal, and the last for the overflow gate.
     main: Row,
     /// Its slots have the numbers after those of the main row.
-    spare: OnceLock<(Row, NameMemory)>,
+    spare: OnceLock<Box<(Row, NameMemory)>>,
     slot_bits: u32,
     names: Names<PrincipalId>,
 }
@@ -97,7 +97,7 @@ impl Registry {
     }
 
     fn rows(&self) -> impl Iterator<Item = &Row> {
-        [&self.main].into_iter().chain(self.spare.get().map(|(row, _)| row))
+        [&self.main].into_iter().chain(self.spare.get().map(|spare| &spare.0))
     }
 
     /// All slots, in the order of their numbers.
@@ -175,7 +175,7 @@ impl Registry {
         if self.spare.get().is_none() {
             let memory = reserve(u64::from(count) * BYTES_PER_PRINCIPAL_SLOT)?;
             // Another thread may have been faster. Then its row serves.
-            let _ = self.spare.set((Row::new(count, count), memory));
+            let _ = self.spare.set(Box::new((Row::new(count, count), memory)));
         }
         Some(count + 1 + self.spare.get()?.0.free.pop()?)
     }
