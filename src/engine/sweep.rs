@@ -10,13 +10,16 @@ impl Engine {
         let window = self.window(self.time.advance(now_ms));
         let mut swept = Swept::default();
         for slot in self.registry.slots() {
-            swept.layers += drop_expired(slot, window);
+            if let Some(principal) = slot.load().as_deref() {
+                if principal.keys.has_expired_parts(window) {
+                    swept.layers += drop_expired(slot, window);
+                }
+                self.shrink_pages(principal, window);
+            }
             if let Some(idle) = slot.retire(window) {
                 self.registry.free(&idle);
                 self.keep_counts_of_dropped(&idle, window);
                 swept.principals += 1;
-            } else if let Some(principal) = slot.load().as_deref() {
-                self.shrink_pages(principal, window);
             }
         }
         swept
@@ -26,7 +29,7 @@ impl Engine {
 /// Returns how many layers it has dropped.
 pub(super) fn drop_expired(slot: &Slot, window: Window) -> u32 {
     let pruned = |old: &Principal| {
-        if old.keys.expired(window) == 0 && !old.keys.has_expired_table(window) {
+        if !old.keys.has_expired_parts(window) {
             return None;
         }
         let mut next = old.successor();

@@ -377,6 +377,11 @@ impl Keys {
         self.table.as_ref().is_some_and(|table| !window.is_live(table.newest_start_ms()))
     }
 
+    /// Whether [`drop_expired`](Self::drop_expired) would drop a layer or the table.
+    pub(crate) fn has_expired_parts(&self, window: Window) -> bool {
+        self.expired(window) > 0 || self.has_expired_table(window)
+    }
+
     /// Drops the layers and the keys of the exact set that are past their ghost period, and a table
     /// without a live key.
     pub(crate) fn drop_expired(&mut self, window: Window) {

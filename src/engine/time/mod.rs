@@ -288,7 +288,9 @@ impl EngineTime {
 
     fn raise_latest(&self, reading: Reading, ahead_ms: u64) -> u64 {
         let engine_ms = reading.latest_ms + ahead_ms;
-        self.leap_ms.store(NEVER, Relaxed);
+        if self.leap_ms.load(Relaxed) != NEVER {
+            self.leap_ms.store(NEVER, Relaxed);
+        }
         if ahead_ms > LONGEST_BUSY_PAUSE_MS {
             self.calling_since_ms.fetch_max(engine_ms, Relaxed);
         }
