@@ -1,64 +1,54 @@
 package io.tollgate.kafka.pack;
 
-import static io.tollgate.kafka.pack.KafkaSnapshot.ENTRY_BYTES;
 import static io.tollgate.kafka.pack.PackedEntry.NONE;
-
-import java.nio.ByteBuffer;
 
 /**
  * Entries as Kafka's snapshot has them, of producers without transactions. They become a block
- * without an object for each, so that a start from a stock broker's files is as quick as Kafka's.
+ * without an object for each. A starting JVM has not compiled a ByteBuffer's calls well yet, so
+ * this reads the fields from whole words.
  *
- * @param bytes begins with the first of them
+ * @param words {@value #WORDS} for each entry: its bytes in their order, and two of padding
  */
-record PlainRows(ByteBuffer bytes, int count) {
-    // Where an entry has its fields. It begins with its producer ID.
-    private static final int EPOCH = 8;
-    private static final int LAST_SEQUENCE = 10;
-    private static final int LAST_OFFSET = 14;
-    private static final int OFFSET_DELTA = 22;
-    private static final int TIME = 26;
-    private static final int COORDINATOR_EPOCH = 34;
-    private static final int TRANSACTION_OFFSET = 38;
+record PlainRows(long[] words, int count) {
+    static final int WORDS = 6;
 
     /** @return null if one of them has a part in a transaction, or if their IDs do not rise */
-    static PlainRows of(ByteBuffer bytes, int count) {
-        PlainRows rows = new PlainRows(bytes, count);
-        for (int row = 0; row < count; row++) {
-            if (!rows.isPlain(row) || row > 0 && rows.producerId(row - 1) >= rows.producerId(row)) {
+    static PlainRows of(long[] words, int count) {
+        for (int at = 0; at < count * WORDS; at += WORDS) {
+            boolean hasBatch = (short) words[at + 1] >= 0;
+            int coordinatorEpoch = (int) (words[at + 4] >>> 16);
+            boolean isOpen = (short) words[at + 4] >= 0;
+            if (!hasBatch || coordinatorEpoch != NONE || isOpen || at > 0 && words[at - WORDS] >= words[at]) {
                 return null;
             }
         }
-        return rows;
-    }
-
-    private boolean isPlain(int row) {
-        return lastOffset(row) >= 0
-                && bytes.getInt(row * ENTRY_BYTES + COORDINATOR_EPOCH) == NONE
-                && bytes.getLong(row * ENTRY_BYTES + TRANSACTION_OFFSET) < 0;
+        return new PlainRows(words, count);
     }
 
     long producerId(int row) {
-        return bytes.getLong(row * ENTRY_BYTES);
+        return words[row * WORDS];
     }
 
     short epoch(int row) {
-        return bytes.getShort(row * ENTRY_BYTES + EPOCH);
+        return (short) (words[row * WORDS + 1] >>> 48);
     }
 
     int lastSequence(int row) {
-        return bytes.getInt(row * ENTRY_BYTES + LAST_SEQUENCE);
+        return (int) (words[row * WORDS + 1] >>> 16);
     }
 
     long lastOffset(int row) {
-        return bytes.getLong(row * ENTRY_BYTES + LAST_OFFSET);
+        int at = row * WORDS;
+        return words[at + 1] << 48 | words[at + 2] >>> 16;
     }
 
     int offsetDelta(int row) {
-        return bytes.getInt(row * ENTRY_BYTES + OFFSET_DELTA);
+        int at = row * WORDS;
+        return (int) (words[at + 2] << 16 | words[at + 3] >>> 48);
     }
 
     long timeMs(int row) {
-        return bytes.getLong(row * ENTRY_BYTES + TIME);
+        int at = row * WORDS;
+        return words[at + 3] << 16 | words[at + 4] >>> 48;
     }
 }

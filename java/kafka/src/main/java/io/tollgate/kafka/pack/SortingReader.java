@@ -22,12 +22,15 @@ final class SortingReader {
     private static final int SAMPLES_FOR_RANGE = 256;
     private static final int DIGIT_BITS = 13;
     private static final int ROWS_FETCHED = BlockFormat.MOST_ENTRIES;
+    /** A fetched row is padded to whole words. */
+    private static final int FETCHED_BYTES = PlainRows.WORDS * Long.BYTES;
 
     private final KafkaSnapshot snapshot;
     private final Consumer<Block> blocks;
     private final Consumer<PackedEntry> entries;
     private final byte[] rows;
-    private final byte[] fetched = new byte[ROWS_FETCHED * ENTRY_BYTES];
+    private final byte[] fetched = new byte[ROWS_FETCHED * FETCHED_BYTES];
+    private final long[] fetchedWords = new long[ROWS_FETCHED * PlainRows.WORDS];
     /** The producer ID of each row, and then its key for the sort. */
     private long[] keys;
     /** Each pass of the sort moves the keys here, and then the arrays change places. */
@@ -69,16 +72,23 @@ final class SortingReader {
     }
 
     private void collect(ByteBuffer part, long firstId, long lastId) {
-        for (int at = 0; at < part.limit(); at += ENTRY_BYTES) {
-            long producerId = part.getLong(at);
+        byte[] bytes = part.array();
+        int end = part.limit();
+        for (int at = 0; at < end; at += ENTRY_BYTES) {
+            long producerId = (long) intAt(bytes, at) << 32 | intAt(bytes, at + 4) & 0xffff_ffffL;
             if (producerId >= firstId && producerId <= lastId) {
                 if (size == keys.length) {
                     flush();
                 }
-                System.arraycopy(part.array(), at, rows, size * ENTRY_BYTES, ENTRY_BYTES);
+                System.arraycopy(bytes, at, rows, size * ENTRY_BYTES, ENTRY_BYTES);
                 keys[size++] = producerId;
             }
         }
+    }
+
+    /** In a JVM that has just started, this is quicker than a ByteBuffer. */
+    private static int intAt(byte[] bytes, int at) {
+        return bytes[at] << 24 | (bytes[at + 1] & 0xff) << 16 | (bytes[at + 2] & 0xff) << 8 | bytes[at + 3] & 0xff;
     }
 
     /** Sorts plain numbers: the high bits of each ID's distance from the lowest, and its row. */
@@ -104,16 +114,17 @@ final class SortingReader {
     private void handOver(int from, int to) {
         for (int i = from; i < to; i++) {
             int row = (int) keys[i] & (MOST_ENTRIES - 1);
-            System.arraycopy(rows, row * ENTRY_BYTES, fetched, (i - from) * ENTRY_BYTES, ENTRY_BYTES);
+            System.arraycopy(rows, row * ENTRY_BYTES, fetched, (i - from) * FETCHED_BYTES, ENTRY_BYTES);
         }
         ByteBuffer buffer = ByteBuffer.wrap(fetched);
-        PlainRows plain = to - from == ROWS_FETCHED ? PlainRows.of(buffer, ROWS_FETCHED) : null;
+        buffer.asLongBuffer().get(fetchedWords);
+        PlainRows plain = to - from == ROWS_FETCHED ? PlainRows.of(fetchedWords, ROWS_FETCHED) : null;
         if (plain != null) {
             blocks.accept(new Block(plain));
             return;
         }
         for (int i = from; i < to; i++) {
-            entries.accept(KafkaSnapshot.get(buffer));
+            entries.accept(KafkaSnapshot.get(buffer.position((i - from) * FETCHED_BYTES)));
         }
     }
 
