@@ -61,12 +61,20 @@ final class SnapshotShares {
 
     /** Closes the accounts of partitions that have left this broker. */
     void sweep(Collection<TrackedLog> logs) {
+        // Each log gets an account when it loads.
+        if (accounts() == logs.size()) {
+            return;
+        }
         Set<Partition> present =
                 logs.stream().map(log -> Partition.of(log.state())).collect(Collectors.toSet());
         synchronized (this) {
             held.keySet().retainAll(present);
             heldByAll = held.values().stream().mapToLong(Long::longValue).sum();
         }
+    }
+
+    private synchronized int accounts() {
+        return held.size();
     }
 
     long level() {
