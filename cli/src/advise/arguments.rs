@@ -62,7 +62,8 @@ pub struct Arguments {
     /// Number of partitions to read at once [default: the number of processors]
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=256))]
     pub threads: Option<u64>,
-    /// Memory for producer IDs and transactional IDs in MiB; if it is too small, the counts become estimates
+    /// Memory for producer IDs and transactional IDs in MiB; if it is too small, the counts become
+    /// estimates
     #[arg(long, default_value_t = 512, value_parser = clap::value_parser!(u64).range(1..=1_048_576))]
     pub memory: u64,
 }

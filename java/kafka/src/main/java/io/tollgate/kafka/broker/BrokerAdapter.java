@@ -78,7 +78,10 @@ public interface BrokerAdapter {
      */
     Presence presence(Batch batch);
 
-    /** Whether the batch's producer has an open transaction in its partition. Takes that lock, too. */
+    /**
+     * Whether the batch's producer has an open transaction in its partition. Takes the log's lock,
+     * so the caller must hold no lock of its own.
+     */
     boolean isInTransaction(Batch batch);
 
     /**

@@ -288,8 +288,9 @@ public final class HeapBudget {
     }
 
     /**
-     * Kafka tells of all growth, but not of a transaction that ends or of a log that is emptied.
-     * Below the budget nothing depends on the second, so the next mark is soon enough for it.
+     * Kafka tells the budget when a log's state grows. It does not tell when a transaction ends or
+     * a log is emptied. So logs with transactions are counted in each tick. Below the budget, the
+     * other logs can wait for the next mark.
      */
     private void countLogs(Policy current) {
         // In mode off, nobody has counted the growth.

@@ -141,7 +141,11 @@ public final class HeapGuard implements AutoCloseable {
         return budget.refuser().limitsOpenings() && budget.policy().isOn();
     }
 
-    /** The same for transactions in further partitions of this broker. It takes the room. */
+    /**
+     * Asks for room for transactions in further partitions of this broker, and takes it.
+     *
+     * @return as {@link #waitMs}
+     */
     public int openInLogs(Applicant applicant, List<Opening> openings, long nowMs) {
         return open(applicant, openings, ObjectSizes.HERE.openTransaction(), nowMs);
     }

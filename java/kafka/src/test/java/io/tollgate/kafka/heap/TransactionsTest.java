@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** State that can be neither packed nor forgotten, in the ways that get past a new producer's check. */
+/**
+ * Verifications, open transactions and transactional IDs. They can be neither packed nor forgotten,
+ * and they can grow after their producers have been admitted.
+ */
 class TransactionsTest extends Simulation {
     private static final Applicant LEAK = new Applicant("leak", 1, true);
     private static final Applicant NEIGHBOUR = new Applicant("neighbour", 1, true);
