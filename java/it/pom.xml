@@ -123,14 +123,14 @@
                   <artifactId>kafka-storage</artifactId>
                   <version>${kafka.version}</version>
                   <classifier>test-fixtures</classifier>
-                  <outputDirectory>${project.build.directory}/remote-storage-${kafka.version}</outputDirectory>
+                  <outputDirectory>${project.build.directory}/remote-storage-4.4</outputDirectory>
                 </artifactItem>
                 <artifactItem>
                   <groupId>org.apache.kafka</groupId>
                   <artifactId>kafka-storage</artifactId>
-                  <version>3.9.1</version>
+                  <version>3.9.2</version>
                   <classifier>test</classifier>
-                  <outputDirectory>${project.build.directory}/remote-storage-3.9.1</outputDirectory>
+                  <outputDirectory>${project.build.directory}/remote-storage-3.9</outputDirectory>
                 </artifactItem>
               </artifactItems>
             </configuration>

@@ -1,32 +1,29 @@
 package io.tollgate.it.agent;
 
 import io.tollgate.it.broker.BrokerBuilder;
+import io.tollgate.it.broker.Jdks;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * One Kafka version of kafka-versions.txt on one JDK, with KRaft or with ZooKeeper.
+ * A row of kafka-versions.txt: one Kafka version on one JDK, with KRaft or with ZooKeeper.
  *
  * @param generation the agent's name for the classes of this version; "none" if not supported
  * @param jdk the feature version of the JDK that runs the broker, such as 17
- * @param java its home
+ * @param level "main", "ci" or "release"
  */
-public record KafkaVersion(String version, String generation, boolean zooKeeper, int jdk, Path java) {
-    private static final int OWN_JDK = Runtime.version().feature();
-
+public record KafkaVersion(String version, String generation, boolean zooKeeper, int jdk, String level) {
     /**
-     * System property: "ends" tests the newest and the oldest version, "generations" the newest one
-     * of each generation and the newest one with ZooKeeper, "all" every one, and "3.9.1" that one.
+     * System property that selects rows: "ends" those of the level main, "ci" those of that level,
+     * "generations" both, "all" every row, and "3.9.1" that version.
      */
     public static final String PROPERTY = "kafka.versions";
 
@@ -35,74 +32,79 @@ public record KafkaVersion(String version, String generation, boolean zooKeeper,
         String asked = System.getProperty(PROPERTY, "ends");
         return switch (asked) {
             case "ends" -> ends();
-            case "generations" -> generations();
-            default -> rows().stream().filter(row -> row.isSupported() && (asked.equals("all") || asked.equals(row.version))).toList();
+            case "ci" -> ofLevels("ci");
+            case "generations" -> ofLevels("main", "ci");
+            case "all" -> ofLevels("main", "ci", "release");
+            default -> named(asked);
         };
     }
 
-    /** Of these versions, each one once: for tests to which the cluster's metadata do not matter. */
-    static List<KafkaVersion> supportedWithKraft() {
-        return supported().stream().filter(row -> !row.zooKeeper).toList();
+    /** For tests to which the cluster's metadata do not matter: each version and JDK once. */
+    public static List<KafkaVersion> supportedWithKraft() {
+        Set<String> seen = new HashSet<>();
+        return supported().stream()
+                .filter(row -> seen.add(row.version + " " + row.jdk))
+                .map(row -> new KafkaVersion(row.version, row.generation, false, row.jdk, row.level))
+                .toList();
     }
 
     /** The newest and the oldest supported version, with KRaft. */
     public static List<KafkaVersion> ends() {
-        List<KafkaVersion> all = rows().stream().filter(row -> row.isSupported() && !row.zooKeeper && row.jdk == OWN_JDK).toList();
-        return List.of(all.get(0), all.get(all.size() - 1));
-    }
-
-    private static List<KafkaVersion> generations() {
-        Map<String, String> newest = new HashMap<>();
-        return rows().stream().filter(row -> row.isSupported()
-                && newest.computeIfAbsent(row.zooKeeper ? "zookeeper" : row.generation, first -> row.version).equals(row.version)).toList();
+        return ofLevels("main");
     }
 
     /** The versions on which the agent must disable itself. */
     static List<KafkaVersion> unsupported() {
-        return rows().stream().filter(row -> !row.isSupported()).toList();
+        return rows().filter(row -> !row.isSupported()).toList();
+    }
+
+    private static List<KafkaVersion> ofLevels(String... levels) {
+        return rows().filter(row -> row.isSupported() && List.of(levels).contains(row.level))
+                .toList();
+    }
+
+    private static List<KafkaVersion> named(String version) {
+        String minor = version.substring(0, version.lastIndexOf('.') + 1);
+        List<KafkaVersion> found = rows().filter(row -> !minor.isEmpty() && row.version.startsWith(minor))
+                .filter(KafkaVersion::isSupported)
+                .map(row -> new KafkaVersion(version, row.generation, row.zooKeeper, row.jdk, row.level))
+                .toList();
+        if (found.isEmpty()) {
+            throw new IllegalArgumentException("kafka-versions.txt has no supported row for " + version);
+        }
+        return found;
     }
 
     private boolean isSupported() {
         return !generation.equals("none");
     }
 
-    private static List<KafkaVersion> rows() {
-        List<KafkaVersion> rows = new ArrayList<>();
+    private static Stream<KafkaVersion> rows() {
         try (BufferedReader table = new BufferedReader(new InputStreamReader(
                 KafkaVersion.class.getResourceAsStream("/kafka-versions.txt"), StandardCharsets.UTF_8))) {
-            for (String line : table.lines().filter(row -> !row.isBlank() && !row.startsWith("#")).toList()) {
-                String[] columns = line.strip().split(" +");
-                for (String metadata : columns[2].split(",")) {
-                    rows.add(new KafkaVersion(columns[0], columns[1], metadata.equals("zookeeper"), OWN_JDK,
-                            Path.of(System.getProperty("java.home"))));
-                }
-                for (String jdk : columns[3].equals("-") ? new String[0] : columns[3].split(",")) {
-                    jdk(jdk).forEach(java -> rows.add(new KafkaVersion(columns[0], columns[1], false, Integer.parseInt(jdk), java)));
-                }
-            }
+            List<String> lines = table.lines().toList();
+            return lines.stream()
+                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                    .map(KafkaVersion::parse);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        return rows;
     }
 
-    /**
-     * A JDK of this feature version from the directory that Linux distributions use. Empty if the
-     * tests themselves run on this version.
-     */
-    public static Stream<Path> jdk(String feature) throws IOException {
-        Path all = Path.of("/usr/lib/jvm");
-        if (feature.equals(Integer.toString(OWN_JDK)) || !Files.isDirectory(all)) {
-            return Stream.empty();
-        }
-        try (Stream<Path> homes = Files.list(all)) {
-            return homes.filter(home -> home.getFileName().toString().matches(".*-" + feature + "([-.].*)?")
-                    && Files.isExecutable(home.resolve("bin/java"))).sorted().limit(1).toList().stream();
-        }
+    private static KafkaVersion parse(String line) {
+        String[] columns = line.strip().split(" +");
+        int jdk = columns[3].equals("own") ? Jdks.OWN : Integer.parseInt(columns[3]);
+        return new KafkaVersion(columns[0], columns[1], columns[2].equals("zookeeper"), jdk, columns[4]);
+    }
+
+    /** The home of its JDK. */
+    public Path java() {
+        return Jdks.home(jdk);
     }
 
     public BrokerBuilder guarded(String name) {
-        BrokerBuilder broker = Guarded.broker(name + "-" + version).kafka(version).java(java);
+        BrokerBuilder broker =
+                Guarded.broker(name + "-" + version).kafka(version).java(java());
         return zooKeeper ? broker.zooKeeper() : broker;
     }
 

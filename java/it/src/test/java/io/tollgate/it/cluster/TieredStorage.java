@@ -51,7 +51,8 @@ class TieredStorage {
     private static final int NEW_REPLICA = 2;
     private static final String TOPIC = "tiered";
     private static final TopicPartition PARTITION = new TopicPartition(TOPIC, 0);
-    private static final Path PLUGIN = BuildTree.itTarget().resolve("remote-storage-" + BrokerCluster.VERSION);
+    private static final String MINOR = BrokerCluster.VERSION.substring(0, BrokerCluster.VERSION.lastIndexOf('.'));
+    private static final Path PLUGIN = BuildTree.itTarget().resolve("remote-storage-" + MINOR);
 
     private static final int HEAP_MB = 128;
     /** The most that Kafka's snapshots hold of packed logs, whatever the share. */

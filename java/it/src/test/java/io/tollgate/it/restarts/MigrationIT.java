@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Moves a cluster from ZooKeeper to KRaft, step by step as Kafka's documentation says. */
 class MigrationIT {
     /** The last version with ZooKeeper, and the one from which clusters migrate. */
-    private static final String KAFKA = "3.9.1";
+    private static final String KAFKA = "3.9.2";
     private static final String MIGRATION = "zookeeper.metadata.migration.enable";
     private static long lastPid;
 

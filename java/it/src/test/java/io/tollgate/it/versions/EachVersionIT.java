@@ -53,7 +53,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs on each Kafka version, and makes every call that Kafka moved between versions, on a real
  * broker. What doesn't depend on the version is tested on the newest only.
  */
-@ExtendWith(VersionsTable.class)
+@ExtendWith(PassedVersions.class)
 @ParameterizedClass(name = "{0}")
 @MethodSource("io.tollgate.it.agent.KafkaVersion#supported")
 @EachGeneration
@@ -69,7 +69,7 @@ class EachVersionIT {
 
     @BeforeParameterizedClassInvocation
     static void start(KafkaVersion version) throws Exception {
-        VersionsTable.begin(version);
+        PassedVersions.begin(version);
         broker = QUOTA.on(version.guarded("version"))
                 // The same quota over a longer window: on a busy machine, seconds pass between two
                 // requests of one producer.
