@@ -10,13 +10,15 @@ ANY_TESTS := -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifie
 # Runs classes of java/it or java/measure, with the modules that they need.
 IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 
-# The parts of `make test` and of `make test-all`. Each is a target below. COMPUTES are parts that
-# keep the processors busy. WAITS begin with parts that mostly wait for brokers, so they run at the
-# same time. ALONE are measurements, long tests, and tests of what the others have built. They run
-# one by one at the end.
+# The parts of the three levels: `make test`, `make test-ci` and `make test-all`. Each is a target
+# below. COMPUTES are parts that keep the processors busy. WAITS begin with parts that mostly wait
+# for brokers, so they run at the same time. ALONE are measurements, long tests, and tests of what
+# the others have built. They run one by one at the end.
 TEST_COMPUTES := test-rust lint docs
-TEST_WAITS := test-java test-c test-loom
+TEST_WAITS := test-java test-loom cli lib
 TEST_ALONE := test-compat test-library
+CI_COMPUTES := lint-scripts lint-benches lint-clients test-rust-long test-c-all tsan
+CI_WAITS := test-cluster-ci test-java-rest test-generations test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-cluster test-clients test-frameworks test-platforms test-flood test-release
@@ -27,7 +29,7 @@ ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost t
 help:
 	@awk -F ':.*## ' '/^## / {print "\n" substr($$0, 4)} /^[a-z-]+:.*## / {printf "  make %-17s %s\n", $$1, $$2}' Makefile
 	@printf '\nParts of the tests, each a target of its own\n'
-	@printf '%s\n' $(sort $(TEST_COMPUTES) $(TEST_WAITS) $(TEST_ALONE) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
+	@printf '%s\n' $(sort test-c $(TEST_COMPUTES) $(TEST_WAITS) $(TEST_ALONE) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
 
 ## Every day
 
@@ -39,7 +41,11 @@ test: ## The main tests, in about ten minutes, and then test-compat
 	@scripts/check-tools test
 	@scripts/parts "$(TEST_COMPUTES)" "$(TEST_WAITS)" then "$(TEST_ALONE)"
 
-test-all: ## All tests, in hours, with more tools; resumes where it stopped
+test-ci: ## What CI runs after make test, in about twenty minutes, with more tools
+	@scripts/check-tools ci
+	@scripts/parts "$(CI_COMPUTES)" "$(CI_WAITS)"
+
+test-all: ## All tests, for a release: in hours, with more tools; resumes where it stopped
 	@scripts/check-tools all
 	@scripts/parts --resume "$(ALL_COMPUTES)" "$(ALL_WAITS)" then "$(ALL_ALONE)"
 
@@ -174,8 +180,8 @@ test-deploy: engine-jni broker-jars
 	scripts/maven -f ../packaging/deploy-tests dependency:copy-dependencies
 	$$(scripts/venv deploy packaging/deploy-tests/requirements.txt) packaging/deploy-tests/test_deploy.py
 
-# The unit tests, and those with real brokers that are not @Slow. TEST=NAME runs a single class.
-# Those with real brokers end in IT, and some need the tools of CI.
+# The unit tests, and those with real brokers that are neither @Ci nor @Release. TEST=NAME runs a
+# single class. Those with real brokers end in IT, and some need the tools of CI.
 test-java: engine-jni broker-jars $(if $(filter %IT,$(TEST)),cli) $(if $(filter %ExampleIT,$(TEST)),examples)
 ifdef TEST
 	@scripts/sources '$(TEST).java' | grep -q . || { echo 'There is no class $(TEST).' >&2; exit 1; }
@@ -184,21 +190,29 @@ else
 	scripts/maven verify
 endif
 
-# For the next two targets, TAGS is an expression of JUnit tags that selects the tests.
-# WITHOUT="DelayIT CrashIT" leaves out these classes.
+# For the next two targets, TAGS is an expression of the JUnit tags ci, release and tools. `slow` and
+# `long` are old names of the first two. WITHOUT="DelayIT CrashIT" leaves out these classes.
+LEVELS := $(subst slow,ci,$(subst long,release,$(TAGS)))
 LEAVE_OUT := $(if $(WITHOUT),-Dfailsafe.failIfNoSpecifiedTests=false '-Dit.test=$(WITHOUT:%=!%$(comma)) *IT')
 
-# The classes with @Slow, on the oldest and the newest Kafka, without @TakesLong and @NeedsTools.
+# The tests with @Ci, on the oldest and the newest Kafka.
 test-java-rest: engine-jni cli broker-jars
-	$(IT) '-Dit.tags=$(or $(TAGS),slow)' $(LEAVE_OUT)
+	$(IT) -Dit.tools=true '-Dit.tags=$(or $(LEVELS),ci & !release)' $(LEAVE_OUT)
 
-# Puts the table of tested Kafka versions into docs/tests.md. KAFKA=generations leaves out some of
-# them, as in CI, and KAFKA=3.9.1 all others.
+# All levels, at full size and on all Kafka versions, which it names in docs/measurements.md.
+# KAFKA=generations leaves out some of them, and KAFKA=3.9.2 all others.
 test-java-all: engine-jni cli examples reports broker-jars
 	scripts/broker-jars $(or $(KAFKA),all)
 	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true \
-		'-Dit.tags=$(or $(TAGS),any() | none())' $(LEAVE_OUT)
-	$(if $(KAFKA),,target/release/tollgate-reports part docs/tests.md 'make test-java-all' < java/it/target/versions.md)
+		'-Dit.tags=$(or $(LEVELS),any() | none())' $(LEAVE_OUT)
+	$(if $(KAFKA),,target/release/tollgate-reports part docs/measurements.md 'make test-java-all' < java/it/target/versions.md)
+
+# These classes make the calls that differ between Kafka's versions. The other targets run them on
+# the two ends, and this one on each generation between them.
+EACH_GENERATION := HeapVersionsIT,EachVersionIT,TransactionalIdsIT,SameAnswersIT
+test-generations: engine-jni
+	scripts/broker-jars ci
+	$(IT) -Dkafka.versions=ci -Dit.test=$(EACH_GENERATION)
 
 # A clone in another folder must give the same bytes. It gets uncommitted changes, too.
 test-release: release
@@ -215,13 +229,17 @@ test-platforms: release
 test-demo: build reports
 	QUICK=1 scripts/demo
 
-# Three brokers under floods, restarts and leader moves, one class at a time. QUICK=1 is the size of
-# CI, KAFKA=3.9.1 tests another version, and TEST=NAME runs a single class.
+# Three brokers under floods, restarts and leader moves, one class at a time. QUICK=1 runs those with
+# @Ci, at a small size. KAFKA=3.9.2 tests another version, and TEST=NAME runs a single class.
 test-cluster: engine-jni
 	scripts/broker-jars $(KAFKA)
 	$(IT) '-Dit.test=$(or $(TEST),**/cluster/*)' -Djunit.jupiter.execution.parallel.enabled=false \
-		$(if $(QUICK),,-Dit.long=true -Dit.test.timeout.s=3000) $(if $(KAFKA),-Dtollgate.cluster.version=$(KAFKA))
+		$(if $(QUICK),$(if $(TEST),,-Dit.tags=ci),-Dit.long=true -Dit.test.timeout.s=3000) \
+		$(if $(KAFKA),-Dtollgate.cluster.version=$(KAFKA))
 	@grep -h '^ *[0-9]* s: ' java/it/target/failsafe-reports/*.cluster.$(or $(TEST),*)-output.txt
+
+test-cluster-ci:
+	@$(MAKE) --no-print-directory test-cluster QUICK=1
 
 # Flink and Kafka Streams with exactly-once delivery, over the quota. Takes seven minutes.
 test-frameworks: engine-jni broker-jars
@@ -229,7 +247,7 @@ test-frameworks: engine-jni broker-jars
 	@grep -h ' records once; ' java/it/target/failsafe-reports/*.Frameworks-output.txt
 
 # Sends 10 million producer IDs, or COUNT, to a broker with the agent and 256 MB of heap. Takes a
-# quarter of an hour. `make test` sends 60,000.
+# quarter of an hour. CI sends 60,000.
 test-flood: engine-jni
 	$(IT) -Dit.test=FloodIT -Dit.timeout.s=7200 -Dit.test.timeout.s=7200 -Dtollgate.flood=$(or $(COUNT),10000000)
 	@cat java/it/target/flood.txt

@@ -1,4 +1,4 @@
-# The tests of .ci/run, in parallel.
+# Runs .ci/run, and the engine's tests on macOS.
 #
 # Checked with actionlint only: this file has never run on GitHub's runners, and no test has ever
 # run on macOS.
@@ -19,24 +19,20 @@ concurrency:
 jobs:
   linux:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        part: [lint lint-benches lint-clients lint-scripts docs, test-rust test-rust-long, test-c-all, loom, tsan, test-java, test-java-all KAFKA=generations, test-demo, test-compat test-library]
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: 17
-      - run: scripts/check-tools install
-      - run: make ${{ matrix.part }}
+      - run: .ci/run
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: logs of ${{ matrix.part }}
+          name: logs
           path: |
+            target/test
             java/*/target/*-reports
             java/it/target/brokers/**/*.log
           if-no-files-found: ignore

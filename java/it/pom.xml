@@ -183,7 +183,7 @@
   </build>
 
   <profiles>
-    <!-- Slow classes run only if -Dit.test names them, or with -Dit.tags=slow. -->
+    <!-- Tests of the later levels run only if -Dit.test names them, or -Dit.tags their level. -->
     <profile>
       <id>main-tests</id>
       <activation>
@@ -192,7 +192,7 @@
         </property>
       </activation>
       <properties>
-        <it.tags>!slow</it.tags>
+        <it.tags>!ci &amp; !release</it.tags>
       </properties>
     </profile>
   </profiles>

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.TakesLong;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
 import io.tollgate.it.broker.BrokerCluster;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  * Sends all that producers can bring, at once, to three brokers with Kafka's default settings and
  * with quotas by client ID. Each broker stops and starts meanwhile. The agent has no setting.
  */
-@TakesLong
+@Release
 class AllFloods {
     private static final int NODES = 3;
     private static final int HEAP_MB = 384;

@@ -3,6 +3,7 @@ package io.tollgate.it.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerCluster;
@@ -18,6 +19,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 
 /** While too few replicas are in sync, clients wait to send their batches again. Nobody is idle. */
+@Ci
 class FollowerIdleTime {
     private static final String TOPIC = "waiting";
     private static final int IDLE_MS = 1_000;

@@ -2,6 +2,7 @@ package io.tollgate.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerCluster;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
  * <p>The agent must do no worse. {@link ExactlyOnce} avoids this case, because a stock broker fails
  * it, too.
  */
+@Release
 class RetryAfterRestart {
     private static final String TOPIC = "orders";
     private static final int PATIENCE_MS = 300_000;

@@ -3,6 +3,7 @@ package io.tollgate.it.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.Ci;
 import io.tollgate.it.Size;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * before.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Ci
 class SmallFollowers {
     private static final int LEADER = 1;
     private static final int PACKS = 2;

@@ -3,6 +3,7 @@ package io.tollgate.it.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.Release;
 import io.tollgate.it.Size;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  * can, so nearly every batch is checked against an entry that was packed.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Release
 class ThreeBrokers {
     private static final int NODES = 3;
     private static final int PARTITIONS_EACH = 4;

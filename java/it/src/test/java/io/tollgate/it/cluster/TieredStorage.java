@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  * place itself. With it the replica must know what was open, transactional or newest, and say that
  * it lacks the rest.
  */
+@Ci
 class TieredStorage {
     private static final int FIRST_LEADER = 1;
     private static final int NEW_REPLICA = 2;

@@ -5,7 +5,7 @@ import static io.tollgate.it.heap.Heap.PARTITIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A heap that is full of something else than producer state, with each garbage collector. The
  * packed entries take between one and two budgets: only there could a reading of the heap do harm.
  */
-@Slow
+@Release
 class CollectorsIT {
     private static final int NEARLY_FULL_PERCENT = 88;
     private static final long FIRST_ID = 100_000;

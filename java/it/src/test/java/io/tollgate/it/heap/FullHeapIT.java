@@ -3,7 +3,7 @@ package io.tollgate.it.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.broker.BrokerProcess;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A heap that is full of something else than producer state. */
-@Slow
+@Ci
 class FullHeapIT {
     private static final String LINE = "Tollgate cannot free this heap: ";
     private static final String GROUPS = "kafka.coordinator.group:type=GroupMetadataManager,name=NumGroups";

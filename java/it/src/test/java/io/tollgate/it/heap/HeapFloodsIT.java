@@ -5,7 +5,7 @@ import static io.tollgate.it.heap.Heap.PARTITIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** Floods that packing alone does not absorb. */
-@Slow
+@Ci
 class HeapFloodsIT {
     private static final int HEAP_MB = 128;
     private static final int USERS = 150;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 /**
  * The heap's budget beside the mode and a quota, and its settings changed while the broker runs.
  */
-@Slow
+@Ci
 class HeapSettingsIT {
     private static final long HEAP_BYTES = 128 << 20;
     /** Room for 150 entries, or about 12,000 packed ones. */

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.FullSizeInCi;
-import io.tollgate.it.Slow;
+import io.tollgate.it.BesideOtherClasses;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -59,10 +59,10 @@ import org.junit.jupiter.params.provider.MethodSource;
  * little state come first.
  */
 @ParameterizedClass(name = "{0}")
+@BesideOtherClasses
 @MethodSource("io.tollgate.it.agent.KafkaVersion#supported")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Slow
-@FullSizeInCi
+@Ci
 class HeapVersionsIT {
     private static final int SHORT_IDLE_MS = 2_000;
     private static final long DAY_MS = Duration.ofDays(1).toMillis();

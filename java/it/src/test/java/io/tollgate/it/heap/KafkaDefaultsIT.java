@@ -5,7 +5,7 @@ import static io.tollgate.it.heap.Heap.PARTITIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
@@ -33,8 +33,8 @@ import org.junit.jupiter.api.TestMethodOrder;
  * A broker with Kafka's default settings and 256 MB, of which the log cleaner takes half. Each test
  * goes on where the one before has ended.
  */
-@Slow
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Ci
 class KafkaDefaultsIT {
     private static final int HEAP_MB = 256;
     private static final int FULL_PARTITIONS = 4;

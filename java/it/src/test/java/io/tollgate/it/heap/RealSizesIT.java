@@ -3,7 +3,8 @@ package io.tollgate.it.heap;
 import static io.tollgate.it.heap.Heap.FLOODED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -13,18 +14,16 @@ import io.tollgate.it.client.BatchSender;
 import io.tollgate.it.client.TransactionalIds;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Adds one kind of state after the other, and compares what the budget counts with a class
  * histogram. The count may be a tenth too low. It may be up to twice too high.
  */
-@Slow
+@Ci
 class RealSizesIT {
     private static final int WIDE = 100;
     private static final int BATCHES = 5;
@@ -43,18 +42,21 @@ class RealSizesIT {
     private BatchSender client;
     private String name;
 
-    /** ZGC does not compress pointers. The two ends have the two kinds of coordinator. */
-    static Stream<Arguments> brokers() {
-        return Stream.concat(
-                KafkaVersion.supported().stream()
-                        .filter(version -> !version.zooKeeper())
-                        .map(version -> Arguments.of(version, "G1")),
-                KafkaVersion.ends().stream().map(version -> Arguments.of(version, "Z")));
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("io.tollgate.it.agent.KafkaVersion#supportedWithKraft")
+    void each_kind_of_state_counts_at_its_real_size(KafkaVersion version) throws Exception {
+        compareEachKind(version, "G1");
     }
 
-    @ParameterizedTest(name = "{0}, {1}")
-    @MethodSource("brokers")
-    void each_kind_of_state_counts_at_its_real_size(KafkaVersion version, String collector) throws Exception {
+    /** ZGC does not compress pointers. The two ends have the two kinds of coordinator. */
+    @ParameterizedTest(name = "{0}")
+    @MethodSource("io.tollgate.it.agent.KafkaVersion#ends")
+    @Release
+    void also_with_large_pointers(KafkaVersion version) throws Exception {
+        compareEachKind(version, "Z");
+    }
+
+    private void compareEachKind(KafkaVersion version, String collector) throws Exception {
         BrokerBuilder settings = version.guarded("sizes")
                 .jvmArgument("-XX:-UseG1GC")
                 .jvmArgument("-XX:+Use" + collector + "GC")

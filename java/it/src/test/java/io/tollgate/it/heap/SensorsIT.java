@@ -4,7 +4,8 @@ import static io.tollgate.it.heap.Heap.FLOODED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.BesideOtherClasses;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -36,8 +37,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * sensors of about 40 clients fill their share, and twice as many endanger the heap.
  */
 @ParameterizedClass(name = "{0}")
+@BesideOtherClasses
 @MethodSource("io.tollgate.it.agent.KafkaVersion#ends")
-@Slow
+@Ci
 class SensorsIT {
     private static final String SLOW = "slow";
     private static final int WINDOW_S = 3;

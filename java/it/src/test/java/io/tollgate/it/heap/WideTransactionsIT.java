@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * A client gets its transactional IDs while the heap has room. Its producers are known by the time
  * that they fill the heap.
  */
-@Slow
+@Ci
 class WideTransactionsIT {
     private static final int WIDE = 100;
 

@@ -3,7 +3,7 @@ package io.tollgate.it.memory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.FullSizeInCi;
+import io.tollgate.it.Ci;
 import io.tollgate.it.Size;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
@@ -19,7 +19,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** A flood of producer IDs on a small heap. {@code make test-flood} sends ten million. */
-@FullSizeInCi
+@Ci
 class FloodIT {
     private static final long COUNT = Long.getLong("tollgate.flood", Size.of(60_000, 200_000));
     private static final int HEAP_MB = 256;

@@ -3,9 +3,8 @@ package io.tollgate.it.memory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.FullSizeInCi;
+import io.tollgate.it.Release;
 import io.tollgate.it.Size;
-import io.tollgate.it.Slow;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
@@ -27,8 +26,7 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.junit.jupiter.api.Test;
 
 /** Twice as many users as the agent tracks one by one, each with one or two producer IDs. */
-@Slow
-@FullSizeInCi
+@Release
 class ManyUsersIT {
     /** The full size is the default of producer.id.quota.max.users. */
     private static final int MOST = Size.of(1_000, 10_000);

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tollgate.it.TakesLong;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -39,7 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Fills the heap of a stock broker, and follows docs/out-of-memory.md. It prints the times, and asserts none. */
-@TakesLong
+@Release
 class OutOfMemoryIT {
     private static final int HEAP_MB = 128;
     private static final int PARTITIONS = 50;

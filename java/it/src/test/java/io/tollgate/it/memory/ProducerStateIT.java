@@ -3,9 +3,7 @@ package io.tollgate.it.memory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.FullSizeInCi;
-import io.tollgate.it.Slow;
-import io.tollgate.it.TakesLong;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.Quota;
 import io.tollgate.it.broker.BrokerProcess;
@@ -19,13 +17,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** Tests both factors of the memory bound in docs/charging.md: size and number of entries. */
-@Slow
-@FullSizeInCi
+@Release
 class ProducerStateIT {
     private static final int PARTITIONS = 20;
 
     @Test
-    @TakesLong
     void a_producer_state_entry_takes_as_much_heap_as_documented() throws Exception {
         int producers = 2_500;
         try (BrokerProcess broker = BrokerProcess.builder("held-bytes").start(); Jmx jmx = broker.openJmx();

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tollgate.it.TakesLong;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerCluster;
@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Compares the tool's transactional IDs with a broker's, and follows docs/out-of-memory.md when
  * they fill the heap. {@code -Dtollgate.cluster.version} chooses another Kafka.
  */
-@TakesLong
+@Release
 class TransactionalIdHeapIT {
     private static final int HEAP_MB = 96;
     private static final int FLOOD_IDS = 250_000;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.tollgate.it.Ci;
 import io.tollgate.it.NeedsTools;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Takes a real broker through packing and the steps after it, and watches a real Prometheus. */
 @NeedsTools
+@Ci
 class HeapAlertsIT {
     private static final String SHARE = "producer.id.quota.heap.share";
     private static final String MIN_IDLE = "producer.id.quota.min.idle.ms";

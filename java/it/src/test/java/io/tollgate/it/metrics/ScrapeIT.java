@@ -3,7 +3,7 @@ package io.tollgate.it.metrics;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
@@ -21,7 +21,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** Reads all beans as fast as JMX answers, while users come and go. */
-@Slow
+@Release
 class ScrapeIT {
     private static final int USERS = 40;
     private static final int ROUNDS = 3;

@@ -6,9 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tollgate.it.FullSizeInCi;
+import io.tollgate.it.Ci;
 import io.tollgate.it.NeedsTools;
-import io.tollgate.it.Slow;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaConfigs;
@@ -48,8 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests what an operator sees of a real broker: the metrics in docs/metrics.md, the files in
  * examples/prometheus, and the log lines about throttled users.
  */
-@Slow
-@FullSizeInCi
+@Ci
 class WatchIT {
     /** A user name that tries to end a line, a quotation, a pattern and a word in the shell. */
     private static final String EVE = "CN=eve, OU='a \"b\" c'*?\\ $HOME `id` \u00fc><>Known: 9\n"

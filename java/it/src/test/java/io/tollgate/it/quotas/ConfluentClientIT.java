@@ -3,7 +3,7 @@ package io.tollgate.it.quotas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.Quota;
 import io.tollgate.it.broker.BrokerProcess;
@@ -27,7 +27,7 @@ import org.slf4j.Logger;
  * Confluent's Java client 6.0 has the code of Kafka 2.6, which does not know error 89. It sends the
  * version "6.0.3-ccs".
  */
-@Slow
+@Release
 class ConfluentClientIT {
     private static final int MESSAGES = 24;
 

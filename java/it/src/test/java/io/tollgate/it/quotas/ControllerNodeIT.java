@@ -3,7 +3,7 @@ package io.tollgate.it.quotas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tollgate.it.TakesLong;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
@@ -18,7 +18,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** Tests a controller and a broker in separate processes, as in large clusters. */
-@TakesLong
+@Release
 class ControllerNodeIT {
     /** How many new producer IDs pass until one is refused. */
     private static int admits(BrokerProcess broker, long firstPid) throws Exception {

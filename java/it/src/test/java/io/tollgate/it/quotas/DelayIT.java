@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
  * it. Each test has a user of its own, whose quota admits one producer ID at once and then one
  * every half second.
  */
+@Ci
 class DelayIT {
     private static final int MAX_WAITING = 12;
     private static final long POOL_BYTES = 1 << 20;

@@ -3,7 +3,7 @@ package io.tollgate.it.quotas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.Log;
@@ -18,7 +18,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Test;
 
-@Slow
+@Ci
 class FewRetriesIT {
     private static final int PRODUCERS = 10;
 

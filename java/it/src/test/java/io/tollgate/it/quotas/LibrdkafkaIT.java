@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.NeedsTools;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.Quota;
 import io.tollgate.it.broker.BrokerProcess;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Test;
  * confluent-kafka.
  */
 @NeedsTools
+@Release
 class LibrdkafkaIT {
     private static final String PROGRAM = "confluent-kafka";
     private static final Quota QUOTA = new Quota(10, 2);

@@ -3,7 +3,7 @@ package io.tollgate.it.quotas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.RawProducer;
@@ -12,7 +12,7 @@ import java.util.Map;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-@Slow
+@Ci
 class ObserveIT {
     @Test
     void observing_throttles_nothing_and_counts_each_producer_over_the_quota_once() throws Exception {

@@ -3,7 +3,7 @@ package io.tollgate.it.quotas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.TakesLong;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** The example of docs/quotas.md on a real broker. RaiseLogTest has the other settings. */
-@TakesLong
+@Release
 class RaisedQuotaIT {
     private long lastPid;
 

@@ -3,9 +3,8 @@ package io.tollgate.it.quotas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.FullSizeInCi;
+import io.tollgate.it.Release;
 import io.tollgate.it.Size;
-import io.tollgate.it.Slow;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BrokerProcess;
@@ -26,8 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Many applications share one user, and one of them creates producers in a loop. */
-@Slow
-@FullSizeInCi
+@Release
 class SharedUserIT {
     /** New producer IDs per hour. The neighbours need most of them. */
     private static final int RATE = Size.of(40, 100);

@@ -3,7 +3,7 @@ package io.tollgate.it.quotas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.Quota;
 import io.tollgate.it.broker.BrokerProcess;
@@ -13,7 +13,7 @@ import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-@Slow
+@Release
 class WindowedIT {
     private static final long WINDOW_MS = 4_000;
     private static final int PER_WINDOW = 20;

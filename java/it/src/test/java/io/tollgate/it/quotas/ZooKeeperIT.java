@@ -3,6 +3,7 @@ package io.tollgate.it.quotas;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.Test;
  * Quotas in ZooKeeper, on the oldest supported version. The broker has a second listener for its
  * controller, as large clusters have, and with it a second KafkaApis.
  */
+@Ci
 class ZooKeeperIT {
     /** Kafka encodes it in ZooKeeper. */
     private static final String BOB = "CN=Bób *+%/1";

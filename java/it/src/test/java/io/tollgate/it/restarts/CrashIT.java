@@ -3,6 +3,7 @@ package io.tollgate.it.restarts;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.Log;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a broker with SIGKILL under load, and starts it again on its data. */
+@Ci
 class CrashIT {
     private static final int PRODUCERS = 20;
     private static final int PARTITIONS = 2;

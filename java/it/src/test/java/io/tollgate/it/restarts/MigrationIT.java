@@ -2,7 +2,7 @@ package io.tollgate.it.restarts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tollgate.it.TakesLong;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
@@ -17,9 +17,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** Moves a cluster from ZooKeeper to KRaft, step by step as Kafka's documentation says. */
+@Release
 class MigrationIT {
     /** The last version with ZooKeeper, and the one from which clusters migrate. */
     private static final String KAFKA = "3.9.2";
+
     private static final String MIGRATION = "zookeeper.metadata.migration.enable";
     private static long lastPid;
 
@@ -49,25 +51,44 @@ class MigrationIT {
     }
 
     @Test
-    @TakesLong
     void quotas_hold_in_each_step_of_the_migration() throws Exception {
-        try (BrokerProcess broker = Guarded.broker("migrating").kafka(KAFKA).zooKeeper().property(Guarded.RATE, "3")
-                .property(Guarded.MAX_THROTTLE, "1").start(); Admin admin = broker.admin()) {
+        try (BrokerProcess broker = Guarded.broker("migrating")
+                        .kafka(KAFKA)
+                        .zooKeeper()
+                        .property(Guarded.RATE, "3")
+                        .property(Guarded.MAX_THROTTLE, "1")
+                        .start();
+                Admin admin = broker.admin()) {
             broker.createTopic("migrating", 1);
             QuotaAdmin quotas = new QuotaAdmin(broker);
             quotas.set(QuotaAdmin.user("ANONYMOUS"), 5);
             quotas.set(QuotaAdmin.DEFAULT_USER, 6);
 
-            BrokerBuilder settings = Guarded.broker("new-controller").kafka(KAFKA).heapMb(256).roles("controller")
-                    .clusterId(admin.describeCluster().clusterId().get(30, TimeUnit.SECONDS)).property("node.id", "3000")
-                    .property(MIGRATION, "true").property("zookeeper.connect", "127.0.0.1:" + broker.controllerPort())
+            BrokerBuilder settings = Guarded.broker("new-controller")
+                    .kafka(KAFKA)
+                    .heapMb(256)
+                    .roles("controller")
+                    .clusterId(admin.describeCluster().clusterId().get(30, TimeUnit.SECONDS))
+                    .property("node.id", "3000")
+                    .property(MIGRATION, "true")
+                    .property("zookeeper.connect", "127.0.0.1:" + broker.controllerPort())
                     .property("inter.broker.listener.name", "CLIENT");
             try (BrokerProcess controller = settings.build()) {
                 String voters = "3000@127.0.0.1:" + controller.controllerPort();
                 settings.property("controller.quorum.voters", voters);
                 controller.start();
-                restart(broker, Map.of(MIGRATION, "true", "controller.quorum.voters", voters, "controller.listener.names", "CONTROLLER"));
-                Eventually.assertEquals(true, () -> controller.log().contains("Completed migration of metadata from ZooKeeper to KRaft"));
+                restart(
+                        broker,
+                        Map.of(
+                                MIGRATION,
+                                "true",
+                                "controller.quorum.voters",
+                                voters,
+                                "controller.listener.names",
+                                "CONTROLLER"));
+                Eventually.assertEquals(
+                        true,
+                        () -> controller.log().contains("Completed migration of metadata from ZooKeeper to KRaft"));
                 assertEquals(5, admits(broker));
                 // The new controller writes it to ZooKeeper, too, where the broker still looks.
                 quotas.set(QuotaAdmin.DEFAULT_USER, 7);
@@ -79,7 +100,8 @@ class MigrationIT {
                 Guarded.append(controller, MIGRATION, "false");
                 controller.restart();
                 quotas.set(QuotaAdmin.user("ANONYMOUS"), 8);
-                Eventually.assertEquals(8.0, () -> broker.attribute(Guarded.TOTALS + ",user=ANONYMOUS", "QuotaPerHour"));
+                Eventually.assertEquals(
+                        8.0, () -> broker.attribute(Guarded.TOTALS + ",user=ANONYMOUS", "QuotaPerHour"));
                 assertEquals(Map.of(QuotaAdmin.user("ANONYMOUS"), 8.0, QuotaAdmin.DEFAULT_USER, 7.0), quotas.stored());
                 assertEquals(0L, Guarded.total(broker, "Faults"));
             }

@@ -2,8 +2,7 @@ package io.tollgate.it.restarts;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tollgate.it.FullSizeInCi;
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BrokerProcess;
@@ -16,8 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Producers that were there before a restart pass, although the quota is used up. */
-@Slow
-@FullSizeInCi
+@Ci
 class OldProducersIT {
     private static final int EACH = 10;
     private static final long TO_OTHER_PARTITION = 1_000;

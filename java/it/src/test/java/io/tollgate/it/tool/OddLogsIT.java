@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tollgate.it.Slow;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BrokerProcess;
@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Gives a real broker odd times and odd batches, and kills it. Compares what {@code tollgate advise}
  * reads with Kafka's own tool, and what it predicts with the broker after its next start.
  */
-@Slow
+@Release
 class OddLogsIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final long HOUR_MS = 3_600_000;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * count with Kafka's own tool on the same files, while the broker runs and after it has stopped.
  * The output of both tools stays in target/operator.
  */
-@Slow
+@Ci
 class OperatorToolIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final long EXPIRATION_MS = 86_400_000;

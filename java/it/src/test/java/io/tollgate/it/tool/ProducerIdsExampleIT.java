@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.NeedsTools;
+import io.tollgate.it.Release;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.Ports;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Test;
  * compiles it.
  */
 @NeedsTools
+@Release
 class ProducerIdsExampleIT {
     private static final int INTERVAL_S = 2;
 

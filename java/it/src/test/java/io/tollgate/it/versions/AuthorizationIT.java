@@ -8,8 +8,8 @@ import static org.apache.kafka.common.protocol.Errors.TRANSACTIONAL_ID_AUTHORIZA
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tollgate.it.FullSizeInCi;
-import io.tollgate.it.Slow;
+import io.tollgate.it.BesideOtherClasses;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -56,9 +56,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * quota.
  */
 @ParameterizedClass(name = "{0}")
+@BesideOtherClasses
 @MethodSource("io.tollgate.it.agent.KafkaVersion#supported")
-@Slow
-@FullSizeInCi
+@Ci
 class AuthorizationIT {
     private static final int QUOTA = 3;
     private static final short BY_NAME = 9;

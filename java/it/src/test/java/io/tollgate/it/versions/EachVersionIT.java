@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.tollgate.it.EachGeneration;
+import io.tollgate.it.BesideOtherClasses;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaConfigs;
@@ -55,8 +55,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(PassedVersions.class)
 @ParameterizedClass(name = "{0}")
+@BesideOtherClasses
 @MethodSource("io.tollgate.it.agent.KafkaVersion#supported")
-@EachGeneration
 class EachVersionIT {
     private static final Quota QUOTA = new Quota(20, 4);
     private static final int MAX_THROTTLE_MS = 400;

@@ -2,8 +2,7 @@ package io.tollgate.it.versions;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tollgate.it.EachGeneration;
-import io.tollgate.it.Slow;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BuildTree;
 import java.io.File;
@@ -27,8 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the released agent with the classes of each Kafka version, but without a broker. */
-@Slow
-@EachGeneration
+@Ci
 class KnownRequestIT {
     @ParameterizedTest
     @MethodSource("io.tollgate.it.agent.KafkaVersion#supportedWithKraft")

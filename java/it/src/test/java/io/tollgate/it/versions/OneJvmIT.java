@@ -2,8 +2,7 @@ package io.tollgate.it.versions;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tollgate.it.EachGeneration;
-import io.tollgate.it.Slow;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -23,8 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Two brokers of a cluster in one JVM, as tests embed them. */
-@Slow
-@EachGeneration
+@Release
 class OneJvmIT {
     private static final int ENOUGH = 50;
     private static long lastPid;

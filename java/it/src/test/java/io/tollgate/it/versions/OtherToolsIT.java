@@ -2,7 +2,7 @@ package io.tollgate.it.versions;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tollgate.it.Slow;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-@Slow
+@Release
 class OtherToolsIT {
     private static final String AGENT = "-javaagent:" + BuildTree.agentJar();
 

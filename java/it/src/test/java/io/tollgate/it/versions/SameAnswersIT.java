@@ -3,8 +3,6 @@ package io.tollgate.it.versions;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.EachGeneration;
-import io.tollgate.it.Slow;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.ChildProcess;
@@ -27,8 +25,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * the agent and with it, and both must print the same lines. The system properties history.seed and
  * history.steps choose another history.
  */
-@Slow
-@EachGeneration
 class SameAnswersIT {
     private static final long SEED = Long.getLong("history.seed", 1);
     private static final int STEPS = Integer.getInteger("history.steps", 3_000);

@@ -3,7 +3,8 @@ package io.tollgate.it.versions;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.EachGeneration;
+import io.tollgate.it.BesideOtherClasses;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BrokerProcess;
@@ -40,8 +41,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** New transactional IDs on each Kafka version. Each test has a user, whose next token comes after 12 minutes. */
 @ParameterizedClass(name = "{0}")
+@BesideOtherClasses
 @MethodSource("io.tollgate.it.agent.KafkaVersion#supported")
-@EachGeneration
+@Ci
 class TransactionalIdsIT {
     private static final int QUOTA = 5;
     private static final int THREADS = 32;

@@ -6,11 +6,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/**
- * For classes that CI runs in its last step: at full {@link Size}, and with their long tests. To
- * save time, it leaves them out of {@code make test-java-rest}.
- */
-@Target(ElementType.TYPE)
+/** The third level: {@code make test-all} runs it before a release, and CI does not. */
+@Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
-@Tag("full")
-public @interface FullSizeInCi {}
+@Tag("release")
+public @interface Release {}

@@ -6,8 +6,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
-/** For classes that CI's last step repeats on each generation of Kafka's classes. */
-@Target(ElementType.TYPE)
+/** The second level: {@code make test} leaves it out, and {@code make test-ci} runs it. */
+@Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
-@Tag("generations")
-public @interface EachGeneration {}
+@Tag("ci")
+public @interface Ci {}
