@@ -13,10 +13,13 @@ import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.config.UserRoom;
 import io.tollgate.kafka.guard.Guard;
 import io.tollgate.kafka.guard.PackingGuard;
+import io.tollgate.kafka.hooks.Feature.Group;
 import io.tollgate.kafka.log.AgentLog;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -99,7 +102,7 @@ public final class BrokerCallbacks {
             return;
         }
         LiveQuotas liveQuotas = QuotaCallbacks.of(broker.quotaManagers);
-        if (!HookTransformer.checkHooks(kafka, broker.adapter.properties())) {
+        if (!hearsOfQuotas(kafka, broker.adapter.properties())) {
             liveQuotas.setUnavailable();
         }
         Tollgate engine = settings.engine();
@@ -154,46 +157,19 @@ public final class BrokerCallbacks {
         brokers = Arrays.stream(brokers).filter(one -> one.apis != apis).toArray(Broker[]::new);
     }
 
+    /** Whether the broker hears of quotas that are set while it runs. */
+    static boolean hearsOfQuotas(ClassLoader kafka, Map<String, ?> properties) {
+        Set<Feature> fitting = Feature.check(Group.QUOTAS, kafka, properties);
+        return fitting.contains(Feature.hasZooKeeper(properties) ? Feature.ZOOKEEPER_QUOTAS : Feature.KRAFT_QUOTAS);
+    }
+
     /** @return null if this Kafka lacks what the heap's budget needs */
     private static HeapAdapter heapOf(BrokerAdapter broker, ClassLoader kafka) {
-        String lack = HeapHook.lack(kafka, broker.properties());
-        if (lack == null) {
-            checkExpiry(kafka);
-            checkCleaner(kafka);
-            return broker.heap();
-        }
-        Part.HEAP_BUDGET.switchOff();
-        AgentLog.error(
-                "Tollgate does not bound the heap on this broker: unsupported Kafka version (" + lack
-                        + "). Only a quota limits producer state. After a restart or a leader move, it charges a"
-                        + " running producer again unless a partition of its request has its ID. Use a Tollgate"
-                        + " release that supports this version",
-                null);
-        return null;
-    }
-
-    private static void checkExpiry(ClassLoader kafka) {
-        String lack = new ExpiryHook().lack(kafka);
-        if (lack != null) {
-            Part.EXPIRED_PRODUCERS.switchOff();
-            AgentLog.error(
-                    "Tollgate does not recognise producers that Kafka drops at a start: unsupported Kafka version ("
-                            + lack + "). Producers whose records have old times are charged again",
-                    null);
-        }
-    }
-
-    private static void checkCleaner(ClassLoader kafka) {
-        String lack = new CleanerHook().lack(kafka);
-        if (lack == null) {
+        Set<Feature> fitting = Feature.check(Group.LOGS, kafka, broker.properties());
+        if (fitting.contains(Feature.CLEANER_BUFFER)) {
             HeapCallbacks.BUDGET.cleanerBuffer().expectCleaner();
-        } else {
-            Part.CLEANER_BUFFER.switchOff();
-            AgentLog.error(
-                    "Tollgate does not keep room for the log cleaner's buffer: unsupported Kafka version (" + lack
-                            + "). With less than 512 MB of heap, a start after a flood can run out of memory",
-                    null);
         }
+        return fitting.contains(Feature.HEAP_BUDGET) ? broker.heap() : null;
     }
 
     private static void checkMemory(Settings settings) {

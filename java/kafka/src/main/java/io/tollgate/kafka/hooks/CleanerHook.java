@@ -6,7 +6,7 @@ import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /** Gives the log cleaner the buffer that the budget has held for it. The budget works without. */
-final class CleanerHook extends HeapHook {
+final class CleanerHook implements Hook {
     @Override
     public List<String> owners() {
         return List.of("org.apache.kafka.storage.internals.log.SkimpyOffsetMap");

@@ -5,7 +5,7 @@ import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /** Tells of the entries that Kafka drops for their age. The heap's budget works without it. */
-final class ExpiryHook extends HeapHook {
+final class ExpiryHook implements Hook {
     @Override
     public List<String> owners() {
         return List.of(ProducerStateHook.MANAGER);

@@ -58,12 +58,14 @@ public final class HeapCallbacks {
         try {
             Map<String, ?> properties = KafkaSettings.properties(config);
             ClassLoader kafka = config.getClass().getClassLoader();
-            if (HookTransformer.hasZooKeeper(properties) && HeapHook.willGuard(kafka, properties)) {
+            if (Feature.hasZooKeeper(properties)
+                    && Feature.REQUESTS.fits(kafka, properties)
+                    && Feature.HEAP_BUDGET.fits(kafka, properties)) {
                 Settings settings = Settings.read(properties);
                 if (settings.mode() != Mode.OFF) {
                     EngineLoader.load(properties);
                 }
-                if (new CleanerHook().lack(kafka) == null) {
+                if (Feature.CLEANER_BUFFER.fits(kafka, properties)) {
                     BUDGET.cleanerBuffer().expectCleaner();
                 }
                 BUDGET.configure(settings);
@@ -93,7 +95,8 @@ public final class HeapCallbacks {
 
     public static void opened(Object log, Object manager, Object lock) {
         try {
-            if (HeapHook.fitsSoFar()) {
+            // A log's state is loaded before the log, so its hook is settled by now.
+            if (Feature.HEAP_BUDGET.isApplied(ProducerStateHook.class)) {
                 BUDGET.opened(manager, lock, () -> LastRecords.isCompacted(log));
             }
         } catch (Throwable e) {

@@ -4,8 +4,8 @@ import java.util.List;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
- * One thing that the agent adds to a class of Kafka: the methods, their advice, and what an
- * operator loses without it. A hook is applied as a whole or not at all.
+ * One thing that the agent adds to a class of Kafka: the methods and their advice. A hook is
+ * applied as a whole or not at all. Its row in {@link Feature} says what is lost without it.
  *
  * <p>Advice is copied into Kafka's method. So it can call only what is public, and must suppress
  * whatever that throws.
@@ -23,6 +23,16 @@ interface Hook {
     /** The names that the hooked class has in the supported Kafka versions, the newest first. */
     List<String> owners();
 
+    /** Whether this owner has the hook's methods. Kafka 4.0 has spread some over two of them. */
+    default boolean isIn(KafkaClassFile owner) {
+        return true;
+    }
+
+    /** Whether a broker in this mode needs the hook. */
+    default boolean isNeeded(boolean hasZooKeeper) {
+        return true;
+    }
+
     /** Each advice with the methods that get it. */
     List<AsmVisitorWrapper> advice(KafkaClassFile owner) throws Unsupported;
 
@@ -33,7 +43,4 @@ interface Hook {
 
     /** @param wasLoaded whether the JVM runs the class already */
     default void onApplied(KafkaClassFile owner, boolean wasLoaded) throws Unsupported {}
-
-    /** Logs one line that says what does not work, and switches that part off. */
-    void onLeftOut(String why);
 }

@@ -5,47 +5,34 @@ import java.lang.instrument.Instrumentation;
 import java.lang.instrument.UnmodifiableClassException;
 import java.security.ProtectionDomain;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
- * Applies the hooks when their classes are loaded, and changes no other class. It stays registered:
- * a JVM may load one of these classes and never another, and another tool may change them later.
+ * Applies the hooks of each {@link Feature} when their classes are loaded, and changes no other
+ * class. It stays registered: a JVM may load one of these classes and never another, and another
+ * tool may change them later.
  */
 public final class HookTransformer implements ClassFileTransformer {
-    /**
-     * A hook needs all earlier hooks of the same class. If one does not fit, it logs one line, and
-     * the later ones are left out, too.
-     */
-    private static final List<Hook> HOOKS = List.of(
-            new ProduceHook(),
-            new TransactionHook(),
-            new TransactionalIdHook(),
-            new QuotaNameHook(),
-            new QuotaValueHook(),
-            new KraftQuotaHook(),
-            new ZooKeeperQuotaHook(),
-            new ProducerStateHook(),
-            new ExpiryHook(),
-            new LogHook(),
-            new ReplayHook(),
-            new LogManagerHook(),
-            new CleanerHook());
+    private record Row(Feature feature, Hook hook) {
+        void leaveOut(String why) {
+            feature.recordLeftOut(hook, why);
+        }
+    }
+
+    private static final List<Row> ROWS = Arrays.stream(Feature.values())
+            .flatMap(feature -> feature.hooks().stream().map(hook -> new Row(feature, hook)))
+            .toList();
 
     /** With slashes, as the JVM names a class. */
-    private static final Set<String> OWNERS = HOOKS.stream()
-            .flatMap(hook -> hook.owners().stream())
+    private static final Set<String> OWNERS = ROWS.stream()
+            .flatMap(row -> row.hook.owners().stream())
             .map(owner -> owner.replace('.', '/'))
             .collect(Collectors.toSet());
-
-    /** The owners that were loaded, and whether they got a hook. */
-    private static final Map<String, Boolean> HOOKED = new ConcurrentHashMap<>();
 
     /**
      * Only a server loads classes with these names. One of them is likely to keep its name in a
@@ -66,8 +53,7 @@ public final class HookTransformer implements ClassFileTransformer {
                 try {
                     instrumentation.retransformClasses(loaded);
                 } catch (UnmodifiableClassException | RuntimeException | LinkageError e) {
-                    HOOKED.put(loaded.getName(), false);
-                    hooksOf(loaded.getName()).get(0).onLeftOut(e.toString());
+                    leaveOut(loaded.getName(), e.toString());
                 }
             }
         }
@@ -85,89 +71,57 @@ public final class HookTransformer implements ClassFileTransformer {
             return null;
         }
         String owner = name.replace('/', '.');
-        List<Hook> hooks = hooksOf(owner);
-        byte[] hooked = null;
         try {
-            hooked = apply(hooks, new KafkaClassFile(owner, code, loader), redefined != null);
+            return apply(new KafkaClassFile(owner, code, loader), redefined != null);
         } catch (Throwable e) {
-            hooks.get(0).onLeftOut(e.toString());
+            leaveOut(owner, e.toString());
+            return null;
         }
-        HOOKED.put(owner, hooked != null);
-        return hooked;
     }
 
     private static void checkServer(String loaded, ClassLoader loader) {
         String apis = CompatibilityCheck.KAFKA_APIS.replace('.', '/');
         if (!loaded.equals(apis) && loader != null && loader.getResource(apis + ".class") == null) {
-            new ProduceHook().onLeftOut(CompatibilityCheck.KAFKA_APIS + " is missing");
+            leaveOut(CompatibilityCheck.KAFKA_APIS, CompatibilityCheck.KAFKA_APIS + " is missing");
         }
     }
 
-    private static List<Hook> hooksOf(String owner) {
-        return HOOKS.stream().filter(hook -> hook.owners().contains(owner)).toList();
+    private static List<Row> rowsOf(String owner) {
+        return ROWS.stream().filter(row -> row.hook.owners().contains(owner)).toList();
+    }
+
+    /** The later hooks of a class all need its first one. */
+    private static void leaveOut(String owner, String why) {
+        rowsOf(owner).get(0).leaveOut(why);
     }
 
     /** @return null if no hook fits */
-    private static byte[] apply(List<Hook> hooks, KafkaClassFile owner, boolean wasLoaded) throws Hook.Unsupported {
-        List<Hook> fitting = new ArrayList<>();
+    private static byte[] apply(KafkaClassFile owner, boolean wasLoaded) throws Hook.Unsupported {
+        List<Row> fitting = new ArrayList<>();
+        List<Feature> leftOut = new ArrayList<>();
         List<AsmVisitorWrapper> advice = new ArrayList<>();
-        for (Hook hook : hooks) {
+        for (Row row : rowsOf(owner.name())) {
+            if (!row.hook.isIn(owner) || leftOut.stream().anyMatch(row.feature::needs)) {
+                continue;
+            }
             try {
-                List<AsmVisitorWrapper> ofHook = hook.advice(owner);
-                owner.requireAllUsedBy(hook.adapters(owner));
+                List<AsmVisitorWrapper> ofHook = row.hook.advice(owner);
+                owner.requireAllUsedBy(row.hook.adapters(owner));
                 advice.addAll(ofHook);
-                fitting.add(hook);
+                fitting.add(row);
             } catch (Hook.Unsupported e) {
-                hook.onLeftOut(e.getMessage());
-                break;
+                row.leaveOut(e.getMessage());
+                leftOut.add(row.feature);
             }
         }
         if (fitting.isEmpty()) {
             return null;
         }
         byte[] hooked = owner.with(advice);
-        for (Hook hook : fitting) {
-            hook.onApplied(owner, wasLoaded);
+        for (Row row : fitting) {
+            row.hook.onApplied(owner, wasLoaded);
+            row.feature.recordApplied(row.hook);
         }
         return hooked;
-    }
-
-    /**
-     * Logs what does not work on a new broker, because Kafka has renamed a class or runs in a mode
-     * in which it uses another one. A class that differs has had its line when it was loaded.
-     *
-     * @param kafka loads the broker's classes
-     * @param properties the broker's own
-     * @return whether the broker hears of quotas that are set while it runs
-     */
-    static boolean checkHooks(ClassLoader kafka, Map<String, ?> properties) {
-        check(new QuotaNameHook(), kafka);
-        check(new QuotaValueHook(), kafka);
-        return check(hasZooKeeper(properties) ? new ZooKeeperQuotaHook() : new KraftQuotaHook(), kafka);
-    }
-
-    static boolean hasZooKeeper(Map<String, ?> properties) {
-        return Objects.toString(properties.get("process.roles"), "").isBlank();
-    }
-
-    private static boolean check(Hook hook, ClassLoader kafka) {
-        List<String> owners = hook.owners().stream()
-                .filter(owner -> load(owner, kafka))
-                .filter(HOOKED::containsKey)
-                .toList();
-        if (owners.isEmpty()) {
-            hook.onLeftOut(hook.owners().get(0) + " is missing");
-        }
-        return owners.stream().anyMatch(HOOKED::get);
-    }
-
-    /** Loading a class applies its hooks. The broker would load it soon anyway. */
-    static boolean load(String owner, ClassLoader kafka) {
-        try {
-            Class.forName(owner, false, kafka);
-            return true;
-        } catch (ClassNotFoundException | LinkageError e) {
-            return false;
-        }
     }
 }

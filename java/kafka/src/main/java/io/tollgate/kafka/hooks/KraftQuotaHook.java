@@ -1,10 +1,6 @@
 package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.KafkaQuotaChange;
-import io.tollgate.kafka.config.LiveQuotas;
-import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.config.Setting;
-import io.tollgate.kafka.log.AgentLog;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
@@ -14,6 +10,11 @@ final class KraftQuotaHook implements Hook {
     @Override
     public List<String> owners() {
         return List.of("kafka.server.metadata.ClientQuotaMetadataManager");
+    }
+
+    @Override
+    public boolean isNeeded(boolean hasZooKeeper) {
+        return !hasZooKeeper;
     }
 
     @Override
@@ -37,14 +38,5 @@ final class KraftQuotaHook implements Hook {
     @Override
     public List<Class<?>> adapters(KafkaClassFile owner) {
         return List.of(KafkaQuotaChange.class);
-    }
-
-    @Override
-    public void onLeftOut(String why) {
-        Part.USER_QUOTAS.switchOff();
-        AgentLog.error(
-                "Tollgate ignores the quota " + LiveQuotas.KEY + ": unsupported Kafka version (" + why + "). "
-                        + Setting.RATE.key + " applies to all users",
-                null);
     }
 }

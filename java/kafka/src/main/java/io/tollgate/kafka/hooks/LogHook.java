@@ -13,7 +13,7 @@ import net.bytebuddy.implementation.bytecode.assign.Assigner;
  * Tells the heap's budget of each log that is opened or closed, also of those without a partition.
  * It also shows the log cleaner the packed entries.
  */
-final class LogHook extends HeapHook {
+final class LogHook implements Hook {
     static final String SINCE_4_1 = "org.apache.kafka.storage.internals.log.UnifiedLog";
     private static final String STATE = "producerStateManager";
 
@@ -23,15 +23,12 @@ final class LogHook extends HeapHook {
     }
 
     @Override
-    boolean isIn(KafkaClassFile owner) {
+    public boolean isIn(KafkaClassFile owner) {
         return owner.hasField(STATE);
     }
 
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile log) throws Unsupported {
-        if (!isIn(log)) {
-            return List.of();
-        }
         log.field(STATE, ProducerStateHook.MANAGER);
         log.field("lock", "java.lang.Object");
         String map = log.name().equals(SINCE_4_1) ? "java.util.Map" : "scala.collection.mutable.Map";
@@ -48,7 +45,7 @@ final class LogHook extends HeapHook {
 
     @Override
     public List<Class<?>> adapters(KafkaClassFile log) {
-        return isIn(log) ? List.of(LastRecords.class) : List.of();
+        return List.of(LastRecords.class);
     }
 
     private static final class OpenedAdvice {

@@ -10,7 +10,7 @@ import net.bytebuddy.description.method.MethodDescription;
 import net.bytebuddy.matcher.ElementMatcher;
 
 /** Gives the heap's budget a broker's settings before its logs load. Only ZooKeeper needs that. */
-final class LogManagerHook extends HeapHook {
+final class LogManagerHook implements Hook {
     private static final ElementMatcher<MethodDescription> CREATE =
             named("apply").and(takesArgument(0, named("kafka.server.KafkaConfig")));
 
@@ -20,7 +20,12 @@ final class LogManagerHook extends HeapHook {
     }
 
     @Override
-    boolean isIn(KafkaClassFile owner) {
+    public boolean isNeeded(boolean hasZooKeeper) {
+        return hasZooKeeper;
+    }
+
+    @Override
+    public boolean isIn(KafkaClassFile owner) {
         return !owner.methods(CREATE).isEmpty();
     }
 

@@ -1,8 +1,5 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.config.Setting;
-import io.tollgate.kafka.log.AgentLog;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
@@ -53,38 +50,8 @@ final class ProduceHook implements Hook {
     @Override
     public void onApplied(KafkaClassFile apis, boolean wasLoaded) throws Unsupported {
         BrokerCallbacks.use(apis.generation());
-        QuotaCallbacks.unsupported = false;
-        check(
-                Part.AUTHORIZATION,
-                apis.generation().acls(),
-                apis,
-                "Tollgate does not ask the authorizer",
-                "Requests that Kafka denies count against the quota, and may get the agent's answer");
-        check(
-                Part.DELAYS,
-                apis.generation().requests(),
-                apis,
-                "Tollgate does not let requests wait",
-                Setting.MAX_DELAY.key + " has no effect");
         if (wasLoaded) {
             watch.changed();
         }
-    }
-
-    /** A part that needs no advice of its own, only the calls of one class. */
-    private static void check(Part part, Class<?> calls, KafkaClassFile apis, String what, String meaning) {
-        try {
-            apis.requireAllUsedBy(List.of(calls));
-            part.switchOn();
-        } catch (Unsupported e) {
-            part.switchOff();
-            AgentLog.error(what + ": unsupported Kafka version (" + e.getMessage() + "). " + meaning, null);
-        }
-    }
-
-    @Override
-    public void onLeftOut(String why) {
-        QuotaCallbacks.unsupported = true;
-        AgentLog.disabled("unsupported Kafka version. Use a Tollgate release that supports it (" + why + ")");
     }
 }

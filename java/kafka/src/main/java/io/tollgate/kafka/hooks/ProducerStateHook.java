@@ -23,7 +23,7 @@ import net.bytebuddy.matcher.ElementMatcher;
  * packed ones. It also tells the heap's budget of new entries, transactions, verifications, expiry
  * and truncations.
  */
-final class ProducerStateHook extends HeapHook {
+final class ProducerStateHook implements Hook {
     static final String MANAGER = "org.apache.kafka.storage.internals.log.ProducerStateManager";
     static final String ENTRY = "org.apache.kafka.storage.internals.log.ProducerStateEntry";
     private static final String BATCH = "org.apache.kafka.storage.internals.log.BatchMetadata";

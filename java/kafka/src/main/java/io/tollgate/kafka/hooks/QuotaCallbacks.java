@@ -26,9 +26,6 @@ public final class QuotaCallbacks {
      */
     private static final List<Node> NODES = new ArrayList<>();
 
-    /** The agent does not support this Kafka version, and Kafka logs that it ignores the quota. */
-    static volatile boolean unsupported;
-
     private QuotaCallbacks() {}
 
     /** @param quotaManagers the broker's or controller's */
@@ -70,7 +67,8 @@ public final class QuotaCallbacks {
      * @return true: the quota is the agent's, and Kafka must not handle the change
      */
     public static boolean interceptChange(Object quotaManagers, Object entity, String key, Object value) {
-        if (!isOurs(key) || unsupported) {
+        // In a Kafka that the agent does not support, Kafka logs that it ignores the quota.
+        if (!isOurs(key) || Feature.REQUESTS.isLeftOut()) {
             return false;
         }
         try {
@@ -96,7 +94,7 @@ public final class QuotaCallbacks {
      */
     public static void changedInZooKeeper(Object quotaManagers, Object user, Object clientId, Object quotas) {
         try {
-            if (!unsupported && !of(quotaManagers).isDisabled()) {
+            if (!Feature.REQUESTS.isLeftOut() && !of(quotaManagers).isDisabled()) {
                 ZooKeeperQuotas.apply(user, clientId, quotas, of(quotaManagers));
             } else if (((Map<?, ?>) quotas).containsKey(LiveQuotas.KEY)) {
                 AgentLog.warn("Tollgate ignores a quota, because it does not guard this broker: " + LiveQuotas.KEY

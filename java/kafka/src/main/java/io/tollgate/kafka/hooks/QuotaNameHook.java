@@ -1,10 +1,6 @@
 package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.KafkaQuotaNames;
-import io.tollgate.kafka.config.LiveQuotas;
-import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.config.Setting;
-import io.tollgate.kafka.log.AgentLog;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
@@ -64,14 +60,5 @@ final class QuotaNameHook implements Hook {
     @Override
     public List<Class<?>> adapters(KafkaClassFile owner) {
         return List.of(KafkaQuotaNames.class);
-    }
-
-    @Override
-    public void onLeftOut(String why) {
-        Part.QUOTA_NAME.switchOff();
-        AgentLog.error(
-                "Tollgate cannot make the quota " + LiveQuotas.KEY + " known to Kafka: unsupported Kafka version ("
-                        + why + "). It cannot be set, and " + Setting.RATE.key + " applies to all users",
-                null);
     }
 }

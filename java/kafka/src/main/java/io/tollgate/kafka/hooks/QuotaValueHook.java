@@ -1,8 +1,5 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.config.LiveQuotas;
-import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.log.AgentLog;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
@@ -29,14 +26,5 @@ final class QuotaValueHook implements Hook {
                 value = Double.NEGATIVE_INFINITY;
             }
         }
-    }
-
-    @Override
-    public void onLeftOut(String why) {
-        Part.QUOTA_VALUES.switchOff();
-        AgentLog.error(
-                "Tollgate cannot check values of the quota " + LiveQuotas.KEY + ": unsupported Kafka version (" + why
-                        + "). Kafka accepts values that have no effect, such as NaN",
-                null);
     }
 }

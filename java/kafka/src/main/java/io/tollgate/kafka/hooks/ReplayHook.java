@@ -18,7 +18,7 @@ import net.bytebuddy.matcher.ElementMatcher;
  * Lets Kafka replay a large segment in slices ({@code SlicedRecords}). It replays one if no
  * snapshot is recent enough: at a start, and when a follower truncates its log.
  */
-final class ReplayHook extends HeapHook {
+final class ReplayHook implements Hook {
     private static final ElementMatcher<MethodDescription> REPLAY = named("loadProducersFromRecords")
             .and(takesArguments(2))
             .and(takesArgument(0, named(ProducerStateHook.MANAGER)))
@@ -35,7 +35,7 @@ final class ReplayHook extends HeapHook {
     }
 
     @Override
-    boolean isIn(KafkaClassFile owner) {
+    public boolean isIn(KafkaClassFile owner) {
         return !owner.methods(REPLAY).isEmpty();
     }
 

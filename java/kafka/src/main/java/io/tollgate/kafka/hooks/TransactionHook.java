@@ -1,7 +1,5 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.log.AgentLog;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
@@ -38,15 +36,5 @@ final class TransactionHook implements Hook {
     @Override
     public List<Class<?>> adapters(KafkaClassFile apis) throws Unsupported {
         return apis.generation().transactionCode();
-    }
-
-    @Override
-    public void onLeftOut(String why) {
-        Part.TRANSACTIONS.switchOff();
-        Part.TRANSACTIONAL_IDS.switchOff();
-        AgentLog.error(
-                "Tollgate does not check transactions: unsupported Kafka version (" + why
-                        + "). Produce requests are checked, but users can exceed their quota by aborting transactions",
-                null);
     }
 }

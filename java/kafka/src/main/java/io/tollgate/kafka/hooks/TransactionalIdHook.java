@@ -1,7 +1,5 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.log.AgentLog;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
@@ -29,14 +27,5 @@ final class TransactionalIdHook implements Hook {
         static void exit(@Advice.This Object apis) {
             BrokerCallbacks.initHandled(apis);
         }
-    }
-
-    @Override
-    public void onLeftOut(String why) {
-        Part.TRANSACTIONAL_IDS.switchOff();
-        AgentLog.error(
-                "Tollgate does not check new transactional IDs: unsupported Kafka version (" + why
-                        + "). They are charged only when their producers write",
-                null);
     }
 }

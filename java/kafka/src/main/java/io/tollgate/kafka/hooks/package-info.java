@@ -1,6 +1,6 @@
 /**
- * Puts the agent's calls into Kafka's classes. {@code HookTransformer} has the table of hooks.
- * Their advice calls {@code BrokerCallbacks} with requests, and {@code QuotaCallbacks} with quotas.
- * No other package uses ByteBuddy.
+ * Puts the agent's calls into Kafka's classes. {@code Feature} is the table of the hooks, and knows
+ * which of them fit this Kafka. {@code HookTransformer} applies them. Their advice calls the
+ * classes whose names end in {@code Callbacks}. No other package uses ByteBuddy.
  */
 package io.tollgate.kafka.hooks;

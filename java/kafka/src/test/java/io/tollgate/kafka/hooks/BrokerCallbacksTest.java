@@ -102,7 +102,7 @@ class BrokerCallbacksTest {
 
     @BeforeEach
     void hooked() {
-        QuotaCallbacks.unsupported = false;
+        Features.assumeApplied(Feature.REQUESTS);
         BrokerCallbacks.use(Generation.ALL.get(0));
     }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.lang.reflect.Modifier;
+import java.util.Map;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.dynamic.ClassFileLocator;
 import org.apache.kafka.storage.internals.log.BatchMetadata;
@@ -44,7 +45,7 @@ class ProducerStateHookTest {
     void a_field_that_packing_would_lose_leaves_the_hook_out(Class<?> type) {
         ClassLoader kafka = kafkaWithField(type, Modifier.PRIVATE);
         assertNull(hookedManager(kafka));
-        String why = new ProducerStateHook().lack(kafka);
+        String why = Feature.HEAP_BUDGET.lack(kafka, Map.of());
         assertTrue(why.startsWith(type.getName() + " has the fields") && why.contains("novelty"), why);
     }
 

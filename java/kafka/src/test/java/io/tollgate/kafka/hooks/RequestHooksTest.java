@@ -307,7 +307,8 @@ class RequestHooksTest {
                     lines.soFar().stream().map(said -> said.split(":")[0]).toList());
             assertTrue(part == null || part.isOff());
         } finally {
-            transform("kafka/server/KafkaApis", realKafkaApis());
+            Part.AUTHORIZATION.switchOn();
+            Part.DELAYS.switchOn();
         }
     }
 
@@ -324,7 +325,7 @@ class RequestHooksTest {
             assertEquals(1, lines.soFar().size(), lines.soFar().toString());
             assertTrue(lines.soFar().get(0).matches("Tollgate is disabled.*KafkaApis is missing.*"));
         } finally {
-            QuotaCallbacks.unsupported = false;
+            Features.assumeApplied(Feature.REQUESTS);
         }
     }
 }
