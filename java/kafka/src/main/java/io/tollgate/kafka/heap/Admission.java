@@ -35,10 +35,10 @@ final class Admission {
 
     /**
      * @param windowMs for how long an addition takes room in the heap
-     * @param bearableBytes what all clients together may add in a window; {@link #ANY} out of
+     * @param allowedBytes what all clients together may add in a window; {@link #ANY} out of
      *     danger
      */
-    record Terms(long windowMs, long bearableBytes, long reserveBytes) {
+    record Terms(long windowMs, long allowedBytes, long reserveBytes) {
         static final long ANY = Long.MAX_VALUE;
     }
 
@@ -46,7 +46,7 @@ final class Admission {
     record Share(String user, long bytes) {}
 
     /** The part of the reserve that pays for a producer. */
-    private enum Part {
+    private enum ReservePool {
         NONE,
         USERS,
         ADDRESSES,
@@ -57,14 +57,14 @@ final class Admission {
     static final class Ticket {
         private final String user;
         private final long source;
-        private final Part part;
+        private final ReservePool pool;
         /** Counted at its admission, and not yet added. */
         private long prepaidBytes;
 
-        private Ticket(String user, long source, Part part, long prepaidBytes) {
+        private Ticket(String user, long source, ReservePool pool, long prepaidBytes) {
             this.user = user;
             this.source = source;
-            this.part = part;
+            this.pool = pool;
             this.prepaidBytes = prepaidBytes;
         }
     }
@@ -86,13 +86,13 @@ final class Admission {
 
     /** @return 0 if a new producer may add so many bytes; otherwise the time to the next turn */
     synchronized long waitMs(String user, long source, long bytes, Terms terms, long nowMs) {
-        boolean needsTurn = partFor(user, source, bytes, terms, nowMs) == Part.TURNS;
+        boolean needsTurn = poolFor(user, source, bytes, terms, nowMs) == ReservePool.TURNS;
         return needsTurn ? (long) Math.ceil(Math.max(0, nextTurnMs - nowMs)) : 0;
     }
 
     /** A producer passes. Its first bytes count at once, because Kafka may add them much later. */
     synchronized Ticket admit(String user, long source, long bytes, Terms terms, long nowMs) {
-        Ticket ticket = new Ticket(user, source, partFor(user, source, bytes, terms, nowMs), bytes);
+        Ticket ticket = new Ticket(user, source, poolFor(user, source, bytes, terms, nowMs), bytes);
         count(ticket, bytes, terms, nowMs);
         return ticket;
     }
@@ -104,21 +104,21 @@ final class Admission {
         count(ticket, bytes - prepaid, terms, nowMs);
     }
 
-    private Part partFor(String name, long source, long bytes, Terms terms, long nowMs) {
+    private ReservePool poolFor(String name, long source, long bytes, Terms terms, long nowMs) {
         long windowMs = terms.windowMs;
-        if (added.get(nowMs, windowMs) <= terms.bearableBytes) {
-            return Part.NONE;
+        if (added.get(nowMs, windowMs) <= terms.allowedBytes) {
+            return ReservePool.NONE;
         }
         User user = user(name);
         double forUsers = FOR_USERS * terms.reserveBytes - spentByUsers.get(nowMs, windowMs);
         if (user.added.get(nowMs, windowMs) + bytes <= forUsers / THRESHOLD_DIVISOR) {
-            return Part.USERS;
+            return ReservePool.USERS;
         }
         double forAddresses = FOR_ADDRESSES * terms.reserveBytes - spentByAddresses.get(nowMs, windowMs);
         if (address(user, source).get(nowMs, windowMs) + bytes <= forAddresses / THRESHOLD_DIVISOR) {
-            return Part.ADDRESSES;
+            return ReservePool.ADDRESSES;
         }
-        return Part.TURNS;
+        return ReservePool.TURNS;
     }
 
     private void count(Ticket ticket, long bytes, Terms terms, long nowMs) {
@@ -130,7 +130,7 @@ final class Admission {
         added.add(bytes, nowMs, windowMs);
         user.added.add(bytes, nowMs, windowMs);
         address(user, ticket.source).add(bytes, nowMs, windowMs);
-        switch (ticket.part) {
+        switch (ticket.pool) {
             case NONE -> {}
             case USERS -> spentByUsers.add(bytes, nowMs, windowMs);
             case ADDRESSES -> spentByAddresses.add(bytes, nowMs, windowMs);
@@ -143,7 +143,7 @@ final class Admission {
 
     private User user(String name) {
         User user = users.get(name);
-        if (user == null && hasRoom(true)) {
+        if (user == null && tryOpenAccount(true)) {
             user = new User();
             users.put(name, user);
         }
@@ -152,7 +152,7 @@ final class Admission {
 
     private SlidingSum address(User user, long source) {
         SlidingSum address = user.addresses.get(source);
-        if (address == null && hasRoom(user != furtherUsers && user.addresses.size() < ACCOUNTS / 2)) {
+        if (address == null && tryOpenAccount(user != furtherUsers && user.addresses.size() < ACCOUNTS / 2)) {
             address = new SlidingSum();
             user.addresses.put(source, address);
         }
@@ -160,7 +160,7 @@ final class Admission {
     }
 
     /** Counts a new account, or that there is no room for it. */
-    private boolean hasRoom(boolean isAllowed) {
+    private boolean tryOpenAccount(boolean isAllowed) {
         if (isAllowed && accounts < ACCOUNTS) {
             accounts++;
             return true;

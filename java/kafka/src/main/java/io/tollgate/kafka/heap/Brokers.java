@@ -12,15 +12,15 @@ import java.util.function.UnaryOperator;
  */
 final class Brokers {
     /** @param clients describes the clients of a user, for the log */
-    record Broker(HeapAdapter adapter, UnaryOperator<String> clients) {}
+    record GuardedBroker(HeapAdapter adapter, UnaryOperator<String> clients) {}
 
-    private final List<Broker> all = new CopyOnWriteArrayList<>();
+    private final List<GuardedBroker> all = new CopyOnWriteArrayList<>();
 
-    void add(Broker broker) {
+    void add(GuardedBroker broker) {
         all.add(broker);
     }
 
-    void remove(Broker broker) {
+    void remove(GuardedBroker broker) {
         all.removeIf(one -> one == broker);
     }
 
@@ -30,7 +30,7 @@ final class Brokers {
 
     int leaderEpoch(ProducerState log) {
         int epoch = HeapAdapter.NO_LEADER;
-        for (Broker broker : all) {
+        for (GuardedBroker broker : all) {
             epoch = Math.max(epoch, broker.adapter.leaderEpoch(log));
         }
         return epoch;
@@ -38,7 +38,7 @@ final class Brokers {
 
     int replicasIfLeader(ProducerState log) {
         int replicas = 0;
-        for (Broker broker : all) {
+        for (GuardedBroker broker : all) {
             replicas = Math.max(replicas, broker.adapter.replicasIfLeader(log));
         }
         return replicas;

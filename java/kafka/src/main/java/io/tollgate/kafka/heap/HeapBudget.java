@@ -3,8 +3,8 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.heap.Brokers.Broker;
-import io.tollgate.kafka.heap.StepLog.Step;
+import io.tollgate.kafka.heap.Brokers.GuardedBroker;
+import io.tollgate.kafka.heap.StepReporter.Step;
 import io.tollgate.kafka.heap.Tickets.Slot;
 import io.tollgate.kafka.heap.TrackedLog.Forgotten;
 import io.tollgate.kafka.log.Faults;
@@ -43,7 +43,7 @@ public final class HeapBudget {
     private final Sensors sensors;
     private final CleanerBuffer cleanerBuffer;
     private final Situation situation;
-    private final StepLog steps;
+    private final StepReporter steps;
 
     private volatile Policy policy = Policy.OFF;
     private volatile Ticker ticker;
@@ -67,7 +67,7 @@ public final class HeapBudget {
         this.transactions = new LogTransactions(this::policy, jvm, logs, packer, refuser, this::wake);
         this.cleanerBuffer = new CleanerBuffer(jvm);
         this.situation = new Situation(jvm, brokers, logs, usage, refuser);
-        this.steps = new StepLog(situation);
+        this.steps = new StepReporter(situation);
         this.sensors = new Sensors(usage, jvm, steps, this::wake);
     }
 
@@ -101,7 +101,7 @@ public final class HeapBudget {
         wake();
     }
 
-    synchronized void join(Broker broker) {
+    synchronized void join(GuardedBroker broker) {
         brokers.add(broker);
         sensors.watch(broker.adapter().sensors());
     }
@@ -112,7 +112,7 @@ public final class HeapBudget {
         }
     }
 
-    synchronized void leave(Broker broker) {
+    synchronized void leave(GuardedBroker broker) {
         brokers.remove(broker);
         sensors.unwatch(broker.adapter().sensors());
         stopIfUnused();
@@ -236,7 +236,7 @@ public final class HeapBudget {
     }
 
     private void helpToForget(Policy current, TrackedLog log) {
-        long room = roomBelow(current, current.limits().lastResort());
+        long room = roomBelow(current, current.limits().forgetActiveAbove());
         long helpAbove = log.isLoading() ? room : room + current.limits().budget() / HELP_DIVISOR;
         if (current.enforces() && usage.packed() > helpAbove && log.tryBeginHelp()) {
             long usedBytes = usage.all();
@@ -349,7 +349,7 @@ public final class HeapBudget {
         if (current.enforces()) {
             reportPacking(current, usage.all(), packer.packFullest(current.limits()));
         } else {
-            steps.needed(Step.PACK, current, usage.all(), 0, StepLog.NO_IDLE_TIME, jvm.nowMs());
+            steps.needed(Step.PACK, current, usage.all(), 0, StepReporter.NO_IDLE_TIME, jvm.nowMs());
         }
     }
 
@@ -361,7 +361,7 @@ public final class HeapBudget {
             reportIdle(current, usage.all(), forgetter.forgetHarmless(current));
         }
         makeRoomForTransactions(current);
-        long room = roomBelow(current, limits.lastResort());
+        long room = roomBelow(current, limits.forgetActiveAbove());
         if (mayForget(current) && usage.packed() > room) {
             long usedBytes = usage.all();
             packer.packAll();
@@ -370,16 +370,16 @@ public final class HeapBudget {
     }
 
     private void makeRoomForTransactions(Policy current) {
-        long danger = current.limits().danger();
-        if (refuser.takeRequestForRoom() && usage.firm() >= danger) {
-            long room = roomBelow(current, danger);
+        long refuseAbove = current.limits().refuseAbove();
+        if (refuser.takeRequestForRoom() && usage.firm() >= refuseAbove) {
+            long room = roomBelow(current, refuseAbove);
             if (mayForget(current) && usage.packed() >= room) {
                 long usedBytes = usage.all();
                 packer.packAll();
                 reportIdle(current, usedBytes, forgetter.forgetIdle(current, room));
             }
-            refuser.setOutOfIdleEntries(usage.firm() >= danger);
-        } else if (usage.firm() < danger) {
+            refuser.setOutOfIdleEntries(usage.firm() >= refuseAbove);
+        } else if (usage.firm() < refuseAbove) {
             refuser.setOutOfIdleEntries(false);
         }
     }
@@ -394,7 +394,7 @@ public final class HeapBudget {
 
     private void reportPacking(Policy current, long usedBytes, long entries) {
         if (entries > 0) {
-            steps.needed(Step.PACK, current, usedBytes, entries, StepLog.NO_IDLE_TIME, jvm.nowMs());
+            steps.needed(Step.PACK, current, usedBytes, entries, StepReporter.NO_IDLE_TIME, jvm.nowMs());
         }
     }
 
@@ -413,7 +413,9 @@ public final class HeapBudget {
     /** For the line at the broker's start. */
     @Override
     public String toString() {
-        return policy.isOn() ? "heap budget " + Words.megabytes(policy.limits().budget()) : "no heap budget";
+        return policy.isOn()
+                ? "heap budget " + StepMessages.megabytes(policy.limits().budget())
+                : "no heap budget";
     }
 
     /** Counts a failure of a call from Kafka. */
@@ -473,7 +475,7 @@ public final class HeapBudget {
         return refuser;
     }
 
-    StepLog steps() {
+    StepReporter steps() {
         return steps;
     }
 }

@@ -5,8 +5,8 @@ import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.heap.Brokers.Broker;
-import io.tollgate.kafka.heap.StepLog.Step;
+import io.tollgate.kafka.heap.Brokers.GuardedBroker;
+import io.tollgate.kafka.heap.StepReporter.Step;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
@@ -26,7 +26,7 @@ public final class HeapGuard implements AutoCloseable {
 
     private final HeapBudget budget;
     /** Null if this Kafka lacks what the budget needs. */
-    private final Broker broker;
+    private final GuardedBroker broker;
 
     private final long maxThrottleMs;
     private final AtomicLong refusals = new AtomicLong();
@@ -37,7 +37,7 @@ public final class HeapGuard implements AutoCloseable {
      */
     public HeapGuard(Context context, HeapBudget budget, HeapAdapter adapter, UnaryOperator<String> clients) {
         this.budget = budget;
-        this.broker = adapter == null ? null : new Broker(adapter, clients);
+        this.broker = adapter == null ? null : new GuardedBroker(adapter, clients);
         this.maxThrottleMs = context.settings().whole(Setting.MAX_THROTTLE);
         Beans beans = context.beans();
         beans.attribute("HeapBudgetBytes", () -> budget.policy().limits().budget());
@@ -83,8 +83,8 @@ public final class HeapGuard implements AutoCloseable {
             AgentLog.notice(
                     after.isOn()
                             ? "Tollgate's heap budget is now "
-                                    + Words.megabytes(after.limits().budget())
-                                    + ", and producers are idle after " + Words.time(after.minIdleMs())
+                                    + StepMessages.megabytes(after.limits().budget())
+                                    + ", and producers are idle after " + StepMessages.time(after.minIdleMs())
                             : "Tollgate's heap budget is now off, so producer state can fill the heap");
         }
     }
@@ -181,7 +181,7 @@ public final class HeapGuard implements AutoCloseable {
             return 0;
         }
         refusals.incrementAndGet();
-        budget.steps().needed(Step.REFUSE, policy, budget.usage().all(), 1, StepLog.NO_IDLE_TIME, nowMs);
+        budget.steps().needed(Step.REFUSE, policy, budget.usage().all(), 1, StepReporter.NO_IDLE_TIME, nowMs);
         return policy.enforces() ? (int) Math.min(Math.max(waitMs, LEAST_WAIT_MS), maxThrottleMs) : 0;
     }
 

@@ -6,10 +6,10 @@ import io.tollgate.kafka.broker.ObjectSizes;
  * The bytes of producer state from which each step comes.
  *
  * @param budget entries are packed above it. If the packed ones exceed it, idle ones are forgotten
- * @param danger new producers may be refused from here on
- * @param lastResort active producers are forgotten above it
+ * @param refuseAbove the heap is in danger from here on, so new producers may be refused
+ * @param forgetActiveAbove where the last resort begins
  */
-record Limits(long budget, long danger, long lastResort) {
+record Limits(long budget, long refuseAbove, long forgetActiveAbove) {
     static final Limits NONE = new Limits(0, 0, 0);
 
     static final int ENTRY_BYTES = ObjectSizes.HERE.entry();
@@ -24,14 +24,14 @@ record Limits(long budget, long danger, long lastResort) {
     static Limits of(long heapBytes, double share, long reservedBytes) {
         long budget = (long) (heapBytes * share);
         long room = Math.max(budget, heapBytes - reservedBytes);
-        long danger = Math.min(2 * budget, (budget + room) / 2);
-        long lastResort = Math.min(budget * 5 / 2, danger + (room - danger) / 4);
-        return new Limits(budget, danger, Math.max(lastResort, danger + budget / 4));
+        long refuseAbove = Math.min(2 * budget, (budget + room) / 2);
+        long forgetActiveAbove = Math.min(budget * 5 / 2, refuseAbove + (room - refuseAbove) / 4);
+        return new Limits(budget, refuseAbove, Math.max(forgetActiveAbove, refuseAbove + budget / 4));
     }
 
     /** What new producers may still add in danger. */
     long reserve() {
-        return Math.max(lastResort - danger, budget / 8);
+        return Math.max(forgetActiveAbove - refuseAbove, budget / 8);
     }
 
     /**
@@ -40,8 +40,8 @@ record Limits(long budget, long danger, long lastResort) {
      *
      * @param settledBytes state that is older than the least idle time
      */
-    long bearable(long settledBytes) {
-        return Math.min(budget, Math.max(reserve() / 5, danger - settledBytes));
+    long allowedInWindow(long settledBytes) {
+        return Math.min(budget, Math.max(reserve() / 5, refuseAbove - settledBytes));
     }
 
     /** The packed entries always keep their budget, however much state there is that cannot go. */
@@ -51,7 +51,7 @@ record Limits(long budget, long danger, long lastResort) {
 
     /** Whether state that cannot go endangers the heap by itself. */
     boolean isTooMuch(long fixedBytes) {
-        return fixedBytes >= Math.max(budget, danger - budget / 2);
+        return fixedBytes >= Math.max(budget, refuseAbove - budget / 2);
     }
 
     /** Whether that state has grown on, although new producers are refused. */
@@ -61,7 +61,7 @@ record Limits(long budget, long danger, long lastResort) {
 
     /** From here on, the sensors of client quotas endanger the heap. They give way to producers. */
     long forSensors(long producerBytes) {
-        return Math.max(budget / 8, Math.min(budget / 2, danger - producerBytes));
+        return Math.max(budget / 8, Math.min(budget / 2, refuseAbove - producerBytes));
     }
 
     /** For a heap that is nearly full: a flood is refused from the budget on. */

@@ -56,7 +56,7 @@ final class Packer {
 
     void willUnpack(Limits limits) {
         unpackings.incrementAndGet();
-        addedRoom.updateAndGet(bytes -> Math.min(bytes + Limits.ENTRY_BYTES, limits.danger() - limits.budget()));
+        addedRoom.updateAndGet(bytes -> Math.min(bytes + Limits.ENTRY_BYTES, limits.refuseAbove() - limits.budget()));
     }
 
     /** The bytes that unpacked entries may take. */
@@ -64,7 +64,8 @@ final class Packer {
         if (FIXED_ROOM != null) {
             return FIXED_ROOM;
         }
-        long left = Math.min(limits.budget() + addedRoom.get(), limits.danger()) - usage.firm() - usage.forTakeover();
+        long left =
+                Math.min(limits.budget() + addedRoom.get(), limits.refuseAbove()) - usage.firm() - usage.forTakeover();
         return Math.max(limits.budget() / LEAST_ROOM_DIVISOR, isHeapNearlyFull ? 0 : left);
     }
 

@@ -200,8 +200,8 @@ final class Refuser {
 
     private Terms forEntries(Policy policy) {
         Limits limits = isHeapNearlyFull ? policy.limits().withoutRoomAboveBudget() : policy.limits();
-        long bearable = usage.firm() >= limits.danger() ? limits.bearable(settledBytes) : Terms.ANY;
-        return new Terms(policy.windowMs(), bearable, limits.reserve());
+        long allowed = usage.firm() >= limits.refuseAbove() ? limits.allowedInWindow(settledBytes) : Terms.ANY;
+        return new Terms(policy.windowMs(), allowed, limits.reserve());
     }
 
     private Terms forTransactions(Policy policy) {

@@ -3,7 +3,7 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.QuotaSensors;
 import io.tollgate.kafka.broker.QuotaSensors.Swept;
 import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.heap.StepLog.Step;
+import io.tollgate.kafka.heap.StepReporter.Step;
 import io.tollgate.kafka.log.AgentLog;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -24,7 +24,7 @@ final class Sensors {
 
     private final Usage usage;
     private final Jvm jvm;
-    private final StepLog steps;
+    private final StepReporter steps;
     private final Runnable wakeBudget;
     private final List<QuotaSensors> watched = new CopyOnWriteArrayList<>();
     private final AtomicLong expired = new AtomicLong();
@@ -35,7 +35,7 @@ final class Sensors {
     private boolean isInRound;
     private long nextRoundMs = Long.MIN_VALUE;
 
-    Sensors(Usage usage, Jvm jvm, StepLog steps, Runnable wakeBudget) {
+    Sensors(Usage usage, Jvm jvm, StepReporter steps, Runnable wakeBudget) {
         this.usage = usage;
         this.jvm = jvm;
         this.steps = steps;
@@ -76,7 +76,7 @@ final class Sensors {
         watched.forEach(sensors -> sensors.setOverShare(isOver));
         long removed = expire(policy);
         if (removed > 0 || isOver && !policy.enforces()) {
-            steps.needed(Step.EXPIRE_SENSORS, policy, usedBytes, removed, StepLog.NO_IDLE_TIME, jvm.nowMs());
+            steps.needed(Step.EXPIRE_SENSORS, policy, usedBytes, removed, StepReporter.NO_IDLE_TIME, jvm.nowMs());
         }
     }
 

@@ -26,30 +26,33 @@ final class Situation {
         long budget = policy.limits().budget();
         long leastToBlame = Math.max(budget / BLAME_DIVISOR, refuser.recentBytes() / 10);
         String takeover = usage.forTakeover() > budget / 16
-                ? Words.megabytes(usage.forTakeover())
+                ? StepMessages.megabytes(usage.forTakeover())
                         + " stay free for transactional IDs that this broker may have to take over. "
                 : "";
         String sensors = refuser.limitsSensors(policy)
-                ? "Active sensors of client quotas take another " + Words.megabytes(usage.sensors()) + ". "
+                ? "Active sensors of client quotas take another " + StepMessages.megabytes(usage.sensors()) + ". "
                 : "";
         String culprits = Part.ENGINE.isOff()
                 ? "Without its native library, Tollgate cannot tell which clients added it."
-                : Words.culprits(refuser.shares(policy, jvm.nowMs()), leastToBlame, brokers::clients);
-        return "producer state has reached " + Words.megabytes(usedBytes) + ", and its budget is "
-                + Words.megabytes(budget) + " of " + Words.megabytes(jvm.heapBytes()) + " of heap. " + takeover
-                + sensors + Words.holders(logs.all(), usage.ofCoordinator()) + " " + culprits;
+                : StepMessages.culprits(refuser.shares(policy, jvm.nowMs()), leastToBlame, brokers::clients);
+        return "producer state has reached " + StepMessages.megabytes(usedBytes) + ", and its budget is "
+                + StepMessages.megabytes(budget) + " of " + StepMessages.megabytes(jvm.heapBytes()) + " of heap. "
+                + takeover
+                + sensors + StepMessages.holders(logs.all(), usage.ofCoordinator()) + " " + culprits;
     }
 
     String ofSensors(long usedBytes) {
-        return "they have reached " + Words.megabytes(usedBytes) + " of " + Words.megabytes(jvm.heapBytes())
+        return "they have reached " + StepMessages.megabytes(usedBytes) + " of "
+                + StepMessages.megabytes(jvm.heapBytes())
                 + " of heap, because Kafka keeps them for each client ID for an hour.";
     }
 
     String ofFullHeap(Policy policy, Jvm.Reading reading) {
         return "it stays " + 100 * reading.liveBytes() / reading.maxBytes() + " % full, and producer state takes only "
-                + Words.megabytes(usage.all()) + " of " + Words.megabytes(jvm.heapBytes()) + ". Kafka counts "
+                + StepMessages.megabytes(usage.all()) + " of " + StepMessages.megabytes(jvm.heapBytes())
+                + ". Kafka counts "
                 + brokers.unbounded() + ". The log cleaner's buffer takes "
-                + Words.megabytes(policy.kafka().cleanerBytes()) + ", and the sensors of client quotas take "
-                + Words.megabytes(usage.sensors()) + ".";
+                + StepMessages.megabytes(policy.kafka().cleanerBytes()) + ", and the sensors of client quotas take "
+                + StepMessages.megabytes(usage.sensors()) + ".";
     }
 }

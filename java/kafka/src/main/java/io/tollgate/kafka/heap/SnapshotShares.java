@@ -44,7 +44,7 @@ final class SnapshotShares {
      * difference is what Kafka takes while it reads the file.
      */
     synchronized void configure(Limits limits) {
-        capacity = limits.danger() / Limits.ENTRY_BYTES;
+        capacity = limits.refuseAbove() / Limits.ENTRY_BYTES;
         toShare = limits.budget() / Limits.ENTRY_BYTES;
         level = Math.min(level, toShare);
     }

@@ -20,8 +20,8 @@ class LimitsTest {
     void by_default_the_steps_come_at_one_two_and_two_and_a_half_budgets() {
         Limits limits = limits(6_144, "true");
         assertEquals(1_536 * MB, limits.budget());
-        assertEquals(3_072 * MB, limits.danger());
-        assertEquals(2.5, (double) limits.lastResort() / limits.budget(), 0.03);
+        assertEquals(3_072 * MB, limits.refuseAbove());
+        assertEquals(2.5, (double) limits.forgetActiveAbove() / limits.budget(), 0.03);
     }
 
     @Test
@@ -31,7 +31,7 @@ class LimitsTest {
 
     @Test
     void the_log_cleaners_buffer_leaves_a_small_heap_less_room() {
-        assertTrue(Limits.of(256 * MB, 0.25, 128 * MB).lastResort() + 128 * MB < 256 * MB);
+        assertTrue(Limits.of(256 * MB, 0.25, 128 * MB).forgetActiveAbove() + 128 * MB < 256 * MB);
     }
 
     /** A follower that caught up had 45 MB in use beside its entries. */
@@ -39,7 +39,7 @@ class LimitsTest {
     void the_last_resort_leaves_a_small_heap_room_to_replicate() {
         for (long heapMb : new long[] {128, 192, 256, 512}) {
             Limits limits = limits(heapMb, "false");
-            long mostState = limits.lastResort() + limits.budget() / 4;
+            long mostState = limits.forgetActiveAbove() + limits.budget() / 4;
             assertTrue(mostState + 45 * MB < 0.92 * heapMb * MB, heapMb + " MB: " + limits);
         }
     }
@@ -50,7 +50,9 @@ class LimitsTest {
         for (int i = 0; i < 100_000; i++) {
             long heap = random.nextLong(32 * MB, 1L << 40);
             Limits usual = Limits.of(heap, random.nextDouble(0.001, 0.9), random.nextLong(heap));
-            assertTrue(usual.budget() <= usual.danger() && usual.danger() < usual.lastResort(), usual.toString());
+            assertTrue(
+                    usual.budget() <= usual.refuseAbove() && usual.refuseAbove() < usual.forgetActiveAbove(),
+                    usual.toString());
         }
     }
 }

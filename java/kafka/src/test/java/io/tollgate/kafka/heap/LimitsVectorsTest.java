@@ -31,6 +31,6 @@ class LimitsVectorsTest {
         assertEquals(new Limits(budgetBytes, refusalBytes, lastResortBytes), policy.limits());
         int entryBytes = (heapBytes < 32L << 30 ? ObjectSizes.COMPRESSED : ObjectSizes.UNCOMPRESSED).entry();
         assertEquals(packingEntries, policy.limits().budget() / entryBytes);
-        assertEquals(snapshotEntries, policy.ofSnapshots().danger() / entryBytes);
+        assertEquals(snapshotEntries, policy.ofSnapshots().refuseAbove() / entryBytes);
     }
 }

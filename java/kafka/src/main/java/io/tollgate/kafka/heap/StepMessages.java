@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
-/** The parts of the lines in {@link StepLog}. */
-final class Words {
+/** The parts of the lines in {@link StepReporter}. */
+final class StepMessages {
     private static final int LISTED = 3;
 
-    private Words() {}
+    private StepMessages() {}
 
     static String time(long ms) {
         long seconds = Math.round(ms / 1_000.0);

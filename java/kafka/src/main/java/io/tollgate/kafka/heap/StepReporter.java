@@ -9,7 +9,7 @@ import java.util.Map;
  * Writes one line when a step begins, and one when it ends. A step ends when it has not been needed
  * for the least idle time, so a flood that comes in waves gets no more lines than a steady one.
  */
-final class StepLog {
+final class StepReporter {
     /** Each has its value of the JMX attribute HeapStep. Those that harm nobody have 0. */
     enum Step {
         PACK(0, "pack", "producers", "entries"),
@@ -55,7 +55,7 @@ final class StepLog {
     private final Situation situation;
     private final Map<Step, UnderWay> steps = new EnumMap<>(Step.class);
 
-    StepLog(Situation situation) {
+    StepReporter(Situation situation) {
         this.situation = situation;
     }
 
@@ -79,7 +79,7 @@ final class StepLog {
         } else if (step == Step.FORGET_IDLE && isNews(underWay, policy, idleMs, nowMs)) {
             underWay.toldIdleMs = idleMs;
             underWay.toldMs = nowMs;
-            AgentLog.info("Tollgate now keeps idle producers for about " + Words.time(idleMs)
+            AgentLog.info("Tollgate now keeps idle producers for about " + StepMessages.time(idleMs)
                     + " in the fullest topics, to stay within the heap's budget");
         }
         underWay.neededMs = nowMs;
@@ -110,8 +110,8 @@ final class StepLog {
             case FORGET_IDLE ->
                 " Packing no longer makes enough room. The fullest topics keep idle producers for "
                         + (idleMs == NO_IDLE_TIME
-                                ? "at least " + Words.time(policy.minIdleMs())
-                                : "about " + Words.time(idleMs))
+                                ? "at least " + StepMessages.time(policy.minIdleMs())
+                                : "about " + StepMessages.time(idleMs))
                         + ". If a client creates producers in a loop, let it keep them open."
                         + " To keep idle producers for longer, give the broker more heap";
             case REFUSE ->
@@ -120,7 +120,7 @@ final class StepLog {
                         + " Let those clients keep their producers open, or give the broker more heap";
             case LAST_RESORT ->
                 " This is the last resort against a full heap: the fullest topics lose their oldest"
-                        + " entries, even if those were used within " + Words.time(policy.minIdleMs())
+                        + " entries, even if those were used within " + StepMessages.time(policy.minIdleMs())
                         + ". If such a producer sends a batch again, it may be stored twice or out of order."
                         + " Let clients keep their producers open, and give all brokers the agent and the"
                         + " same heap";
@@ -139,7 +139,7 @@ final class StepLog {
     }
 
     private static void end(Step step, UnderWay underWay) {
-        String lasted = Words.time(Math.max(1_000, underWay.neededMs - underWay.sinceMs));
+        String lasted = StepMessages.time(Math.max(1_000, underWay.neededMs - underWay.sinceMs));
         AgentLog.info(
                 underWay.enforces
                         ? "Tollgate no longer " + step.verb + "s " + step.whom + ": " + underWay.count + " " + step.unit
