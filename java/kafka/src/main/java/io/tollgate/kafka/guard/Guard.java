@@ -8,6 +8,7 @@ import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.BudgetMember;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.log.Faults;
@@ -32,7 +33,7 @@ public final class Guard implements AutoCloseable {
     private final Users users;
     private final ThrottleLog throttles;
     private final ProducerIdQuota quota;
-    private final HeapGuard heap;
+    private final BudgetMember member;
     private final TransactionalWaits waits;
     private final NewTransactionalIds newTransactionalIds;
     private final ProduceGuard produce;
@@ -57,7 +58,8 @@ public final class Guard implements AutoCloseable {
         this.users = new Users(context, engine, clients);
         this.throttles = new ThrottleLog(context, liveQuotas, clients, new RaiseCommand(broker.properties()));
         this.quota = new ProducerIdQuota(context, engine, users, clients, throttles);
-        this.heap = new HeapGuard(context, budget, heapAdapter, user -> clients.describe(user, Clock.nowMs()));
+        this.member = new BudgetMember(context, budget, heapAdapter, user -> clients.describe(user, Clock.nowMs()));
+        HeapGuard heap = member.guard();
         this.waits = new TransactionalWaits(context, quota);
         this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota, waits, heap);
         this.produce = new ProduceGuard(context, broker, quota, waits, users, heap, throttles, newTransactionalIds);
@@ -66,7 +68,7 @@ public final class Guard implements AutoCloseable {
         beans.attribute("OwnQuotas", liveQuotas::users);
         beans.attribute("RefusedQuotas", liveQuotas::refused);
         beans.attribute("IgnoredAddresses", engine::ignoredSources);
-        Status.show(context, heap);
+        Status.show(context, member);
         this.scheduler = new Scheduler(this::addFault);
         try {
             start(context);
@@ -84,7 +86,7 @@ public final class Guard implements AutoCloseable {
         liveQuotas.onRaise(new RaiseLog(context, quota, throttles)::raised);
         liveQuotas.attach(engine, context.settings());
         produce.start();
-        heap.start(context.settings());
+        member.start(context.settings());
         // Last, because operators take this bean as the sign that the broker is guarded.
         beans.addTotals(() -> engine.totals(Clock.nowMs()));
     }
@@ -93,7 +95,7 @@ public final class Guard implements AutoCloseable {
     public void change(Settings settings) {
         Status.changeMode(mode, settings);
         liveQuotas.change(settings);
-        heap.change(settings);
+        member.change(settings);
     }
 
     /**
@@ -174,7 +176,7 @@ public final class Guard implements AutoCloseable {
         liveQuotas.detach(engine);
         scheduler.close();
         produce.close();
-        heap.close();
+        member.close();
         beans.close();
         engine.close();
     }

@@ -2,8 +2,8 @@ package io.tollgate.kafka.guard;
 
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.BudgetMember;
 import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.report.Context;
 
 /**
@@ -12,11 +12,11 @@ import io.tollgate.kafka.report.Context;
  */
 public final class PackingGuard implements AutoCloseable {
     private final Context context;
-    private final HeapGuard heap;
+    private final BudgetMember heap;
 
     public PackingGuard(Settings settings, HeapBudget budget, HeapAdapter adapter) {
         this.context = Context.of(settings);
-        this.heap = new HeapGuard(context, budget, adapter, user -> "");
+        this.heap = new BudgetMember(context, budget, adapter, user -> "");
         Status.show(context, heap);
         try {
             heap.start(settings);

@@ -4,7 +4,7 @@ import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.heap.BudgetMember;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
@@ -13,7 +13,7 @@ import io.tollgate.kafka.report.Context;
 final class Status {
     private Status() {}
 
-    static void show(Context context, HeapGuard heap) {
+    static void show(Context context, BudgetMember heap) {
         Beans beans = context.beans();
         beans.attribute("Faults", () -> context.faults().count() + heap.faults());
         beans.attribute("PartsOff", Part::countThoseOff);

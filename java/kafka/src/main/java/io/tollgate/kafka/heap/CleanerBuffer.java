@@ -5,6 +5,7 @@ import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.Supplier;
 
 /**
  * Takes the log cleaner's buffers before the logs load, and hands them to the cleaner. Kafka would
@@ -16,14 +17,16 @@ import java.util.Deque;
  */
 public final class CleanerBuffer {
     private final Jvm jvm;
+    private final Supplier<Policy> policyInForce;
 
     // Guarded by this:
     private final Deque<SoftReference<ByteBuffer>> held = new ArrayDeque<>();
     private boolean isExpected;
     private boolean isSettled;
 
-    CleanerBuffer(Jvm jvm) {
+    CleanerBuffer(Jvm jvm, Supplier<Policy> policyInForce) {
         this.jvm = jvm;
+        this.policyInForce = policyInForce;
     }
 
     /** The cleaner of this Kafka will call {@link #take}. */
@@ -32,7 +35,8 @@ public final class CleanerBuffer {
     }
 
     /** Kafka begins to load a log, or a segment of it. */
-    synchronized void hold(Policy policy) {
+    public synchronized void hold() {
+        Policy policy = policyInForce.get();
         if (isExpected && !isSettled && policy.enforces()) {
             isSettled = true;
             KafkaLimits kafka = policy.kafka();

@@ -1,19 +1,22 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.heap.Cut.Scope;
+import io.tollgate.kafka.heap.StepReporter.Step;
 import io.tollgate.kafka.heap.TrackedLog.Forgotten;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Forgets packed entries, in the order of harm. It cuts the fullest topics down to one level. The
- * level depends only on what each topic holds, not on what is idle. So a quiet topic loses nothing,
- * until its idle entries are all that stands between the flood and a greater harm.
+ * Forgets. It decides when packed entries have to go, and removes them in the order of harm. It
+ * cuts the fullest topics down to one level. The level depends only on what each topic holds, not
+ * on what is idle. So a quiet topic loses nothing, until its idle entries are all that stands
+ * between the flood and a greater harm.
  *
  * <p>Several threads may call it at once. Each stops at the level.
  */
@@ -25,35 +28,124 @@ final class Forgetter {
     /** The level sinks in these shares of the room, so that the smallest topics pay last. */
     private static final double[] LEVELS = {1, 0.25, 0};
 
+    /** Writers forget only this part of the budget above the last resort, as they hold a lock. */
+    private static final int HELP_DIVISOR = 8;
+
+    private final Jvm jvm;
+    private final CurrentThresholds current;
     private final TrackedLogs logs;
     private final Usage usage;
-    private final Jvm jvm;
+    private final Packer packer;
+    private final StepReporter steps;
     private final ObjLongConsumer<TrackedLog> gone;
+    private final Runnable wakeBudget;
     private final AtomicLong entries = new AtomicLong();
     private final AtomicLong early = new AtomicLong();
+    private final AtomicBoolean isRoomRequested = new AtomicBoolean();
+    private volatile boolean isOutOfIdleEntries;
     private volatile long latestIdleMs = -1;
 
     /** @param gone gets the log and the producer ID of each entry just before it goes */
-    Forgetter(TrackedLogs logs, Usage usage, Jvm jvm, ObjLongConsumer<TrackedLog> gone) {
+    Forgetter(
+            Jvm jvm,
+            CurrentThresholds current,
+            TrackedLogs logs,
+            Usage usage,
+            Packer packer,
+            StepReporter steps,
+            ObjLongConsumer<TrackedLog> gone,
+            Runnable wakeBudget) {
+        this.jvm = jvm;
+        this.current = current;
         this.logs = logs;
         this.usage = usage;
-        this.jvm = jvm;
+        this.packer = packer;
+        this.steps = steps;
         this.gone = gone;
+        this.wakeBudget = wakeBudget;
     }
 
-    /** The first step. The caller must hold no log's lock. */
-    Forgotten forgetHarmless(Policy policy) {
-        long goal = (long) (policy.limits().budget() * AFTER_IDLE);
-        return counted(cut(logs.open(), levels(goal), goal, Scope.IDLE_PLAIN, policy));
+    /**
+     * The caller must hold no log's lock. The collector's readings have no part in this, because
+     * they may be wrong.
+     */
+    void tick(Policy policy) {
+        forgetHarmless(policy);
+        makeRequestedRoom(policy);
+        takeLastResort(policy);
     }
 
-    /** Idle entries of any kind and topic. The caller must hold no log's lock. */
-    Forgotten forgetIdle(Policy policy, long roomBytes) {
-        return counted(cutIdle(logs.open(), (long) (roomBytes * AFTER_IDLE), policy));
+    /** Idle entries without transactions, of the fullest topics. */
+    private void forgetHarmless(Policy policy) {
+        if (mayForget(policy) && usage.packed() > policy.limits().budget()) {
+            long usedBytes = usage.all();
+            long goal = (long) (policy.limits().budget() * AFTER_IDLE);
+            reportIdle(policy, usedBytes, counted(cut(logs.open(), levels(goal), goal, Scope.IDLE_PLAIN, policy)));
+        }
+    }
+
+    /** Idle entries of any kind and topic. */
+    private void makeRequestedRoom(Policy policy) {
+        long refuseAbove = policy.limits().refuseAbove();
+        if (isRoomRequested.getAndSet(false) && usage.firm() >= refuseAbove) {
+            long room = roomBelow(policy, refuseAbove);
+            if (mayForget(policy) && usage.packed() >= room) {
+                long usedBytes = usage.all();
+                packer.packAll();
+                reportIdle(policy, usedBytes, counted(cutIdle(logs.open(), (long) (room * AFTER_IDLE), policy)));
+            }
+            isOutOfIdleEntries = usage.firm() >= refuseAbove;
+        } else if (usage.firm() < refuseAbove) {
+            isOutOfIdleEntries = false;
+        }
+    }
+
+    private void takeLastResort(Policy policy) {
+        long room = roomBelow(policy, policy.limits().forgetActiveAbove());
+        if (mayForget(policy) && usage.packed() > room) {
+            long usedBytes = usage.all();
+            packer.packAll();
+            reportLastResort(policy, usedBytes, lastResort(policy, room, logs.open()));
+        }
+    }
+
+    /** The settings may change during each step. */
+    private boolean mayForget(Policy policy) {
+        return policy.enforces() && policy == current.policy();
+    }
+
+    private long roomBelow(Policy policy, long limit) {
+        return policy.limits().forPacked(limit, usage.fixed());
+    }
+
+    /** A thread that adds entries takes the last resort itself, if the budget's thread lags. */
+    void help(Policy policy, TrackedLog own) {
+        long room = roomBelow(policy, policy.limits().forgetActiveAbove());
+        long helpAbove = own.isLoading() ? room : room + policy.limits().budget() / HELP_DIVISOR;
+        if (policy.enforces() && usage.packed() > helpAbove && own.tryBeginHelp()) {
+            long usedBytes = usage.all();
+            Forgotten forgotten = own.isLoading()
+                    ? lastResortWhileLoading(policy, room, own)
+                    : lastResort(policy, room, List.of(own));
+            reportLastResort(policy, usedBytes, forgotten);
+            wakeBudget.run();
+        }
+    }
+
+    /** A transactional producer has found no room. The next tick makes some, if it can. */
+    void requestRoom() {
+        if (!isRoomRequested.getAndSet(true) && !isOutOfIdleEntries) {
+            wakeBudget.run();
+        }
+    }
+
+    /** Whether the heap is in danger although all idle entries have gone. */
+    boolean isOutOfIdleEntries() {
+        return isOutOfIdleEntries;
     }
 
     /** @param mine the logs whose locks this thread holds or may take */
-    Forgotten lastResort(Policy policy, long roomBytes, Collection<TrackedLog> mine) {
+    private Forgotten lastResort(Policy policy, long roomBytes, Collection<TrackedLog> mine) {
         long goal = (long) (roomBytes * AFTER_LAST_RESORT);
         Forgotten forgotten = cutIdle(mine, goal, policy);
         if (usage.packed() > roomBytes) {
@@ -67,7 +159,7 @@ final class Forgetter {
      * it cannot touch what other threads are loading. If those hold far too much, its own log gives
      * way.
      */
-    Forgotten lastResortWhileLoading(Policy policy, long roomBytes, TrackedLog own) {
+    private Forgotten lastResortWhileLoading(Policy policy, long roomBytes, TrackedLog own) {
         List<TrackedLog> mine = logs.all().stream()
                 .filter(log -> log == own || !log.isLoading())
                 .toList();
@@ -131,6 +223,9 @@ final class Forgetter {
 
     /** A verification that is idle belongs to a request that has long ended. */
     void removeIdleVerifications(Policy policy) {
+        if (!policy.enforces() || usage.firm() <= policy.limits().budget()) {
+            return;
+        }
         for (TrackedLog log : logs.open()) {
             if (log.size().verifications() > 0) {
                 log.removeIdleVerifications(Math.max(policy.minIdleMs(), policy.verificationMs()), jvm.wallMs());
@@ -145,6 +240,18 @@ final class Forgetter {
             entries.addAndGet(forgotten.entries());
         }
         return forgotten;
+    }
+
+    private void reportIdle(Policy policy, long usedBytes, Forgotten forgotten) {
+        steps.needed(Step.FORGET_IDLE, policy, usedBytes, forgotten.entries(), forgotten.idleMs(), jvm.nowMs());
+    }
+
+    private void reportLastResort(Policy policy, long usedBytes, Forgotten forgotten) {
+        if (forgotten.early() > 0) {
+            steps.needed(Step.LAST_RESORT, policy, usedBytes, forgotten.early(), forgotten.idleMs(), jvm.nowMs());
+        } else if (forgotten.entries() > 0) {
+            reportIdle(policy, usedBytes, forgotten);
+        }
     }
 
     /** Entries that were on disk, and could not be loaded. */

@@ -3,106 +3,56 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
-import io.tollgate.kafka.config.Setting;
-import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.heap.Brokers.GuardedBroker;
-import io.tollgate.kafka.heap.StepReporter.Step;
-import io.tollgate.kafka.log.AgentLog;
-import io.tollgate.kafka.report.Beans;
-import io.tollgate.kafka.report.Context;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 
 /**
- * What one broker's guard asks of the {@link HeapBudget}: whether the heap has room for a new
- * producer. A known producer asks only while open transactions endanger the heap.
+ * Where one broker's requests ask for room in the heap. The {@link Refuser} decides, and this class
+ * turns its answer into a throttle time. A known producer asks only while open transactions
+ * endanger the heap.
  */
-public final class HeapGuard implements AutoCloseable {
+public final class HeapGuard {
     /** Turns may come much faster. But a client that has few retries would use them up. */
     private static final long LEAST_WAIT_MS = 1_000;
 
-    private final HeapBudget budget;
+    private final CurrentThresholds current;
+    private final Counter counter;
+    private final Refuser refuser;
+    private final OldProducers oldProducers;
     /** Null if this Kafka lacks what the budget needs. */
-    private final GuardedBroker broker;
+    private final HeapAdapter adapter;
 
     private final long maxThrottleMs;
     private final AtomicLong refusals = new AtomicLong();
 
-    /**
-     * @param adapter null if this Kafka lacks what the budget needs; everything passes then
-     * @param clients describes the clients of a user, for the log
-     */
-    public HeapGuard(Context context, HeapBudget budget, HeapAdapter adapter, UnaryOperator<String> clients) {
-        this.budget = budget;
-        this.broker = adapter == null ? null : new GuardedBroker(adapter, clients);
-        this.maxThrottleMs = context.settings().whole(Setting.MAX_THROTTLE);
-        Beans beans = context.beans();
-        beans.attribute("HeapBudgetBytes", () -> budget.policy().limits().budget());
-        beans.attribute(
-                "HeapUsedBytes", () -> budget.policy().isOn() ? budget.usage().all() : 0);
-        beans.attribute("PackedEntries", budget.usage()::packedEntries);
-        beans.attribute("PackedBytes", budget.usage()::packed);
-        beans.attribute("Unpacked", budget.packer()::unpackings);
-        beans.attribute("HeapStep", budget.steps()::highest);
-        beans.attribute("Forgotten", budget.forgetter()::entries);
-        beans.attribute("ForgottenEarly", budget.forgetter()::early);
-        beans.attribute(
-                "ForgottenIdleSeconds", () -> Math.floorDiv(budget.forgetter().latestIdleMs(), 1_000L));
-        beans.attribute("HeapRefusals", refusals::get);
-        beans.attribute("HeapSharedAccounts", budget.refuser()::withoutAccount);
-        beans.attribute("ClientSensorBytes", budget.usage()::sensors);
-        beans.attribute("ExpiredClientSensors", budget.sensors()::expired);
-    }
-
-    public void start(Settings settings) {
-        if (join(settings)) {
-            budget.startThread();
-        }
-    }
-
-    /** Starts no thread, so the caller has to tick. */
-    boolean join(Settings settings) {
-        if (broker != null) {
-            budget.join(broker);
-            budget.configure(settings);
-        }
-        return broker != null;
-    }
-
-    public void change(Settings settings) {
-        if (broker == null) {
-            return;
-        }
-        Policy before = budget.policy();
-        budget.configure(settings);
-        Policy after = budget.policy();
-        if (!after.limits().equals(before.limits()) || after.minIdleMs() != before.minIdleMs()) {
-            AgentLog.notice(
-                    after.isOn()
-                            ? "Tollgate's heap budget is now "
-                                    + StepMessages.megabytes(after.limits().budget())
-                                    + ", and producers are idle after " + StepMessages.time(after.minIdleMs())
-                            : "Tollgate's heap budget is now off, so producer state can fill the heap");
-        }
+    HeapGuard(
+            CurrentThresholds current,
+            Counter counter,
+            Refuser refuser,
+            OldProducers oldProducers,
+            HeapAdapter adapter,
+            long maxThrottleMs) {
+        this.current = current;
+        this.counter = counter;
+        this.refuser = refuser;
+        this.oldProducers = oldProducers;
+        this.adapter = adapter;
+        this.maxThrottleMs = maxThrottleMs;
     }
 
     /**
      * Whether a replica on this broker has or had the producer ID, in a topic that the user may
      * write to. Takes no lock of a log.
-     *
-     * @param requested the topics of its request, if the user may write to them
-     * @param mayWrite asks the authorizer about another topic
      */
     public boolean hasSeen(long producerId, Collection<String> requested, Predicate<String> mayWrite) {
-        return budget.oldProducers().contains(producerId, requested, mayWrite);
+        return oldProducers.contains(producerId, requested, mayWrite);
     }
 
     /** @param source the number of the client's address, as in the quota */
     public Applicant applicant(Object request, String user, long source, boolean isTransactional) {
-        int sensorBytes = broker == null ? 0 : broker.adapter().sensors().bytesAddedBy(request);
+        int sensorBytes = adapter == null ? 0 : adapter.sensors().bytesAddedBy(request);
         return new Applicant(user, source, isTransactional, sensorBytes);
     }
 
@@ -113,23 +63,12 @@ public final class HeapGuard implements AutoCloseable {
      *     milliseconds
      */
     public int waitMs(Applicant applicant, int entries, long nowMs) {
-        Policy policy = budget.policy();
-        if (!policy.isOn()) {
-            return 0;
-        }
-        return refuse(policy, budget.refuser().waitMs(policy, applicant, entries, nowMs), nowMs);
+        return throttleMs(refuser.waitMs(applicant, entries, nowMs));
     }
 
-    /**
-     * The same for a new transactional ID. Its producer is known afterwards, so it needs room, too.
-     */
+    /** The same for a new transactional ID. */
     public int waitMsForTransactionalId(Applicant applicant, String id, long nowMs) {
-        Policy policy = budget.policy();
-        if (!policy.isOn()) {
-            return 0;
-        }
-        long forId = budget.refuser().waitMsForTransactionalId(policy, applicant, bytesOf(id), nowMs);
-        return forId > 0 ? refuse(policy, forId, nowMs) : waitMs(applicant, 1, nowMs);
+        return throttleMs(refuser.waitMsForTransactionalId(applicant, bytesOf(id), nowMs));
     }
 
     private static long bytesOf(String transactionalId) {
@@ -138,7 +77,7 @@ public final class HeapGuard implements AutoCloseable {
 
     /** Whether known producers need room to open a transaction, too. It allocates nothing. */
     public boolean limitsOpenings() {
-        return budget.refuser().limitsOpenings() && budget.policy().isOn();
+        return refuser.limitsOpenings();
     }
 
     /**
@@ -147,42 +86,21 @@ public final class HeapGuard implements AutoCloseable {
      * @return as {@link #waitMs}
      */
     public int openInLogs(Applicant applicant, List<Opening> openings, long nowMs) {
-        return open(applicant, openings, ObjectSizes.HERE.openTransaction(), nowMs);
+        return throttleMs(refuser.openInLogs(applicant, openings, nowMs));
     }
 
     /** The same for partitions that a client adds to its transaction at this coordinator. */
     public int openInCoordinator(Applicant applicant, List<Opening> openings, long nowMs) {
-        // A partition is paid apart here and in its log. No log has a negative number.
-        List<Opening> apart = openings.stream()
-                .map(one -> new Opening(one.producerId(), one.topic(), ~one.partition()))
-                .toList();
-        return open(applicant, apart, budget.usage().withTakeover(ObjectSizes.HERE.partition()), nowMs);
+        return throttleMs(refuser.openInCoordinator(applicant, openings, nowMs));
     }
 
-    private int open(Applicant applicant, List<Opening> openings, long bytesEach, long nowMs) {
-        Policy policy = budget.policy();
-        if (!policy.isOn()) {
-            return 0;
-        }
-        return refuse(policy, budget.refuser().open(policy, applicant, openings, bytesEach, nowMs), nowMs);
-    }
-
-    /** A request has passed that may add so many partitions to transactions at this coordinator. */
-    public void expectPartitions(int count) {
-        Policy policy = budget.policy();
-        if (policy.isOn()) {
-            budget.coordinators().expectPartitions(policy, count);
-            budget.refuser().checkOpenings(policy);
-        }
-    }
-
-    private int refuse(Policy policy, long waitMs, long nowMs) {
+    /** Mode observe counts a refusal, and lets the request pass. */
+    private int throttleMs(long waitMs) {
         if (waitMs == 0) {
             return 0;
         }
         refusals.incrementAndGet();
-        budget.steps().needed(Step.REFUSE, policy, budget.usage().all(), 1, StepReporter.NO_IDLE_TIME, nowMs);
-        return policy.enforces() ? (int) Math.min(Math.max(waitMs, LEAST_WAIT_MS), maxThrottleMs) : 0;
+        return current.policy().enforces() ? (int) Math.min(Math.max(waitMs, LEAST_WAIT_MS), maxThrottleMs) : 0;
     }
 
     /**
@@ -191,29 +109,27 @@ public final class HeapGuard implements AutoCloseable {
      * @param entries those that its request would add
      */
     public void admit(Applicant applicant, long producerId, int entries, long nowMs) {
-        Policy policy = budget.policy();
-        if (policy.isOn()) {
-            budget.refuser().admit(policy, applicant, producerId, entries, nowMs);
-        }
+        refuser.admit(applicant, producerId, entries, nowMs);
     }
 
     public void admitTransactionalId(Applicant applicant, String id, long nowMs) {
-        Policy policy = budget.policy();
+        Policy policy = current.policy();
         if (policy.isOn()) {
-            budget.refuser().admitTransactionalId(policy, applicant, bytesOf(id), nowMs);
-            budget.coordinators().expectId(policy, bytesOf(id));
+            refuser.admitTransactionalId(policy, applicant, bytesOf(id), nowMs);
+            counter.expectTransactionalId(policy, bytesOf(id));
         }
     }
 
-    /** Internal errors outside of requests. */
-    public long faults() {
-        return budget.faults();
+    /** A request has passed that may add so many partitions to transactions at this coordinator. */
+    public void expectPartitions(int count) {
+        Policy policy = current.policy();
+        if (policy.isOn()) {
+            counter.expectPartitions(policy, count);
+            refuser.checkOpenings(policy);
+        }
     }
 
-    @Override
-    public void close() {
-        if (broker != null) {
-            budget.leave(broker);
-        }
+    long refusals() {
+        return refusals.get();
     }
 }

@@ -1,12 +1,13 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.heap.StepReporter.Step;
 import io.tollgate.kafka.heap.TrackedLog.Packed;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Decides how many entries stay unpacked, and packs the others. They get what the other state
- * leaves of the budget. Each look-up that unpacks an entry shows that this is too little, and adds
- * room for one more, up to two budgets. So producers that keep writing soon stay unpacked.
+ * Packs. It decides how many entries stay unpacked: they get what the other state leaves of the
+ * budget. Each look-up that unpacks an entry shows that this is too little, and adds room for one
+ * more, up to two budgets. So producers that keep writing soon stay unpacked.
  */
 final class Packer {
     /** For tests: so many bytes stay unpacked, whatever the budget. */
@@ -28,26 +29,44 @@ final class Packer {
     /** A round with fewer entries says little about their packed size. */
     private static final int ENTRIES_FOR_MEAN = 128;
 
+    private final Jvm jvm;
     private final TrackedLogs logs;
     private final Usage usage;
+    private final StepReporter steps;
+    private final Runnable wakeBudget;
     private final AtomicLong addedRoom = new AtomicLong();
     private final AtomicLong unpackings = new AtomicLong();
-    private volatile boolean isHeapNearlyFull;
 
     /** Only for the thread that ticks. */
     private long decayedMs;
 
-    Packer(TrackedLogs logs, Usage usage) {
+    Packer(Jvm jvm, TrackedLogs logs, Usage usage, StepReporter steps, Runnable wakeBudget) {
+        this.jvm = jvm;
         this.logs = logs;
         this.usage = usage;
+        this.steps = steps;
+        this.wakeBudget = wakeBudget;
     }
 
     static boolean hasFixedRoom() {
         return FIXED_ROOM != null;
     }
 
-    void update(boolean isHeapNearlyFull, long nowMs) {
-        this.isHeapNearlyFull = isHeapNearlyFull;
+    /** Packs what has no room. The caller must hold no log's lock. */
+    void tick(Thresholds thresholds, long nowMs) {
+        decay(nowMs);
+        if (!isDue(thresholds)) {
+            return;
+        }
+        Policy policy = thresholds.policy();
+        if (policy.enforces()) {
+            report(policy, usage.all(), packFullest(thresholds));
+        } else {
+            steps.needed(Step.PACK, policy, usage.all(), 0, StepReporter.NO_IDLE_TIME, jvm.nowMs());
+        }
+    }
+
+    private void decay(long nowMs) {
         if (nowMs - decayedMs >= DECAY_MS) {
             decayedMs = nowMs;
             addedRoom.updateAndGet(bytes -> bytes - (bytes + DECAY_DIVISOR - 1) / DECAY_DIVISOR);
@@ -60,30 +79,42 @@ final class Packer {
     }
 
     /** The bytes that unpacked entries may take. */
-    long room(Limits limits) {
+    private long room(Thresholds thresholds) {
         if (FIXED_ROOM != null) {
             return FIXED_ROOM;
         }
+        Limits limits = thresholds.limits();
         long left =
                 Math.min(limits.budget() + addedRoom.get(), limits.refuseAbove()) - usage.firm() - usage.forTakeover();
-        return Math.max(limits.budget() / LEAST_ROOM_DIVISOR, isHeapNearlyFull ? 0 : left);
+        return Math.max(limits.budget() / LEAST_ROOM_DIVISOR, thresholds.isHeapNearlyFull() ? 0 : left);
     }
 
-    boolean isDue(Limits limits) {
-        return usage.unpacked() > room(limits);
+    private boolean isDue(Thresholds thresholds) {
+        return usage.unpacked() > room(thresholds);
+    }
+
+    /** Whether Kafka must not hold so many further entries at once. */
+    boolean isTooMuchAtOnce(Thresholds thresholds, long entries) {
+        return thresholds.policy().enforces() && usage.unpacked() + entries * Limits.ENTRY_BYTES > room(thresholds);
+    }
+
+    /** Other state has grown, which leaves less room for unpacked entries. */
+    void wakeIfDue(Thresholds thresholds) {
+        if (thresholds.policy().enforces() && isDue(thresholds)) {
+            wakeBudget.run();
+        }
     }
 
     /**
-     * Cuts the logs with most unpacked entries down to one level. The caller must hold no log's
-     * lock.
+     * Cuts the logs with most unpacked entries down to one level.
      *
      * @return how many entries it packed
      */
-    long packFullest(Limits limits) {
+    private long packFullest(Thresholds thresholds) {
         long[] held = logs.all().stream()
                 .mapToLong(log -> log.size().unpackedEntries())
                 .toArray();
-        long keepBytes = room(limits) - limits.budget() / AHEAD_DIVISOR;
+        long keepBytes = room(thresholds) - thresholds.limits().budget() / AHEAD_DIVISOR;
         return packDownTo(WaterLevel.of(held, keepBytes / Limits.ENTRY_BYTES));
     }
 
@@ -105,25 +136,39 @@ final class Packer {
     /**
      * A thread that adds entries packs some of its own log, if the budget's thread lags behind or
      * cannot reach that log.
-     *
-     * @return how many entries it packed
      */
-    long help(Limits limits, TrackedLog own) {
+    void help(Thresholds thresholds, TrackedLog own) {
+        if (thresholds.policy().enforces() && isDue(thresholds)) {
+            report(thresholds.policy(), usage.all(), packSome(thresholds, own));
+            wakeBudget.run();
+        }
+    }
+
+    private long packSome(Thresholds thresholds, TrackedLog own) {
         long entries = own.size().unpackedEntries();
         if (own.isLoading()) {
             return entries >= TrackedLog.SLICE ? measured(own.pack(entries - TrackedLog.SLICE)) : 0;
         }
-        return lagsBehind(limits) ? measured(own.pack(Math.max(0, entries - ENTRIES_FOR_WRITER))) : 0;
+        return lagsBehind(thresholds) ? measured(own.pack(Math.max(0, entries - ENTRIES_FOR_WRITER))) : 0;
     }
 
     /** The same for a log that has just been loaded. A start may load thousands of small ones. */
-    long helpAfterLoad(Limits limits, TrackedLog own) {
-        return lagsBehind(limits) ? measured(own.pack(0)) : 0;
+    void helpAfterLoad(Thresholds thresholds, TrackedLog own) {
+        if (thresholds.policy().enforces() && lagsBehind(thresholds)) {
+            report(thresholds.policy(), usage.all(), measured(own.pack(0)));
+        }
     }
 
-    private boolean lagsBehind(Limits limits) {
-        long slack = FIXED_ROOM != null ? 0 : limits.budget() / HELP_DIVISOR;
-        return usage.unpacked() > room(limits) + slack;
+    private boolean lagsBehind(Thresholds thresholds) {
+        long slack = FIXED_ROOM != null ? 0 : thresholds.limits().budget() / HELP_DIVISOR;
+        return usage.unpacked() > room(thresholds) + slack;
+    }
+
+    /** @param usedBytes the producer state before these entries were packed */
+    void report(Policy policy, long usedBytes, long entries) {
+        if (entries > 0) {
+            steps.needed(Step.PACK, policy, usedBytes, entries, StepReporter.NO_IDLE_TIME, jvm.nowMs());
+        }
     }
 
     private long measured(Packed packed) {

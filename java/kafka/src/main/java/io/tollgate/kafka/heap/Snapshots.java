@@ -33,9 +33,12 @@ public final class Snapshots {
     /** A load may always take this part of the budget to sort a snapshot. */
     private static final int LEAST_BUFFER_DIVISOR = 16;
 
-    private final HeapBudget budget;
+    private final CurrentThresholds current;
     private final TrackedLogs logs;
-    private final SnapshotShares shares = new SnapshotShares();
+    private final Usage usage;
+    private final SnapshotShares shares;
+    private final LogEvents events;
+    private final Forgetter forgetter;
     /** The bytes that loads have reserved to sort their snapshots. */
     private final AtomicLong buffers = new AtomicLong();
     /**
@@ -47,9 +50,19 @@ public final class Snapshots {
      */
     private volatile boolean enforces;
 
-    Snapshots(HeapBudget budget, TrackedLogs logs) {
-        this.budget = budget;
+    Snapshots(
+            CurrentThresholds current,
+            TrackedLogs logs,
+            Usage usage,
+            SnapshotShares shares,
+            LogEvents events,
+            Forgetter forgetter) {
+        this.current = current;
         this.logs = logs;
+        this.usage = usage;
+        this.shares = shares;
+        this.events = events;
+        this.forgetter = forgetter;
     }
 
     void configure(Policy policy) {
@@ -65,8 +78,13 @@ public final class Snapshots {
         return hasEnforced;
     }
 
-    SnapshotShares shares() {
-        return shares;
+    void tick(Policy policy) {
+        // Below the budget each snapshot is whole, so there is nothing to share.
+        shares.update(usage.isBelowBudget(policy.limits()) ? List.of() : logs.all());
+    }
+
+    void sweep() {
+        shares.sweep(logs.all());
     }
 
     /** How many packed entries of a partition DescribeProducers shows. */
@@ -83,8 +101,7 @@ public final class Snapshots {
             shares.set(state, producers.size());
             return false;
         }
-        long most =
-                shares.grant(state, logs.isLoading(manager) && budget.usage().packedEntries() > 0);
+        long most = shares.grant(state, logs.isLoading(manager) && usage.packedEntries() > 0);
         if (!hasPacked && most >= producers.size()) {
             return false;
         }
@@ -110,7 +127,7 @@ public final class Snapshots {
             reportLoss(logs.stateOf(manager), snapshot, "the heap's budget is not enforced");
             return null;
         }
-        if (!snapshot.isSplit() && !budget.isTooMuchAtOnce(snapshot.entriesInSnapshot())) {
+        if (!snapshot.isSplit() && !events.isTooMuchAtOnce(snapshot.entriesInSnapshot())) {
             return null;
         }
         snapshot.checkSnapshot();
@@ -126,7 +143,7 @@ public final class Snapshots {
         }
         load.flush();
         if (!load.log.isLoading()) {
-            budget.oldProducers().loaded(load.log);
+            events.reloaded(load.log);
         }
         return load.open;
     }
@@ -135,8 +152,8 @@ public final class Snapshots {
      * Half of what the state and other loads leave of the budget. Several threads may load at once.
      */
     private long reserveBuffer() {
-        long budgetBytes = budget.policy().ofSnapshots().budget();
-        long free = budgetBytes - budget.usage().all() - buffers.get();
+        long budgetBytes = current.policy().ofSnapshots().budget();
+        long free = budgetBytes - usage.all() - buffers.get();
         long bytes = Math.max(budgetBytes / LEAST_BUFFER_DIVISOR, free / 2);
         buffers.addAndGet(bytes);
         return bytes;
@@ -161,7 +178,7 @@ public final class Snapshots {
     }
 
     private void reportLoss(ProducerState state, SplitSnapshot snapshot, String why) {
-        budget.forgetter().addLost(snapshot.entriesOnlyPacked());
+        forgetter.addLost(snapshot.entriesOnlyPacked());
         AgentLog.warn("Tollgate has lost packed producers of " + state.topic() + "-" + state.partition()
                 + ": it cannot use " + snapshot.packedFile() + ", because " + why + ". Kafka's own snapshot has the"
                 + " open transactions and the newest producers, and " + snapshot.entriesOnlyPacked() + " other"
@@ -197,7 +214,7 @@ public final class Snapshots {
             if (entry.hasOpenTransaction()) {
                 open.add(entry);
             } else if (entry.isExpired(nowMs, expirationMs)) {
-                budget.expiredAtLoad(log, entry.producerId());
+                events.expiredAtLoad(log, entry.producerId());
             } else {
                 part.add(entry);
                 if (part.size() == ENTRIES_IN_PART) {
@@ -213,7 +230,7 @@ public final class Snapshots {
             log.state().producers().addPacked(part);
             part.clear();
             log.state().publishCount();
-            budget.loadedPacked(log, log.count().packedEntries() - before);
+            events.loadedPacked(log, log.count().packedEntries() - before);
         }
 
         void discard() {

@@ -147,6 +147,16 @@ final class Usage {
         return unpacked() + firm();
     }
 
+    /** Whether nothing is packed, and nothing has to be. */
+    boolean isBelowBudget(Limits limits) {
+        return packedEntries() == 0 && all() <= limits.budget();
+    }
+
+    /** Whether the sensors of client quotas endanger the heap. */
+    boolean hasTooManySensors(Limits limits) {
+        return sensors() >= limits.forSensors(all());
+    }
+
     /** The packed size of all entries that were ever added or loaded. */
     long everAdded() {
         return everAdded.get();

@@ -31,7 +31,7 @@ public final class HeapCallbacks {
         @Override
         public void willUnpack() {
             try {
-                BUDGET.willUnpack(manager);
+                BUDGET.events().willUnpack(manager);
             } catch (Throwable e) {
                 BUDGET.addFault(e);
             }
@@ -81,7 +81,7 @@ public final class HeapCallbacks {
     /** @return the map in which a new manager is to keep its entries */
     public static Map<?, ?> created(Object manager) {
         try {
-            BUDGET.willLoad();
+            BUDGET.cleanerBuffer().hold();
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }
@@ -97,7 +97,7 @@ public final class HeapCallbacks {
         try {
             // A log's state is loaded before the log, so its hook is settled by now.
             if (Feature.HEAP_BUDGET.isApplied(ProducerStateHook.class)) {
-                BUDGET.opened(manager, lock, () -> LastRecords.isCompacted(log));
+                BUDGET.events().opened(manager, lock, () -> LastRecords.isCompacted(log));
             }
         } catch (Throwable e) {
             BUDGET.addFault(e);
@@ -105,12 +105,12 @@ public final class HeapCallbacks {
     }
 
     public static void closed(Object manager) {
-        BUDGET.closed(manager);
+        BUDGET.events().closed(manager);
     }
 
     public static void added(Object manager, long producerId) {
         try {
-            BUDGET.added(manager, producerId);
+            BUDGET.events().added(manager, producerId);
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }
@@ -118,7 +118,7 @@ public final class HeapCallbacks {
 
     public static void began(Object manager) {
         try {
-            BUDGET.transactions().began(manager);
+            BUDGET.events().began(manager);
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }
@@ -126,7 +126,7 @@ public final class HeapCallbacks {
 
     public static void verifies(Object manager, long producerId, boolean isNew) {
         try {
-            BUDGET.transactions().verifies(manager, producerId, isNew);
+            BUDGET.events().verifies(manager, producerId, isNew);
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }
@@ -134,21 +134,21 @@ public final class HeapCallbacks {
 
     public static void expired(Object manager, Object entry) {
         try {
-            BUDGET.expired(manager, KafkaEntries.producerIdOf(entry));
+            BUDGET.events().expired(manager, KafkaEntries.producerIdOf(entry));
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }
     }
 
     public static void truncated(Object manager, long endOffset) {
-        BUDGET.truncated(manager, endOffset);
+        BUDGET.events().truncated(manager, endOffset);
     }
 
     /** @param producers the manager's map */
     public static void willExpire(Object manager, Object producers, long nowMs) {
         try {
             if (producers instanceof ProducerMap<?> map) {
-                map.beginExpiry(nowMs, BUDGET.stateOf(manager).expirationMs());
+                map.beginExpiry(nowMs, BUDGET.events().stateOf(manager).expirationMs());
             }
         } catch (Throwable e) {
             BUDGET.addFault(e);
@@ -159,7 +159,7 @@ public final class HeapCallbacks {
         try {
             if (producers instanceof ProducerMap<?> map) {
                 map.endExpiry();
-                BUDGET.hasExpired(manager);
+                BUDGET.events().hasExpired(manager);
             }
         } catch (Throwable e) {
             BUDGET.addFault(e);
@@ -178,7 +178,7 @@ public final class HeapCallbacks {
         }
         Frozen entries;
         synchronized (lock) {
-            entries = BUDGET.stateOf(manager).producers().freeze();
+            entries = BUDGET.events().stateOf(manager).producers().freeze();
         }
         return LastRecords.of(entries, log);
     }
@@ -190,7 +190,9 @@ public final class HeapCallbacks {
     public static Object willReplay(Object records, Class<?> type) {
         try {
             int bytes = (Integer) type.getMethod("sizeInBytes").invoke(records);
-            return BUDGET.isTooMuchAtOnce(bytes / SMALLEST_BATCH_BYTES) ? SlicedRecords.of(type, records) : records;
+            return BUDGET.events().isTooMuchAtOnce(bytes / SMALLEST_BATCH_BYTES)
+                    ? SlicedRecords.of(type, records)
+                    : records;
         } catch (Throwable e) {
             BUDGET.addFault(e);
             return records;

@@ -5,27 +5,27 @@ public record BudgetProbe(HeapBudget budget) {
     /** Makes a small log too large for Kafka's own snapshot. It holds until the settings change. */
     public void limitSnapshots(long entries) {
         long bytes = entries * Limits.ENTRY_BYTES;
-        budget.snapshots().shares().configure(new Limits(bytes / 2, bytes, bytes));
+        budget.shares.configure(new Limits(bytes / 2, bytes, bytes));
     }
 
     /** @return how many entries it packed */
     public long packAll() {
-        return budget.packer().packAll();
+        return budget.packer.packAll();
     }
 
     public long unpackings() {
-        return budget.packer().unpackings();
+        return budget.packer.unpackings();
     }
 
     public long forgotten() {
-        return budget.forgetter().entries();
+        return budget.forgetter.entries();
     }
 
     public long faults() {
-        return budget.faults();
+        return budget.faults.count();
     }
 
     public long usedBytes() {
-        return budget.usage().all();
+        return budget.usage.all();
     }
 }

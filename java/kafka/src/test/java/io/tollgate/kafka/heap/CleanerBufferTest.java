@@ -10,7 +10,8 @@ class CleanerBufferTest {
     private static final int BYTES = 1_000;
 
     private final FakeMachine machine = new FakeMachine();
-    private final CleanerBuffer buffer = new CleanerBuffer(machine);
+    private Policy policy = Policy.OFF;
+    private final CleanerBuffer buffer = new CleanerBuffer(machine, () -> policy);
 
     private void load(long bytes, int threads, String mode) {
         Map<String, String> settings = Map.of(
@@ -23,7 +24,8 @@ class CleanerBufferTest {
                 "producer.id.quota.mode",
                 mode);
         buffer.expectCleaner();
-        buffer.hold(Policy.of(Simulation.settings(settings), machine.heapBytes(), 0));
+        policy = Policy.of(Simulation.settings(settings), machine.heapBytes(), 0);
+        buffer.hold();
     }
 
     @Test

@@ -52,7 +52,7 @@ class ForgettingTest extends Simulation {
 
         idle(MIN_IDLE + MINUTE);
         assertEquals(1, lines("Tollgate no longer forgets idle producers").size());
-        assertEquals(0, budget.steps().highest());
+        assertEquals(0, budget.steps.highest());
     }
 
     @Test
@@ -62,7 +62,7 @@ class ForgettingTest extends Simulation {
         assertTrue(shortestIdleMs > 5.6 * HOUR, "idle for " + shortestIdleMs);
         assertTrue(held() >= 0.95 * BUDGET - 1, "no more than needed: " + held());
         assertEquals(held() - 1, log.producerIds().last() - log.producerIds().first());
-        long toldMs = budget.forgetter().latestIdleMs();
+        long toldMs = budget.forgetter.latestIdleMs();
         assertTrue(toldMs > 4.5 * HOUR && toldMs <= 6 * HOUR, "told " + toldMs);
         String line = lines("Tollgate forgets idle producers").get(0);
         assertTrue(line.matches(".* keep idle producers for about [56] h\\..*"), line);
@@ -104,7 +104,7 @@ class ForgettingTest extends Simulation {
         idle(HOUR);
         run(HOUR, second -> log.leaderEpoch = (int) second / 20 + 2);
         idle(9 * MINUTE);
-        assertEquals(0, budget.forgetter().entries());
+        assertEquals(0, budget.forgetter.entries());
         idle(5 * MINUTE);
         assertTrue(held() <= BUDGET);
     }
@@ -115,7 +115,7 @@ class ForgettingTest extends Simulation {
         idle(5 * MINUTE);
         machine.nowMs += DAY;
         idle(5 * MINUTE);
-        assertEquals(0, budget.forgetter().entries());
+        assertEquals(0, budget.forgetter.entries());
     }
 
     @Test
@@ -125,7 +125,7 @@ class ForgettingTest extends Simulation {
         idle(HOUR);
         log.clear();
         log.endOffset = 0;
-        budget.truncated(log, 0);
+        budget.events().truncated(log, 0);
         fill(log, 0, 2 * BUDGET - 1);
         idle(2 * MIN_IDLE);
         assertTrue(held() <= BUDGET);
@@ -137,12 +137,12 @@ class ForgettingTest extends Simulation {
         run(2 * HOUR, second -> atRate(second, 0.8 * BUDGET, () -> write(log, log.endOffset)));
         long endOffset = log.endOffset - 10;
         log.afterRemoval = null;
-        budget.truncated(log, endOffset);
+        budget.events().truncated(log, endOffset);
         log.clear();
         log.endOffset = 0;
         fill(log, 0, endOffset);
         idle(MINUTE);
-        assertEquals(0, budget.forgetter().early());
+        assertEquals(0, budget.forgetter.early());
         assertTrue(held() <= BUDGET);
     }
 
@@ -159,7 +159,7 @@ class ForgettingTest extends Simulation {
                 atRate(second, 0.8 * BUDGET, () -> produce(new Applicant("jobs", 1, true), List.of(log), this::commit));
             }
         });
-        assertTrue(budget.forgetter().entries() > 4 * BUDGET);
+        assertTrue(budget.forgetter.entries() > 4 * BUDGET);
         assertTrue(lines("Tollgate forgets idle producers").size() > 0);
         assertTrue(shortestIdleMs >= MIN_IDLE, "idle for " + shortestIdleMs);
     }
@@ -169,7 +169,7 @@ class ForgettingTest extends Simulation {
         write(log, 1, () -> log.beginTransaction(1));
         LongStream.range(2, BUDGET / 2).forEach(this::commit);
         run(HOUR, second -> atRate(second, 0.4 * BUDGET, () -> write(log, newProducerId())));
-        assertTrue(budget.forgetter().entries() > BUDGET / 2);
+        assertTrue(budget.forgetter.entries() > BUDGET / 2);
         assertTrue(LongStream.range(1, BUDGET / 2).allMatch(log::has));
 
         run(HOUR, second -> atRate(second, 5 * BUDGET, () -> commit(newProducerId())));
@@ -192,7 +192,7 @@ class ForgettingTest extends Simulation {
         machine.transactionalIds = 2 * BUDGET;
         LongStream.range(BUDGET, BUDGET + UNPACKED).forEach(id -> write(log, id, () -> log.beginTransaction(id)));
         idle(HOUR);
-        assertEquals(0, budget.forgetter().entries());
+        assertEquals(0, budget.forgetter.entries());
     }
 
     @Test
@@ -201,7 +201,7 @@ class ForgettingTest extends Simulation {
         table.isCompacted = true;
         fill(table, 0, 15 * BUDGET / 10);
         run(2 * HOUR, second -> atRate(second, 0.4 * BUDGET, () -> write(log, newProducerId())));
-        assertTrue(budget.forgetter().entries() > BUDGET);
+        assertTrue(budget.forgetter.entries() > BUDGET);
         assertEquals(15 * BUDGET / 10, table.entries());
     }
 
@@ -211,7 +211,7 @@ class ForgettingTest extends Simulation {
         fill(quiet, 0, BUDGET / 5);
         List<FakeLog> wide = topic("wide", 40);
         run(2 * HOUR, second -> atRate(second, 0.6 * BUDGET / 40, () -> produce("leak", 1, wide)));
-        assertTrue(budget.forgetter().entries() > BUDGET);
+        assertTrue(budget.forgetter.entries() > BUDGET);
         assertEquals(BUDGET / 5, quiet.entries());
     }
 
@@ -220,9 +220,9 @@ class ForgettingTest extends Simulation {
         FakeLog deleted = log("deleted");
         fill(deleted, 0, BUDGET);
         fill(log, 0, BUDGET);
-        budget.closed(deleted);
+        budget.events().closed(deleted);
         idle(HOUR);
-        assertEquals(0, budget.forgetter().entries());
+        assertEquals(0, budget.forgetter.entries());
     }
 
     @Test
@@ -240,27 +240,27 @@ class ForgettingTest extends Simulation {
 
     @Test
     void mode_observe_changes_nothing_and_says_what_it_would_do() {
-        guard.change(settings(Map.of(Setting.MODE.key, "observe")));
+        member.change(settings(Map.of(Setting.MODE.key, "observe")));
         run(HOUR, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
         assertEquals(12 * BUDGET, held());
-        assertFalse(budget.isTooMuchAtOnce(100 * BUDGET));
-        assertEquals(0, budget.usage().packedEntries());
+        assertFalse(budget.events().isTooMuchAtOnce(100 * BUDGET));
+        assertEquals(0, budget.usage.packedEntries());
         assertEquals(1, lines("Tollgate in mode observe would pack producers").size());
         assertEquals(1, lines("").size());
 
-        guard.change(settings(Map.of()));
+        member.change(settings(Map.of()));
         idle(MINUTE);
         assertTrue(held() <= 2.5 * BUDGET);
     }
 
     @Test
     void a_share_of_0_switches_all_off_and_both_settings_hold_at_once() {
-        guard.change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
+        member.change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
         run(HOUR, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
         assertEquals(12 * BUDGET, held());
         assertEquals(List.of("Tollgate's heap budget is now off, so producer state can fill the heap"), lines(""));
 
-        guard.change(settings(Map.of(Setting.HEAP_SHARE.key, "0.125", Setting.MIN_IDLE.key, "60000")));
+        member.change(settings(Map.of(Setting.HEAP_SHARE.key, "0.125", Setting.MIN_IDLE.key, "60000")));
         idle(2 * MINUTE);
         assertTrue(held() <= BUDGET / 2 && held() > 0.45 * BUDGET, "held " + held());
     }

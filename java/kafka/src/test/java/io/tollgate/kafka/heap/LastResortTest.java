@@ -40,7 +40,7 @@ class LastResortTest extends Simulation {
         assertTrue(shortestIdleMs >= 200 * SECOND, "idle for " + shortestIdleMs);
         assertTrue(quiet.has(1));
         assertEquals(1, lines("Tollgate forgets active producers").size());
-        assertEquals(3, budget.steps().highest());
+        assertEquals(3, budget.steps.highest());
 
         idle(2 * MIN_IDLE + 2 * MINUTE);
         assertEquals(1, lines("Tollgate no longer forgets active producers").size());
@@ -68,7 +68,7 @@ class LastResortTest extends Simulation {
                 commit(log, id);
             });
         });
-        assertTrue(budget.forgetter().early() > 0);
+        assertTrue(budget.forgetter.early() > 0);
     }
 
     @Test
@@ -90,8 +90,8 @@ class LastResortTest extends Simulation {
         FakeLog busy = log("busy");
         run(10 * MINUTE, second -> atRate(second, 3.3 * BUDGET, () -> write(busy, newProducerId())));
         assertEquals(22 * BUDGET / 10, busy.entries(), 1);
-        assertTrue(budget.forgetter().entries() > 0);
-        assertEquals(0, budget.forgetter().early());
+        assertTrue(budget.forgetter.entries() > 0);
+        assertEquals(0, budget.forgetter.early());
     }
 
     /** A snapshot has its entries in the order of a hash map. */
@@ -106,7 +106,7 @@ class LastResortTest extends Simulation {
             } else {
                 log.put(offset, offset, 0, PackedEntry.NONE, PackedEntry.NONE);
             }
-            budget.added(log, offset);
+            budget.events().added(log, offset);
             if (offset % 100 == 0) {
                 long entries = loaded.stream().mapToLong(FakeLog::entries).sum();
                 assertTrue(entries < 3.5 * BUDGET, entries + " entries");
@@ -117,7 +117,7 @@ class LastResortTest extends Simulation {
     }
 
     private FakeLog open(FakeLog log) {
-        budget.opened(log, log, () -> false);
+        budget.events().opened(log, log, () -> false);
         return log;
     }
 
@@ -135,7 +135,7 @@ class LastResortTest extends Simulation {
             loaded.remove(load("recovered", 2 * BUDGET));
         }
         logs.add(open(load("recovered", 2 * BUDGET)));
-        assertEquals(0, budget.forgetter().entries());
+        assertEquals(0, budget.forgetter.entries());
     }
 
     @Test
@@ -168,6 +168,6 @@ class LastResortTest extends Simulation {
         } finally {
             threads.shutdown();
         }
-        assertEquals(0, budget.faults());
+        assertEquals(0, budget.faults.count());
     }
 }

@@ -29,7 +29,7 @@ final class LogOnDisk {
     void load(HeapBudget next) throws IOException {
         budget = next;
         log.clear();
-        log.beforeUnpacking = budget::willUnpack;
+        log.beforeUnpacking = budget.events()::willUnpack;
         if (Files.exists(snapshot)) {
             List<PackedEntry> forKafka = budget.snapshots().read(log, snapshot, 0);
             if (forKafka == null) {
@@ -43,7 +43,7 @@ final class LogOnDisk {
         budget.snapshots().loaded(log);
         sinceSnapshot.forEach(this::apply);
         roll();
-        budget.opened(log, log, () -> false);
+        budget.events().opened(log, log, () -> false);
     }
 
     private void add(PackedEntry entry) {
@@ -52,7 +52,7 @@ final class LogOnDisk {
         } else {
             log.append(entry.producerId(), entry.lastTimeMs());
         }
-        budget.added(log, entry.producerId());
+        budget.events().added(log, entry.producerId());
     }
 
     void write(long firstId, long count) {
@@ -64,7 +64,7 @@ final class LogOnDisk {
 
     private void apply(long producerId) {
         if (log.append(producerId, 0)) {
-            budget.added(log, producerId);
+            budget.events().added(log, producerId);
         }
     }
 
@@ -76,7 +76,7 @@ final class LogOnDisk {
     }
 
     void close() throws IOException {
-        budget.closed(log);
+        budget.events().closed(log);
         roll();
     }
 

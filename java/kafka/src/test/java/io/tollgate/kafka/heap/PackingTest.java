@@ -28,7 +28,7 @@ class PackingTest extends Simulation {
         assertEquals(50 + 8 * BUDGET / 10, held(), 1);
         assertEquals(50, quiet.producers().unpackedCount());
         assertTrue(peakBytes < 1.15 * BUDGET_BYTES, "peak " + peakBytes);
-        assertEquals(0, budget.steps().highest());
+        assertEquals(0, budget.steps.highest());
         assertEquals(1, lines("").size(), lines("").toString());
         String line = lines("Tollgate packs").get(0);
         assertTrue(line.contains("topic flooded") && line.contains("user leak (100 %; clients of leak)"), line);
@@ -41,7 +41,7 @@ class PackingTest extends Simulation {
     void a_writer_that_is_faster_than_the_budgets_thread_packs_by_itself() {
         for (long id = 0; id < BUDGET; id++) {
             write(log, id);
-            assertTrue(budget.usage().all() < 1.2 * BUDGET_BYTES);
+            assertTrue(budget.usage.all() < 1.2 * BUDGET_BYTES);
         }
         assertEquals(BUDGET, held());
     }
@@ -50,14 +50,14 @@ class PackingTest extends Simulation {
     void producers_that_keep_writing_stay_unpacked_up_to_two_budgets() {
         long active = 18 * UNPACKED / 10;
         run(10 * MINUTE, second -> writeEachMinute(second, active));
-        long before = budget.packer().unpackings();
+        long before = budget.packer.unpackings();
         run(HOUR, second -> writeEachMinute(second, active));
-        long unpackings = budget.packer().unpackings() - before;
+        long unpackings = budget.packer.unpackings() - before;
         assertTrue(unpackings < 60 * active / 50, unpackings + " of " + 60 * active + " writes unpacked an entry");
         assertTrue(peakBytes <= 2 * BUDGET_BYTES, "peak " + peakBytes);
 
         idle(2 * DAY);
-        assertTrue(budget.usage().all() <= BUDGET_BYTES, "they are packed when they stop");
+        assertTrue(budget.usage.all() <= BUDGET_BYTES, "they are packed when they stop");
     }
 
     private void writeEachMinute(long second, long producers) {
@@ -71,7 +71,7 @@ class PackingTest extends Simulation {
         fill(log, 0, BUDGET);
         LongStream.range(0, BUDGET).forEach(id -> {
             assertTrue(log.producers().get(id) != null);
-            assertTrue(budget.usage().all() < 2.2 * BUDGET_BYTES);
+            assertTrue(budget.usage.all() < 2.2 * BUDGET_BYTES);
         });
     }
 
@@ -81,17 +81,17 @@ class PackingTest extends Simulation {
         LongStream.range(0, open).forEach(id -> write(log, id, () -> log.beginTransaction(id)));
         fill(log, UNPACKED, BUDGET / 3);
         idle(MINUTE);
-        assertTrue(budget.usage().all() <= BUDGET_BYTES);
+        assertTrue(budget.usage.all() <= BUDGET_BYTES);
         assertTrue(LongStream.range(0, open).noneMatch(log.producers().packed()::contains));
     }
 
     @Test
     void a_write_that_races_with_the_closing_of_its_log_does_not_make_it_count_again() {
         fill(log, 0, BUDGET / 2);
-        budget.closed(log);
+        budget.events().closed(log);
         write(log, 0);
         write(log, BUDGET);
-        assertEquals(0, budget.usage().all());
+        assertEquals(0, budget.usage.all());
     }
 
     @Test

@@ -29,7 +29,7 @@ class RefusingTest extends Simulation {
     }
 
     private void assertNoLastResort() {
-        assertEquals(0, budget.forgetter().early());
+        assertEquals(0, budget.forgetter.early());
         assertTrue(shortestIdleMs >= MIN_IDLE, "idle for " + shortestIdleMs);
         assertTrue(peakBytes >= 2 * BUDGET_BYTES, "peak " + peakBytes + " bytes");
         assertTrue(peak < 2.5 * BUDGET, "peak " + peak);
@@ -52,7 +52,7 @@ class RefusingTest extends Simulation {
         assertTrue(produce("shared", 1, flooded), "one producer of the corrected client");
         idle(2 * MIN_IDLE + 2 * MINUTE);
         assertEquals(1, lines("Tollgate no longer refuses new producers").size());
-        assertEquals(0, budget.steps().highest());
+        assertEquals(0, budget.steps.highest());
     }
 
     @ParameterizedTest
@@ -72,7 +72,7 @@ class RefusingTest extends Simulation {
             atRate(second, BUDGET / 100.0, () -> assertTrue(produce("busy neighbour", 1, one)));
         });
         assertNoLastResort();
-        assertTrue(budget.refuser().withoutAccount() > 0);
+        assertTrue(budget.accounts.withoutAccount() > 0);
     }
 
     @Test
@@ -202,7 +202,7 @@ class RefusingTest extends Simulation {
 
     @Test
     void open_transactions_that_pile_up_are_refused_and_cost_no_entry() {
-        guard.change(settings(Map.of("transaction.max.timeout.ms", Long.toString(4 * HOUR))));
+        member.change(settings(Map.of("transaction.max.timeout.ms", Long.toString(4 * HOUR))));
         FakeLog quiet = log("quiet");
         fill(quiet, 0, BUDGET / 2);
         run(3 * HOUR, second -> {
@@ -210,7 +210,7 @@ class RefusingTest extends Simulation {
             neighbourStartsAProducer(second, "neighbour");
         });
         assertTrue(produce(new Applicant("neighbour", 1, true), one, this::begin));
-        assertEquals(0, budget.forgetter().entries());
+        assertEquals(0, budget.forgetter.entries());
         assertTrue(peakBytes < 2.5 * BUDGET_BYTES, "peak " + peakBytes);
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak"));
     }
@@ -237,7 +237,7 @@ class RefusingTest extends Simulation {
             }
             neighbourStartsAProducer(second, "neighbour");
         });
-        assertEquals(0, budget.forgetter().entries());
+        assertEquals(0, budget.forgetter.entries());
         assertTrue(peak >= 1.5 * BUDGET && peak < 1.9 * BUDGET, "peak " + peak);
         String line = lines("Tollgate refuses new producers").get(0);
         assertTrue(line.contains("transactional IDs") && line.contains("user leak"), line);
@@ -246,7 +246,7 @@ class RefusingTest extends Simulation {
     @Test
     void a_name_counts_with_the_bytes_that_java_takes_for_it() {
         guard.admitTransactionalId(new Applicant("leak", 1, true), "n".repeat(9_999) + "\u20ac", machine.nowMs);
-        assertTrue(budget.usage().all() > 20_000);
+        assertTrue(budget.usage.all() > 20_000);
     }
 
     @Test

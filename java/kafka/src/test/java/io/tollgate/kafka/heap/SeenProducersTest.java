@@ -30,7 +30,7 @@ class SeenProducersTest extends Simulation {
         FakeLog quiet = log("quiet");
         LongStream.range(0, 1_000).forEach(id -> write(quiet, id));
         FakeLog flooded = log("flooded");
-        LongStream.range(1_000, 1_000_000).forEach(id -> budget.added(flooded, id));
+        LongStream.range(1_000, 1_000_000).forEach(id -> budget.events().added(flooded, id));
         assertFalse(guard.hasSeen(2_000, List.of("flooded"), topic -> true), "the filter has no limit");
         assertTrue(LongStream.range(0, 1_000).allMatch(id -> guard.hasSeen(id, List.of("quiet"), topic -> false)));
         long mistakes = LongStream.range(1_000_000, 1_100_000)
@@ -54,9 +54,9 @@ class SeenProducersTest extends Simulation {
     @Test
     void it_works_without_a_budget_and_catches_up_after_mode_off() {
         FakeLog log = log("orders");
-        guard.change(settings(Map.of(Setting.MODE.key, "off")));
+        member.change(settings(Map.of(Setting.MODE.key, "off")));
         write(log, 1);
-        guard.change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
+        member.change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
         idle(10 * SECOND);
         write(log, 2);
         assertTrue(passesElsewhere(1));

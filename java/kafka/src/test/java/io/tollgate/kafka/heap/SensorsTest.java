@@ -34,7 +34,7 @@ class SensorsTest extends Simulation {
             refused += produceAs("leak", "producer-" + clients++) ? 0 : 1;
         }
         // A real sensor wakes the budget's thread.
-        budget.tick();
+        budget.tick.run();
         return refused;
     }
 
@@ -50,9 +50,9 @@ class SensorsTest extends Simulation {
     void a_flood_whose_active_sensors_fit_is_not_refused() {
         run(10 * MINUTE, second -> assertEquals(0, flood(SENSORS / 40)));
         assertTrue(mostSensors < SENSORS / 2, mostSensors + " sensors");
-        assertEquals(clients - machine.sensors.count(), budget.sensors().expired());
+        assertEquals(clients - machine.sensors.count(), budget.sensors.expired());
         assertEquals(1, lines(EXPIRES).size());
-        assertEquals(0, budget.steps().highest());
+        assertEquals(0, budget.steps.highest());
     }
 
     @Test
@@ -79,7 +79,7 @@ class SensorsTest extends Simulation {
 
     @Test
     void mode_observe_removes_none_and_says_so() {
-        guard.change(settings(Map.of("producer.id.quota.mode", "observe")));
+        member.change(settings(Map.of("producer.id.quota.mode", "observe")));
         run(MINUTE, second -> assertEquals(0, flood(SENSORS / 8)));
         assertEquals(clients, machine.sensors.count());
         assertEquals(

@@ -34,6 +34,7 @@ abstract class Simulation {
 
     final FakeMachine machine = new FakeMachine();
     final HeapBudget budget = machine.budget();
+    final BudgetMember member;
     final HeapGuard guard;
     final List<FakeLog> logs = new ArrayList<>();
 
@@ -53,8 +54,9 @@ abstract class Simulation {
 
     Simulation() {
         Settings settings = settings(Map.of());
-        guard = new HeapGuard(Context.of(settings), budget, machine, user -> "clients of " + user);
-        guard.join(settings);
+        member = new BudgetMember(Context.of(settings), budget, machine, user -> "clients of " + user);
+        guard = member.guard();
+        member.join(settings);
     }
 
     static Settings settings(Map<String, String> more) {
@@ -65,7 +67,7 @@ abstract class Simulation {
 
     @AfterEach
     void close() {
-        guard.close();
+        member.close();
         lines.close();
     }
 
@@ -75,9 +77,9 @@ abstract class Simulation {
         Map<Long, Long> used = new HashMap<>();
         usedMs.put(log, used);
         log.afterRemoval = id -> shortestIdleMs = Math.min(shortestIdleMs, machine.nowMs - used.remove(id));
-        log.beforeUnpacking = budget::willUnpack;
+        log.beforeUnpacking = budget.events()::willUnpack;
         logs.add(log);
-        budget.opened(log, log, () -> log.isCompacted);
+        budget.events().opened(log, log, () -> log.isCompacted);
         return log;
     }
 
@@ -102,7 +104,7 @@ abstract class Simulation {
         synchronized (log) {
             usedMs.get(log).put(producerId, machine.nowMs);
             if (append.getAsBoolean()) {
-                budget.added(log, producerId);
+                budget.events().added(log, producerId);
             }
         }
     }
@@ -134,9 +136,9 @@ abstract class Simulation {
             peak = Math.max(peak, held());
             // Fast growth wakes the budget's thread.
             if (machine.nowMs >= dueMs || held() - before > BUDGET / 32) {
-                dueMs = machine.nowMs + budget.tick();
+                dueMs = machine.nowMs + budget.tick.run();
             }
-            peakBytes = Math.max(peakBytes, budget.usage().all());
+            peakBytes = Math.max(peakBytes, budget.usage.all());
             machine.nowMs += SECOND;
         }
     }

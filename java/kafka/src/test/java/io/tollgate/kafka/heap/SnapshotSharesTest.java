@@ -82,7 +82,7 @@ class SnapshotSharesTest {
 
     private void tick() {
         machine.nowMs += Simulation.MINUTE;
-        budget.tick();
+        budget.tick.run();
     }
 
     private void addProducers(LogOnDisk log, int count) {
@@ -109,7 +109,7 @@ class SnapshotSharesTest {
         for (LogOnDisk log : logs.subList(0, LOGS / 2)) {
             addProducers(log, Simulation.UNPACKED / 2);
             roll(log);
-            budget.packer().packAll();
+            budget.packer.packAll();
         }
         assertTrue(held > BOUND * 0.9, "they hold only " + held);
     }
@@ -173,7 +173,7 @@ class SnapshotSharesTest {
     void a_partition_that_has_left_gives_its_share_back() throws IOException {
         fillSnapshots();
         List<LogOnDisk> leaving = logs.subList(0, LOGS / 2);
-        leaving.forEach(log -> budget.closed(log.log));
+        leaving.forEach(log -> budget.events().closed(log.log));
         leaving.clear();
         addProducers(logs.get(0), Simulation.UNPACKED / 2);
         roll(logs.get(0));

@@ -65,7 +65,7 @@ class SnapshotsTest {
     private void assertLost(long inSnapshot, String why) {
         assertEquals(inSnapshot, disk.log.entries());
         assertTrue(disk.log.has(OPEN_ID) && disk.log.has(ENTRIES - 2));
-        assertEquals(ENTRIES - inSnapshot, budget.forgetter().entries());
+        assertEquals(ENTRIES - inSnapshot, budget.forgetter.entries());
         assertEquals(1, losses().size());
         assertTrue(losses().get(0).contains(why), losses().get(0));
     }
@@ -85,7 +85,7 @@ class SnapshotsTest {
         start("enforce");
         assertEquals(ENTRIES, disk.log.entries());
         assertEquals(1, disk.log.openTransactions());
-        assertEquals(ENTRIES - 1, budget.usage().packedEntries());
+        assertEquals(ENTRIES - 1, budget.usage.packedEntries());
         assertEquals(List.of(), losses());
     }
 

@@ -37,7 +37,7 @@ class TransactionsTest extends Simulation {
 
     private void verify(FakeLog log, long producerId) {
         synchronized (log) {
-            budget.transactions()
+            budget.events()
                     .verifies(log, producerId, log.verifications.putIfAbsent(producerId, machine.wallMs()) == null);
         }
     }
@@ -51,7 +51,7 @@ class TransactionsTest extends Simulation {
         verify(log, producerId);
         log.verifications.remove(producerId);
         write(log, producerId, () -> log.beginTransaction(producerId));
-        budget.transactions().began(log);
+        budget.events().began(log);
         return true;
     }
 
@@ -69,14 +69,14 @@ class TransactionsTest extends Simulation {
         });
         assertTrue(refused[0] > 0);
         assertTrue(init(NEIGHBOUR) >= 0);
-        assertTrue(budget.usage().fixed() < 1.75 * BUDGET_BYTES, budget.usage().fixed() + " bytes");
-        assertEquals(0, budget.forgetter().entries());
+        assertTrue(budget.usage.fixed() < 1.75 * BUDGET_BYTES, budget.usage.fixed() + " bytes");
+        assertEquals(0, budget.forgetter.entries());
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak (100 %"));
     }
 
     @Test
     void an_old_verification_stays_while_a_request_uses_it_again() {
-        guard.change(settings(Map.of("producer.id.quota.min.idle.ms", "1000")));
+        member.change(settings(Map.of("producer.id.quota.min.idle.ms", "1000")));
         FakeLog log = wide.get(0);
         verify(log, 1);
         verify(log, 2);
@@ -89,12 +89,12 @@ class TransactionsTest extends Simulation {
         assertEquals(List.of(1L), List.copyOf(log.verifications.keySet()));
 
         idle(MINUTE);
-        assertEquals(0, budget.usage().ofTransactions());
+        assertEquals(0, budget.usage.ofTransactions());
     }
 
     @Test
     void a_new_verification_outlasts_its_request_however_short_the_idle_time() {
-        guard.change(settings(Map.of("producer.id.quota.min.idle.ms", "1000")));
+        member.change(settings(Map.of("producer.id.quota.min.idle.ms", "1000")));
         machine.transactionalIds = 2 * BUDGET;
         verify(wide.get(0), 1);
         idle(45 * SECOND);
@@ -153,7 +153,7 @@ class TransactionsTest extends Simulation {
         machine.coordinated *= replicas;
         machine.transactionalIds *= replicas;
         idle(MINUTE);
-        double budgets = (double) budget.usage().all() / BUDGET_BYTES;
+        double budgets = (double) budget.usage.all() / BUDGET_BYTES;
         assertTrue(budgets >= 1.45 && budgets < 1.75, budgets + " budgets");
     }
 
@@ -168,7 +168,7 @@ class TransactionsTest extends Simulation {
         guard.expectPartitions(25_000_000);
         fill(table, 2 * BUDGET, BUDGET / 4);
         assertFalse(guard.limitsOpenings());
-        assertEquals(0, budget.forgetter().entries());
+        assertEquals(0, budget.forgetter.entries());
     }
 
     /** A broker that has just started leads one partition, which a client may have filled alone. */
@@ -180,6 +180,6 @@ class TransactionsTest extends Simulation {
         fill(table, 0, 3 * BUDGET / 2);
         machine.transactionalIds = BUDGET / 4;
         idle(HOUR);
-        assertEquals(0, budget.forgetter().entries());
+        assertEquals(0, budget.forgetter.entries());
     }
 }

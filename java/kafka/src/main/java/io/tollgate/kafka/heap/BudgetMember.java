@@ -1,0 +1,101 @@
+package io.tollgate.kafka.heap;
+
+import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.Brokers.GuardedBroker;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.report.Beans;
+import io.tollgate.kafka.report.Context;
+import java.util.function.UnaryOperator;
+
+/**
+ * One broker's place in the JVM's {@link HeapBudget}, from its start to its stop. It passes the
+ * broker's settings on, and shows the budget in the broker's JMX.
+ */
+public final class BudgetMember implements AutoCloseable {
+    private final HeapBudget budget;
+    /** Null if this Kafka lacks what the budget needs. */
+    private final GuardedBroker broker;
+
+    private final HeapGuard guard;
+
+    /**
+     * @param adapter null if this Kafka lacks what the budget needs; everything passes then
+     * @param clients describes the clients of a user, for the log
+     */
+    public BudgetMember(Context context, HeapBudget budget, HeapAdapter adapter, UnaryOperator<String> clients) {
+        this.budget = budget;
+        this.broker = adapter == null ? null : new GuardedBroker(adapter, clients);
+        long maxThrottleMs = context.settings().whole(Setting.MAX_THROTTLE);
+        this.guard = new HeapGuard(
+                budget.current, budget.counter, budget.refuser, budget.oldProducers, adapter, maxThrottleMs);
+        addAttributes(context.beans());
+    }
+
+    private void addAttributes(Beans beans) {
+        beans.attribute(
+                "HeapBudgetBytes", () -> budget.current.policy().limits().budget());
+        beans.attribute("HeapUsedBytes", () -> budget.current.policy().isOn() ? budget.usage.all() : 0);
+        beans.attribute("PackedEntries", budget.usage::packedEntries);
+        beans.attribute("PackedBytes", budget.usage::packed);
+        beans.attribute("Unpacked", budget.packer::unpackings);
+        beans.attribute("HeapStep", budget.steps::highest);
+        beans.attribute("Forgotten", budget.forgetter::entries);
+        beans.attribute("ForgottenEarly", budget.forgetter::early);
+        beans.attribute("ForgottenIdleSeconds", () -> Math.floorDiv(budget.forgetter.latestIdleMs(), 1_000L));
+        beans.attribute("HeapRefusals", guard::refusals);
+        beans.attribute("HeapSharedAccounts", budget.accounts::withoutAccount);
+        beans.attribute("ClientSensorBytes", budget.usage::sensors);
+        beans.attribute("ExpiredClientSensors", budget.sensors::expired);
+    }
+
+    /** For the broker's requests. */
+    public HeapGuard guard() {
+        return guard;
+    }
+
+    public void start(Settings settings) {
+        if (join(settings)) {
+            budget.startThread();
+        }
+    }
+
+    /** Starts no thread, so the caller has to tick. */
+    boolean join(Settings settings) {
+        if (broker != null) {
+            budget.join(broker);
+            budget.configure(settings);
+        }
+        return broker != null;
+    }
+
+    public void change(Settings settings) {
+        if (broker == null) {
+            return;
+        }
+        Policy before = budget.current.policy();
+        budget.configure(settings);
+        Policy after = budget.current.policy();
+        if (!after.limits().equals(before.limits()) || after.minIdleMs() != before.minIdleMs()) {
+            AgentLog.notice(
+                    after.isOn()
+                            ? "Tollgate's heap budget is now "
+                                    + StepMessages.megabytes(after.limits().budget())
+                                    + ", and producers are idle after " + StepMessages.time(after.minIdleMs())
+                            : "Tollgate's heap budget is now off, so producer state can fill the heap");
+        }
+    }
+
+    /** Internal errors outside of requests. */
+    public long faults() {
+        return budget.faults.count();
+    }
+
+    @Override
+    public void close() {
+        if (broker != null) {
+            budget.leave(broker);
+        }
+    }
+}

@@ -1,0 +1,191 @@
+package io.tollgate.kafka.heap;
+
+import io.tollgate.kafka.broker.ProducerState;
+import java.util.function.BooleanSupplier;
+
+/**
+ * What Kafka's logs tell the budget, on Kafka's own threads. Each event is counted at once and
+ * passed on to the owners. A log is named by Kafka's object that manages its producer state.
+ *
+ * <p>The budget's thread does nearly all the work. But a log that is being loaded or replicated can
+ * fill the heap faster than that. Then the thread that adds the entries helps.
+ */
+public final class LogEvents {
+    private final Jvm jvm;
+    private final CurrentThresholds current;
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final Packer packer;
+    private final Forgetter forgetter;
+    private final Refuser refuser;
+    private final SnapshotShares shares;
+    private final OldProducers oldProducers;
+    private final Runnable wakeBudget;
+
+    LogEvents(
+            Jvm jvm,
+            CurrentThresholds current,
+            TrackedLogs logs,
+            Usage usage,
+            Packer packer,
+            Forgetter forgetter,
+            Refuser refuser,
+            SnapshotShares shares,
+            OldProducers oldProducers,
+            Runnable wakeBudget) {
+        this.jvm = jvm;
+        this.current = current;
+        this.logs = logs;
+        this.usage = usage;
+        this.packer = packer;
+        this.forgetter = forgetter;
+        this.refuser = refuser;
+        this.shares = shares;
+        this.oldProducers = oldProducers;
+        this.wakeBudget = wakeBudget;
+    }
+
+    /** Kafka has loaded a log's state, and guards it with this lock from now on. */
+    public void opened(Object manager, Object lock, BooleanSupplier isCompacted) {
+        TrackedLog log = logs.opened(manager, lock, isCompacted);
+        oldProducers.loaded(log);
+        packer.helpAfterLoad(current.get(), log);
+        if (log.size().entries() > 0) {
+            wakeBudget.run();
+        }
+    }
+
+    public void closed(Object manager) {
+        TrackedLog log = logs.closed(manager);
+        if (log != null) {
+            oldProducers.closed(log);
+        }
+    }
+
+    /** Kafka truncates a log. It holds the log's lock. */
+    public void truncated(Object manager, long endOffset) {
+        TrackedLog log = logs.ifOpen(manager);
+        if (log != null) {
+            log.truncated(endOffset);
+        }
+    }
+
+    /** Kafka has added an entry. It holds the log's lock, unless it is still loading the log. */
+    public void added(Object manager, long producerId) {
+        Thresholds thresholds = current.get();
+        Policy policy = thresholds.policy();
+        if (!oldProducers.isOn() && !policy.isOn()) {
+            return;
+        }
+        TrackedLog log = logs.of(manager);
+        long entries = log.countAdded();
+        oldProducers.added(log, producerId);
+        if (!policy.isOn() || entries == 0) {
+            return;
+        }
+        usage.addEntries(entries);
+        refuser.chargeEntry(thresholds, log, producerId);
+        packer.help(thresholds, log);
+        forgetter.help(policy, log);
+    }
+
+    /** Kafka looks up a packed entry, with the same lock as in {@link #added}. */
+    public void willUnpack(Object manager) {
+        Thresholds thresholds = current.get();
+        packer.willUnpack(thresholds.limits());
+        if (thresholds.policy().isOn()) {
+            TrackedLog log = logs.of(manager);
+            log.count();
+            packer.help(thresholds, log);
+        }
+    }
+
+    /** A snapshot has brought so many packed entries. */
+    void loadedPacked(TrackedLog log, long entries) {
+        Policy policy = current.policy();
+        usage.addEntries(entries);
+        if (policy.enforces()) {
+            packer.report(policy, usage.all(), entries);
+            forgetter.help(policy, log);
+        }
+    }
+
+    /** An open log has loaded a snapshot. */
+    void reloaded(TrackedLog log) {
+        oldProducers.loaded(log);
+    }
+
+    /**
+     * Kafka takes an entry for expired, by the time of its record. At a start it then never adds
+     * the entry, although its producer may be running.
+     */
+    public void expired(Object manager, long producerId) {
+        if (oldProducers.isOn()) {
+            expiredAtLoad(logs.of(manager), producerId);
+        }
+    }
+
+    void expiredAtLoad(TrackedLog log, long producerId) {
+        if (log.isLoading()) {
+            oldProducers.record(log, producerId);
+        }
+    }
+
+    /** Kafka has removed a log's expired entries. It holds the log's lock. */
+    public void hasExpired(Object manager) {
+        TrackedLog log = logs.ifOpen(manager);
+        if (log == null) {
+            return;
+        }
+        long entries = log.count().entries();
+        // An entry that was forgotten is still in its snapshot.
+        if (forgetter.entries() == 0) {
+            shares.expired(log.state(), entries);
+        }
+    }
+
+    /**
+     * A transactional batch needs a verification. Kafka holds the log's lock.
+     *
+     * @param isNew false if an earlier request has left it
+     */
+    public void verifies(Object manager, long producerId, boolean isNew) {
+        Thresholds thresholds = current.get();
+        TrackedLog log = logs.ifOpen(manager);
+        if (log == null || !thresholds.policy().isOn()) {
+            return;
+        }
+        if (isNew) {
+            refuser.chargeVerification(thresholds.policy(), log, producerId);
+        } else {
+            log.reverified(producerId, jvm.nowMs());
+        }
+        countTransactions(thresholds, log);
+    }
+
+    /** A transaction has begun in a log. Kafka holds its lock, unless it is still loading it. */
+    public void began(Object manager) {
+        Thresholds thresholds = current.get();
+        TrackedLog log = logs.ifOpen(manager);
+        if (log != null && thresholds.policy().isOn()) {
+            countTransactions(thresholds, log);
+        }
+    }
+
+    /** They cannot be packed, and one request can bring hundreds, so the next tick is too late. */
+    private void countTransactions(Thresholds thresholds, TrackedLog log) {
+        log.count();
+        refuser.checkOpenings(thresholds.policy());
+        packer.wakeIfDue(thresholds);
+    }
+
+    /** Whether Kafka must not hold so many further entries at once. */
+    public boolean isTooMuchAtOnce(long entries) {
+        return packer.isTooMuchAtOnce(current.get(), entries);
+    }
+
+    /** Also of a log that is being loaded or closed. */
+    public ProducerState stateOf(Object manager) {
+        return logs.stateOf(manager);
+    }
+}
