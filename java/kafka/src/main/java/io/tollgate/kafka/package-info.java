@@ -15,8 +15,9 @@
  * </ol>
  *
  * <p>This package starts the agent. Each of the others uses only later ones of this list:
- * {@code hooks}, {@code guard}, {@code heap}, {@code report}, {@code broker}, {@code config},
- * {@code log}. Their public classes are internal, and may change with any release.
+ * {@code hooks}, {@code guard}, {@code heap}, {@code seen}, {@code report}, {@code broker},
+ * {@code pack}, {@code config}, {@code log}. Their public classes are internal, and may change with
+ * any release.
  *
  * <p>docs/charging.md says what is charged, and what gets past the quota. A user is charged before
  * Kafka checks whether it may write to the topic; that harms no other user.

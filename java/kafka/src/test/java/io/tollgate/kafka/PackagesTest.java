@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class PackagesTest {
     private static final Path SOURCES = Path.of("src/main/java/io/tollgate/kafka");
     private static final List<String> ORDER =
-            List.of("kafka", "hooks", "guard", "heap", "report", "broker", "pack", "config", "log");
+            List.of("kafka", "hooks", "guard", "heap", "seen", "report", "broker", "pack", "config", "log");
 
     @Test
     void each_package_has_a_place_in_the_order() throws IOException {

@@ -17,6 +17,7 @@ import io.tollgate.kafka.report.Context;
 import io.tollgate.kafka.report.RaiseCommand;
 import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.report.TopClients;
+import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.LongPredicate;
 
 /**
@@ -26,6 +27,7 @@ import java.util.function.LongPredicate;
 public final class Guard implements AutoCloseable {
     private final Tollgate engine;
     private final LiveQuotas liveQuotas;
+    private final OldProducers oldProducers;
     private final CurrentMode mode;
     private final Faults faults;
     private final Beans beans;
@@ -47,10 +49,12 @@ public final class Guard implements AutoCloseable {
             Tollgate engine,
             Settings settings,
             LiveQuotas liveQuotas,
+            OldProducers oldProducers,
             HeapBudget budget,
             HeapAdapter heapAdapter) {
         this.engine = engine;
         this.liveQuotas = liveQuotas;
+        this.oldProducers = oldProducers;
         Context context = Context.of(settings);
         this.mode = context.mode();
         this.faults = context.faults();
@@ -62,8 +66,10 @@ public final class Guard implements AutoCloseable {
         HeapGuard heap = member.guard();
         this.waits = new TransactionalWaits(context, quota);
         this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota, waits, heap);
-        this.produce = new ProduceGuard(context, broker, quota, waits, users, heap, throttles, newTransactionalIds);
-        this.transactions = new TransactionGuard(broker, quota, waits, heap, throttles, newTransactionalIds);
+        this.produce = new ProduceGuard(
+                context, broker, quota, waits, users, oldProducers, heap, throttles, newTransactionalIds);
+        this.transactions =
+                new TransactionGuard(broker, quota, waits, oldProducers, heap, throttles, newTransactionalIds);
         beans.attribute("DefaultQuotaPerHour", liveQuotas::defaultPerHour);
         beans.attribute("OwnQuotas", liveQuotas::users);
         beans.attribute("RefusedQuotas", liveQuotas::refused);
@@ -86,6 +92,7 @@ public final class Guard implements AutoCloseable {
         liveQuotas.onRaise(new RaiseLog(context, quota, throttles)::raised);
         liveQuotas.attach(engine, context.settings());
         produce.start();
+        oldProducers.join(this, context.settings());
         member.start(context.settings());
         // Last, because operators take this bean as the sign that the broker is guarded.
         beans.addTotals(() -> engine.totals(Clock.nowMs()));
@@ -95,6 +102,8 @@ public final class Guard implements AutoCloseable {
     public void change(Settings settings) {
         Status.changeMode(mode, settings);
         liveQuotas.change(settings);
+        // First, because the budget's thread then wakes up, and records what it finds waiting.
+        oldProducers.configure(settings);
         member.change(settings);
     }
 
@@ -122,7 +131,7 @@ public final class Guard implements AutoCloseable {
         return mode.hasEnforced() && intercept(nowMs -> transactions.interceptEnd(request, nowMs));
     }
 
-    /** The same for a request for a producer ID. The same thread calls {@link #initHandled} after it. */
+    /** The same for a request for a producer ID. Its thread calls {@link #initHandled} after it. */
     public boolean interceptInit(Object request) {
         return mode.get() != Mode.OFF && intercept(nowMs -> transactions.interceptInit(request, nowMs));
     }
@@ -177,6 +186,7 @@ public final class Guard implements AutoCloseable {
         scheduler.close();
         produce.close();
         member.close();
+        oldProducers.leave(this);
         beans.close();
         engine.close();
     }

@@ -15,6 +15,7 @@ import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Context;
 import io.tollgate.kafka.report.ThrottleLog;
+import io.tollgate.kafka.seen.OldProducers;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -69,6 +70,7 @@ final class ProduceGuard implements AutoCloseable {
     private final Faults faults;
     private final ProducerIdQuota quota;
     private final TransactionalWaits waits;
+    private final OldProducers oldProducers;
     private final HeapGuard heap;
     private final ThrottleLog throttles;
     private final NewTransactionalIds newTransactionalIds;
@@ -82,6 +84,7 @@ final class ProduceGuard implements AutoCloseable {
             ProducerIdQuota quota,
             TransactionalWaits waits,
             Users users,
+            OldProducers oldProducers,
             HeapGuard heap,
             ThrottleLog throttles,
             NewTransactionalIds newTransactionalIds) {
@@ -90,6 +93,7 @@ final class ProduceGuard implements AutoCloseable {
         this.faults = context.faults();
         this.quota = quota;
         this.waits = waits;
+        this.oldProducers = oldProducers;
         this.heap = heap;
         this.throttles = throttles;
         this.newTransactionalIds = newTransactionalIds;
@@ -219,7 +223,7 @@ final class ProduceGuard implements AutoCloseable {
 
     private boolean wasHere(Produce produce, List<Write> writes, long producerId) {
         List<String> topics = writes.stream().map(Write::topic).distinct().toList();
-        return heap.hasSeen(producerId, topics, topic -> broker.mayWrite(produce.request(), topic));
+        return oldProducers.contains(producerId, topics, topic -> broker.mayWrite(produce.request(), topic));
     }
 
     /** The request is no longer ours, so Kafka must not get it even if something fails here. */

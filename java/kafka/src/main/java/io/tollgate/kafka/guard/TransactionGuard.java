@@ -7,6 +7,7 @@ import io.tollgate.kafka.broker.TransactionAdapter;
 import io.tollgate.kafka.heap.Applicant;
 import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.report.ThrottleLog;
+import io.tollgate.kafka.seen.OldProducers;
 
 /**
  * Applies the quota at a transaction coordinator. It keeps each transactional ID for days, so a new
@@ -48,6 +49,7 @@ final class TransactionGuard {
     private final TransactionAdapter transactions;
     private final ProducerIdQuota quota;
     private final TransactionalWaits waits;
+    private final OldProducers oldProducers;
     private final HeapGuard heap;
     private final ThrottleLog throttles;
     private final NewTransactionalIds newIds;
@@ -56,6 +58,7 @@ final class TransactionGuard {
             BrokerAdapter broker,
             ProducerIdQuota quota,
             TransactionalWaits waits,
+            OldProducers oldProducers,
             HeapGuard heap,
             ThrottleLog throttles,
             NewTransactionalIds newIds) {
@@ -63,6 +66,7 @@ final class TransactionGuard {
         this.transactions = broker.transactions();
         this.quota = quota;
         this.waits = waits;
+        this.oldProducers = oldProducers;
         this.heap = heap;
         this.throttles = throttles;
         this.newIds = newIds;
@@ -126,7 +130,8 @@ final class TransactionGuard {
             return false;
         }
         if (presence == Presence.PRESENT
-                || heap.hasSeen(producerId, transactions.topics(request), topic -> broker.mayWrite(request, topic))) {
+                || oldProducers.contains(
+                        producerId, transactions.topics(request), topic -> broker.mayWrite(request, topic))) {
             // Once its client starts anew, the coordinator no longer shows that it was there.
             quota.remember(user, producerId, nowMs);
             return false;

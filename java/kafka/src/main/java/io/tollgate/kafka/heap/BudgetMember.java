@@ -28,8 +28,7 @@ public final class BudgetMember implements AutoCloseable {
         this.budget = budget;
         this.broker = adapter == null ? null : new GuardedBroker(adapter, clients);
         long maxThrottleMs = context.settings().whole(Setting.MAX_THROTTLE);
-        this.guard = new HeapGuard(
-                budget.current, budget.counter, budget.refuser, budget.oldProducers, adapter, maxThrottleMs);
+        this.guard = new HeapGuard(budget.current, budget.counter, budget.refuser, adapter, maxThrottleMs);
         addAttributes(context.beans());
     }
 

@@ -1,10 +1,10 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
-import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.Brokers.GuardedBroker;
 import io.tollgate.kafka.log.Faults;
+import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.Function;
 
 /**
@@ -25,7 +25,6 @@ public final class HeapBudget {
     final Forgetter forgetter;
     final Refuser refuser;
     final Sensors sensors;
-    final OldProducers oldProducers;
     final Tick tick;
 
     private final Jvm jvm;
@@ -35,14 +34,17 @@ public final class HeapBudget {
     private final CleanerBuffer cleanerBuffer;
 
     private volatile Ticker ticker;
+    private volatile boolean isInUse;
 
-    /** @param states reads the state of a log from Kafka's object that manages it */
-    public HeapBudget(Jvm jvm, Function<Object, ProducerState> states) {
+    /**
+     * @param states reads the state of a log from Kafka's object that manages it
+     * @param oldProducers is shown the logs, and each entry that is added or forgotten
+     */
+    public HeapBudget(Jvm jvm, Function<Object, ProducerState> states, OldProducers oldProducers) {
         this.jvm = jvm;
         TrackedLogs logs = new TrackedLogs(states, usage);
         Situation situation = new Situation(jvm, current, brokers, logs, usage, accounts);
         Runnable wake = this::wake;
-        oldProducers = new OldProducers(jvm, logs);
         steps = new StepReporter(situation);
         counter = new Counter(jvm, brokers, logs, usage, situation, wake);
         packer = new Packer(jvm, logs, usage, steps, wake);
@@ -57,12 +59,7 @@ public final class HeapBudget {
 
     /** If a JVM has several brokers, the settings that came last hold for all. */
     public synchronized void configure(Settings settings) {
-        // Unlike the steps, this also works with a share of 0.
-        if (settings.mode() == Mode.OFF) {
-            oldProducers.switchOff();
-        } else {
-            oldProducers.switchOn();
-        }
+        isInUse = true;
         Policy policy = Policy.of(settings, jvm.heapBytes(), jvm.workingBytes());
         snapshots.configure(policy);
         use(policy);
@@ -88,7 +85,7 @@ public final class HeapBudget {
     /** A broker runs without a guard, although it may have configured this budget for its start. */
     public synchronized void stopIfUnused() {
         if (brokers.isEmpty()) {
-            oldProducers.switchOff();
+            isInUse = false;
             use(Policy.OFF);
             if (ticker != null) {
                 ticker.close();
@@ -110,6 +107,11 @@ public final class HeapBudget {
     }
 
     // What the hooks call:
+
+    /** Whether a broker has configured it, in any mode. Only then does it hear of entries. */
+    public boolean isInUse() {
+        return isInUse;
+    }
 
     public LogEvents events() {
         return events;

@@ -3,10 +3,8 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
-import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Predicate;
 
 /**
  * Where one broker's requests ask for room in the heap. The {@link Refuser} decides, and this class
@@ -20,34 +18,19 @@ public final class HeapGuard {
     private final CurrentThresholds current;
     private final Counter counter;
     private final Refuser refuser;
-    private final OldProducers oldProducers;
     /** Null if this Kafka lacks what the budget needs. */
     private final HeapAdapter adapter;
 
     private final long maxThrottleMs;
     private final AtomicLong refusals = new AtomicLong();
 
-    HeapGuard(
-            CurrentThresholds current,
-            Counter counter,
-            Refuser refuser,
-            OldProducers oldProducers,
-            HeapAdapter adapter,
-            long maxThrottleMs) {
+    HeapGuard(CurrentThresholds current, Counter counter, Refuser refuser, HeapAdapter adapter, long maxThrottleMs) {
+
         this.current = current;
         this.counter = counter;
         this.refuser = refuser;
-        this.oldProducers = oldProducers;
         this.adapter = adapter;
         this.maxThrottleMs = maxThrottleMs;
-    }
-
-    /**
-     * Whether a replica on this broker has or had the producer ID, in a topic that the user may
-     * write to. Takes no lock of a log.
-     */
-    public boolean hasSeen(long producerId, Collection<String> requested, Predicate<String> mayWrite) {
-        return oldProducers.contains(producerId, requested, mayWrite);
     }
 
     /** @param source the number of the client's address, as in the quota */

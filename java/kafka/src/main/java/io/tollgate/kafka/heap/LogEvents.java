@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -48,7 +49,7 @@ public final class LogEvents {
     /** Kafka has loaded a log's state, and guards it with this lock from now on. */
     public void opened(Object manager, Object lock, BooleanSupplier isCompacted) {
         TrackedLog log = logs.opened(manager, lock, isCompacted);
-        oldProducers.loaded(log);
+        oldProducers.opened(manager, log);
         packer.helpAfterLoad(current.get(), log);
         if (log.size().entries() > 0) {
             wakeBudget.run();
@@ -56,10 +57,8 @@ public final class LogEvents {
     }
 
     public void closed(Object manager) {
-        TrackedLog log = logs.closed(manager);
-        if (log != null) {
-            oldProducers.closed(log);
-        }
+        logs.closed(manager);
+        oldProducers.closed(manager);
     }
 
     /** Kafka truncates a log. It holds the log's lock. */

@@ -1,5 +1,7 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.seen.OldProducers;
+
 /**
  * The order in which the budget's thread calls the owners. It decides nothing itself. For one
  * thread, which holds no lock.

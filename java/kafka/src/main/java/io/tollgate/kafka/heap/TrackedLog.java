@@ -9,6 +9,7 @@ import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntries.Range;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.Ranks;
+import io.tollgate.kafka.seen.OldProducers;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,7 @@ import java.util.function.LongSupplier;
  * One log, and the only code that packs or removes something in it. The log's writers need the same
  * lock, so this class holds it for one slice of the entries at a time.
  */
-final class TrackedLog {
+final class TrackedLog implements OldProducers.Log {
     static final int SLICE = 1_024;
 
     /** Java's locks are not fair. This lets a waiting writer get the lock between two slices. */
@@ -96,12 +97,19 @@ final class TrackedLog {
         return new TrackedLog(state, usage, new Object(), null);
     }
 
-    boolean isLoading() {
+    @Override
+    public boolean isLoading() {
         return isCompacted == null;
     }
 
-    ProducerState state() {
+    @Override
+    public ProducerState state() {
         return state;
+    }
+
+    @Override
+    public long entries() {
+        return size.entries();
     }
 
     /** As of the latest count. Takes no lock. */
@@ -151,7 +159,8 @@ final class TrackedLog {
     }
 
     /** The caller must hold no other log's lock. */
-    Frozen freeze() {
+    @Override
+    public Frozen freeze() {
         synchronized (lock) {
             return state.producers().freeze();
         }

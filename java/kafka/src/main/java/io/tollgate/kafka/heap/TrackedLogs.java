@@ -45,12 +45,9 @@ final class TrackedLogs {
         return log;
     }
 
-    /** @return null unless the log was open */
-    TrackedLog closed(Object manager) {
+    void closed(Object manager) {
         closed.add(manager);
-        TrackedLog log = open.remove(manager);
-        release(log);
-        return log;
+        release(open.remove(manager));
     }
 
     private void endLoading(Thread thread) {

@@ -108,7 +108,8 @@ public final class BrokerCallbacks {
         Tollgate engine = settings.engine();
         checkMemory(settings);
         HeapAdapter heap = heapOf(broker.adapter, kafka);
-        broker.guard = new Guard(broker.adapter, engine, settings, liveQuotas, HeapCallbacks.BUDGET, heap);
+        broker.guard = new Guard(
+                broker.adapter, engine, settings, liveQuotas, HeapCallbacks.OLD_PRODUCERS, HeapCallbacks.BUDGET, heap);
         AgentLog.notice("Tollgate guards this broker: " + settings
                 + (broker.node.isEmpty()
                         ? ", " + HeapCallbacks.BUDGET
@@ -150,6 +151,7 @@ public final class BrokerCallbacks {
 
     private static void disable(Object quotaManagers) {
         QuotaCallbacks.of(quotaManagers).disable();
+        HeapCallbacks.OLD_PRODUCERS.stopIfUnused();
         HeapCallbacks.BUDGET.stopIfUnused();
     }
 

@@ -110,17 +110,27 @@ enum Feature {
                     why,
                     Setting.RATE.key + " applies to all users")),
 
-    HEAP_BUDGET(
+    OLD_PRODUCERS(
             Group.LOGS,
             null,
-            List.of(new ProducerStateHook(), new LogHook(), new ReplayHook(), new LogManagerHook()),
-            List.of(Part.HEAP_BUDGET),
+            List.of(new NewEntryHook(), new LogManagerHook()),
+            List.of(Part.OLD_PRODUCERS, Part.HEAP_BUDGET),
             why -> logError(
                     "Tollgate does not bound the heap on this broker: unsupported Kafka version",
                     why,
                     "Only a quota limits producer state. After a restart or a leader move, it charges a running"
                             + " producer again unless a partition of its request has its ID. Use a Tollgate release"
                             + " that supports this version")),
+
+    HEAP_BUDGET(
+            Group.LOGS,
+            OLD_PRODUCERS,
+            List.of(new ProducerStateHook(), new LogHook(), new ReplayHook()),
+            List.of(Part.HEAP_BUDGET),
+            why -> logError(
+                    "Tollgate does not bound the heap on this broker: unsupported Kafka version",
+                    why,
+                    "Only a quota limits producer state. Use a Tollgate release that supports this version")),
 
     EXPIRED_PRODUCERS(
             Group.LOGS,

@@ -3,6 +3,7 @@ package io.tollgate.kafka.hooks;
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.KafkaProducerState;
 import io.tollgate.kafka.broker.KafkaSettings;
+import io.tollgate.kafka.broker.KafkaTopics;
 import io.tollgate.kafka.broker.LastRecords;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.SlicedRecords;
@@ -12,6 +13,7 @@ import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.Jvm;
 import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.seen.OldProducers;
 import java.nio.ByteBuffer;
 import java.util.Map;
 
@@ -24,7 +26,9 @@ public final class HeapCallbacks {
     /** The header of a record batch. */
     private static final int SMALLEST_BATCH_BYTES = 61;
 
-    static final HeapBudget BUDGET = new HeapBudget(Jvm.real(), HeapCallbacks::stateOf);
+    private static final Jvm JVM = Jvm.real();
+    static final OldProducers OLD_PRODUCERS = new OldProducers(JVM.heapBytes(), JVM::nowMs);
+    static final HeapBudget BUDGET = new HeapBudget(JVM, HeapCallbacks::stateOf, OLD_PRODUCERS);
 
     /** Ties a map to the manager that has it. */
     record MapOwner(Object manager) implements ProducerMap.Owner {
@@ -60,21 +64,28 @@ public final class HeapCallbacks {
             ClassLoader kafka = config.getClass().getClassLoader();
             if (Feature.hasZooKeeper(properties)
                     && Feature.REQUESTS.fits(kafka, properties)
-                    && Feature.HEAP_BUDGET.fits(kafka, properties)) {
-                Settings settings = Settings.read(properties);
-                if (settings.mode() != Mode.OFF) {
-                    EngineLoader.load(properties);
-                }
-                if (Feature.CLEANER_BUFFER.fits(kafka, properties)) {
-                    BUDGET.cleanerBuffer().expectCleaner();
-                }
-                BUDGET.configure(settings);
-                BUDGET.startThread();
+                    && Feature.OLD_PRODUCERS.fits(kafka, properties)) {
+                startEarly(kafka, properties);
             }
         } catch (Settings.Refused e) {
             // The broker gets no guard, and the log says why then.
         } catch (Throwable e) {
             BUDGET.addFault(e);
+        }
+    }
+
+    private static void startEarly(ClassLoader kafka, Map<String, ?> properties) throws Settings.Refused {
+        Settings settings = Settings.read(properties);
+        if (settings.mode() != Mode.OFF) {
+            EngineLoader.load(properties);
+        }
+        OLD_PRODUCERS.configure(settings);
+        if (Feature.CLEANER_BUFFER.fits(kafka, properties)) {
+            BUDGET.cleanerBuffer().expectCleaner();
+        }
+        if (Feature.HEAP_BUDGET.fits(kafka, properties)) {
+            BUDGET.configure(settings);
+            BUDGET.startThread();
         }
     }
 
@@ -108,9 +119,14 @@ public final class HeapCallbacks {
         BUDGET.events().closed(manager);
     }
 
-    public static void added(Object manager, long producerId) {
+    public static void added(Object manager, Object partition, long producerId) {
         try {
-            BUDGET.events().added(manager, producerId);
+            if (BUDGET.isInUse()) {
+                BUDGET.events().added(manager, producerId);
+            } else if (OLD_PRODUCERS.isOn()) {
+                String topic = KafkaTopics.topicOf(partition);
+                OLD_PRODUCERS.addedWithoutBudget(manager, topic, KafkaTopics.isInternal(topic), producerId);
+            }
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }
@@ -134,7 +150,9 @@ public final class HeapCallbacks {
 
     public static void expired(Object manager, Object entry) {
         try {
-            BUDGET.events().expired(manager, KafkaEntries.producerIdOf(entry));
+            if (BUDGET.isInUse()) {
+                BUDGET.events().expired(manager, KafkaEntries.producerIdOf(entry));
+            }
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }

@@ -9,7 +9,7 @@ import net.bytebuddy.asm.AsmVisitorWrapper;
 import net.bytebuddy.description.method.MethodDescription;
 import net.bytebuddy.matcher.ElementMatcher;
 
-/** Gives the heap's budget a broker's settings before its logs load. Only ZooKeeper needs that. */
+/** Gives the agent a broker's settings before its logs load. Only ZooKeeper needs that. */
 final class LogManagerHook implements Hook {
     private static final ElementMatcher<MethodDescription> CREATE =
             named("apply").and(takesArgument(0, named("kafka.server.KafkaConfig")));

@@ -20,8 +20,8 @@ import net.bytebuddy.matcher.ElementMatcher;
 
 /**
  * Replaces the map in which a log keeps its entries, so that each of Kafka's look-ups finds the
- * packed ones. It also tells the heap's budget of new entries, transactions, verifications, expiry
- * and truncations.
+ * packed ones. It also tells the heap's budget of transactions, verifications, expiry and
+ * truncations.
  */
 final class ProducerStateHook implements Hook {
     static final String MANAGER = "org.apache.kafka.storage.internals.log.ProducerStateManager";
@@ -49,8 +49,6 @@ final class ProducerStateHook implements Hook {
         checkEntry(manager.other(ENTRY), manager.other(BATCH));
         List<AsmVisitorWrapper> advice = new ArrayList<>(List.of(
                 Advice.to(CreatedAdvice.class).on(isConstructor()),
-                Advice.to(AddedAdvice.class)
-                        .on(manager.method("addProducerId", "(J" + CompatibilityCheck.descriptor(ENTRY) + ")V")),
                 Advice.to(UpdateAdvice.class)
                         .on(manager.method("update", "(" + CompatibilityCheck.descriptor(APPEND) + ")V")),
                 Advice.to(ExpireAdvice.class).on(manager.method("removeExpiredProducers", "(J)V")),
@@ -115,13 +113,6 @@ final class ProducerStateHook implements Hook {
         @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
         static void exit(@Advice.This Object manager, @Advice.FieldValue(PRODUCERS) Object producers) {
             HeapCallbacks.hasExpired(manager, producers);
-        }
-    }
-
-    private static final class AddedAdvice {
-        @Advice.OnMethodExit(suppress = Throwable.class)
-        static void exit(@Advice.This Object manager, @Advice.Argument(0) long producerId) {
-            HeapCallbacks.added(manager, producerId);
         }
     }
 

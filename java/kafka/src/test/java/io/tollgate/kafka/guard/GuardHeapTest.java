@@ -28,7 +28,7 @@ class GuardHeapTest extends ProduceRig {
     private void startAfterAFlood() throws Exception {
         broker.properties.put("log.cleaner.enable", "false");
         Settings settings = Settings.read(broker.properties);
-        guard = new Guard(broker, settings.engine(), settings, new LiveQuotas(), budget, machine);
+        guard = new Guard(broker, settings.engine(), settings, new LiveQuotas(), machine.oldProducers, budget, machine);
         FakeLog log = new FakeLog("t");
         for (long id = 0; id < 3 * FakeMachine.BUDGET; id++) {
             log.append(id, 0);
@@ -60,6 +60,18 @@ class GuardHeapTest extends ProduceRig {
         broker.forbidden.add("t");
         assertFalse(passes(request(new Batch("other", 0, FORGOTTEN + 2, 0, 1))));
         assertEquals(1, total("Admitted"));
+    }
+
+    @Test
+    void an_old_producer_keeps_its_pass_in_a_kafka_that_the_budget_does_not_fit() throws Exception {
+        broker.properties.put(Setting.RATE.key, "1");
+        Settings settings = Settings.read(broker.properties);
+        guard = new Guard(broker, settings.engine(), settings, new LiveQuotas(), machine.oldProducers, budget, null);
+        machine.oldProducers.addedWithoutBudget(this, "other", false, FORGOTTEN);
+        assertTrue(passes(request(batch(0, NEW, 0))));
+        assertFalse(passes(request(batch(0, NEW + 1, 0))));
+        assertTrue(passes(request(batch(0, FORGOTTEN, 57))));
+        assertEquals(0, total("HeapBudgetBytes"));
     }
 
     @Test

@@ -1,11 +1,8 @@
 package io.tollgate.kafka.guard;
 
 import io.tollgate.kafka.broker.FakeBroker;
-import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.Jvm;
 import java.lang.management.ManagementFactory;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.AfterEach;
@@ -27,8 +24,7 @@ abstract class GuardRig<B extends FakeBroker> {
         broker.properties.put(Setting.RATE.key, Integer.toString(burst));
         broker.properties.put(Setting.MODE.key, mode);
         Settings settings = Settings.read(broker.properties);
-        guard = new Guard(
-                broker, settings.engine(), settings, new LiveQuotas(), new HeapBudget(Jvm.real(), null), null);
+        guard = Guards.withoutBudget(broker, settings.engine(), settings);
     }
 
     @AfterEach

@@ -7,12 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.Tollgate;
 import io.tollgate.kafka.broker.BrokerAdapter.Presence;
-import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.guard.FakePartitions.Request;
-import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.Jvm;
 import io.tollgate.kafka.log.Lines;
 import java.lang.management.ManagementFactory;
 import java.util.List;
@@ -46,9 +43,7 @@ class GuardTest extends ProduceRig {
         Tollgate closed = settings.engine();
         closed.close();
         Set<Thread> before = Thread.getAllStackTraces().keySet();
-        assertThrows(
-                IllegalStateException.class,
-                () -> new Guard(broker, closed, settings, new LiveQuotas(), new HeapBudget(Jvm.real(), null), null));
+        assertThrows(IllegalStateException.class, () -> Guards.withoutBudget(broker, closed, settings));
         for (Thread thread : Thread.getAllStackTraces().keySet()) {
             if (!before.contains(thread) && thread.getName().startsWith("tollgate-")) {
                 thread.join(30_000);

@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.QuotaSensors;
+import io.tollgate.kafka.seen.OldProducers;
 
 /**
  * A JVM and a broker around {@link FakeLog}s. Its heap has a budget of {@value #BUDGET} packed
@@ -25,9 +26,10 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     int coordinated = 1;
 
     final FakeSensors sensors = new FakeSensors();
+    public final OldProducers oldProducers = new OldProducers(HEAP_BYTES, this::nowMs);
 
     public HeapBudget budget() {
-        return new HeapBudget(this, manager -> (FakeLog) manager);
+        return new HeapBudget(this, manager -> (FakeLog) manager, oldProducers);
     }
 
     @Override

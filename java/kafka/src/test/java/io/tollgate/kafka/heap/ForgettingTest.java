@@ -230,17 +230,17 @@ class ForgettingTest extends Simulation {
         fill(log, 0, 2 * BUDGET - 1);
         idle(2 * MIN_IDLE);
         assertFalse(log.has(5));
-        assertTrue(guard.hasSeen(5, List.of("flooded"), topic -> false));
+        assertTrue(machine.oldProducers.contains(5, List.of("flooded"), topic -> false));
         assertTrue(LongStream.range(0, BUDGET)
-                        .filter(id -> guard.hasSeen(id, List.of("other"), topic -> false)
-                                || guard.hasSeen(id + 2 * BUDGET, List.of("flooded"), topic -> true))
+                        .filter(id -> machine.oldProducers.contains(id, List.of("other"), topic -> false)
+                                || machine.oldProducers.contains(id + 2 * BUDGET, List.of("flooded"), topic -> true))
                         .count()
                 < 15);
     }
 
     @Test
     void mode_observe_changes_nothing_and_says_what_it_would_do() {
-        member.change(settings(Map.of(Setting.MODE.key, "observe")));
+        change(settings(Map.of(Setting.MODE.key, "observe")));
         run(HOUR, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
         assertEquals(12 * BUDGET, held());
         assertFalse(budget.events().isTooMuchAtOnce(100 * BUDGET));
@@ -248,19 +248,19 @@ class ForgettingTest extends Simulation {
         assertEquals(1, lines("Tollgate in mode observe would pack producers").size());
         assertEquals(1, lines("").size());
 
-        member.change(settings(Map.of()));
+        change(settings(Map.of()));
         idle(MINUTE);
         assertTrue(held() <= 2.5 * BUDGET);
     }
 
     @Test
     void a_share_of_0_switches_all_off_and_both_settings_hold_at_once() {
-        member.change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
+        change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
         run(HOUR, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
         assertEquals(12 * BUDGET, held());
         assertEquals(List.of("Tollgate's heap budget is now off, so producer state can fill the heap"), lines(""));
 
-        member.change(settings(Map.of(Setting.HEAP_SHARE.key, "0.125", Setting.MIN_IDLE.key, "60000")));
+        change(settings(Map.of(Setting.HEAP_SHARE.key, "0.125", Setting.MIN_IDLE.key, "60000")));
         idle(2 * MINUTE);
         assertTrue(held() <= BUDGET / 2 && held() > 0.45 * BUDGET, "held " + held());
     }

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.pack.Entries;
+import io.tollgate.kafka.seen.OldProducers;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -17,38 +19,18 @@ class OldProducersTest {
 
     private final FakeMachine machine = new FakeMachine();
     private final TrackedLogs logs = new TrackedLogs(manager -> (FakeLog) manager, new Usage());
-    private final OldProducers old = new OldProducers(largeHeap(), logs);
-
     /** Its filter has room for all these producers. */
-    private Jvm largeHeap() {
-        return new Jvm() {
-            @Override
-            public long heapBytes() {
-                return 1L << 30;
-            }
+    private final OldProducers old = new OldProducers(1L << 30, machine::nowMs);
 
-            @Override
-            public Reading afterCollection() {
-                return machine.afterCollection();
-            }
-
-            @Override
-            public long nowMs() {
-                return machine.nowMs();
-            }
-
-            @Override
-            public long wallMs() {
-                return machine.wallMs();
-            }
-        };
+    private void switchOn() {
+        old.configure(Simulation.settings(Map.of()));
     }
 
     private FakeLog loaded(String topic, int packed) {
         FakeLog log = new FakeLog(topic);
         log.producers().addPacked(Entries.plainOnes(0, packed));
         log.append(UNPACKED_ID, 0);
-        old.loaded(logs.opened(log, log, () -> false));
+        old.opened(log, logs.opened(log, log, () -> false));
         return log;
     }
 
@@ -62,7 +44,7 @@ class OldProducersTest {
 
     @Test
     void the_producers_of_a_loaded_log_are_known_before_while_and_after_they_are_recorded() {
-        old.switchOn();
+        switchOn();
         FakeLog log = loaded("orders", PACKED);
         assertTrue(knowsAll());
         assertFalse(knows(PACKED));
@@ -78,7 +60,7 @@ class OldProducersTest {
 
     @Test
     void entries_that_are_packed_or_unpacked_meanwhile_are_recorded() {
-        old.switchOn();
+        switchOn();
         FakeLog log = loaded("orders", PACKED);
         assertTrue(old.catchUp());
         log.producers().pack(1);
@@ -90,7 +72,7 @@ class OldProducersTest {
 
     @Test
     void a_producer_is_old_only_for_users_who_may_write_to_its_topic() {
-        old.switchOn();
+        switchOn();
         loaded("payments", 10);
         loaded("__consumer_offsets", 20);
         for (int round = 0; round < 2; round++) {
@@ -102,9 +84,30 @@ class OldProducersTest {
     }
 
     @Test
+    void without_the_budget_the_same_topics_count() {
+        switchOn();
+        old.addedWithoutBudget(machine, "payments", false, 5);
+        old.addedWithoutBudget(logs, "__consumer_offsets", true, 15);
+        assertFalse(knows(5));
+        assertTrue(old.contains(5, List.of("orders"), "payments"::equals));
+        assertFalse(old.contains(15, List.of("__consumer_offsets"), topic -> true));
+    }
+
+    @Test
+    void it_forgets_all_when_the_last_guard_has_left() {
+        old.join("first", Simulation.settings(Map.of()));
+        old.join("second", Simulation.settings(Map.of()));
+        loaded("orders", 10);
+        old.leave("first");
+        assertTrue(knows(5));
+        old.leave("second");
+        assertFalse(knows(5));
+    }
+
+    @Test
     void a_closed_log_is_no_longer_asked() {
-        old.switchOn();
-        old.closed(logs.closed(loaded("orders", 10)));
+        switchOn();
+        old.closed(loaded("orders", 10));
         assertFalse(knows(5));
         assertFalse(old.catchUp());
     }
@@ -113,7 +116,7 @@ class OldProducersTest {
     void the_logs_that_were_open_in_mode_off_are_recorded_afterwards() {
         FakeLog log = loaded("orders", 10);
         assertFalse(knows(5));
-        old.switchOn();
+        switchOn();
         assertFalse(old.catchUp());
         log.clear();
         assertTrue(knows(5));

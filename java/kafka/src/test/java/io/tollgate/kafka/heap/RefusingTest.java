@@ -202,7 +202,7 @@ class RefusingTest extends Simulation {
 
     @Test
     void open_transactions_that_pile_up_are_refused_and_cost_no_entry() {
-        member.change(settings(Map.of("transaction.max.timeout.ms", Long.toString(4 * HOUR))));
+        change(settings(Map.of("transaction.max.timeout.ms", Long.toString(4 * HOUR))));
         FakeLog quiet = log("quiet");
         fill(quiet, 0, BUDGET / 2);
         run(3 * HOUR, second -> {

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Which producers were here before. OldProducersIT has real restarts. */
 class SeenProducersTest extends Simulation {
     private boolean passesElsewhere(long producerId) {
-        return guard.hasSeen(producerId, List.of("elsewhere"), topic -> true);
+        return machine.oldProducers.contains(producerId, List.of("elsewhere"), topic -> true);
     }
 
     @Test
@@ -21,7 +21,8 @@ class SeenProducersTest extends Simulation {
         write(log("Aa"), 1);
         write(log("__consumer_offsets"), 2);
         assertTrue(passesElsewhere(1));
-        assertFalse(guard.hasSeen(1, List.of("BB"), topic -> false), "the names have the same hash code");
+        assertFalse(
+                machine.oldProducers.contains(1, List.of("BB"), topic -> false), "the names have the same hash code");
         assertFalse(passesElsewhere(2), "nobody was charged for what an internal topic has");
     }
 
@@ -31,10 +32,11 @@ class SeenProducersTest extends Simulation {
         LongStream.range(0, 1_000).forEach(id -> write(quiet, id));
         FakeLog flooded = log("flooded");
         LongStream.range(1_000, 1_000_000).forEach(id -> budget.events().added(flooded, id));
-        assertFalse(guard.hasSeen(2_000, List.of("flooded"), topic -> true), "the filter has no limit");
-        assertTrue(LongStream.range(0, 1_000).allMatch(id -> guard.hasSeen(id, List.of("quiet"), topic -> false)));
+        assertFalse(machine.oldProducers.contains(2_000, List.of("flooded"), topic -> true), "the filter has no limit");
+        assertTrue(LongStream.range(0, 1_000)
+                .allMatch(id -> machine.oldProducers.contains(id, List.of("quiet"), topic -> false)));
         long mistakes = LongStream.range(1_000_000, 1_100_000)
-                .filter(id -> guard.hasSeen(id, List.of("flooded"), topic -> true))
+                .filter(id -> machine.oldProducers.contains(id, List.of("flooded"), topic -> true))
                 .count();
         assertTrue(mistakes < 15, mistakes + " new producer IDs of 100,000 passed");
     }
@@ -54,9 +56,9 @@ class SeenProducersTest extends Simulation {
     @Test
     void it_works_without_a_budget_and_catches_up_after_mode_off() {
         FakeLog log = log("orders");
-        member.change(settings(Map.of(Setting.MODE.key, "off")));
+        change(settings(Map.of(Setting.MODE.key, "off")));
         write(log, 1);
-        member.change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
+        change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
         idle(10 * SECOND);
         write(log, 2);
         assertTrue(passesElsewhere(1));

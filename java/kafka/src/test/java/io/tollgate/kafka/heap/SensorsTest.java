@@ -79,7 +79,7 @@ class SensorsTest extends Simulation {
 
     @Test
     void mode_observe_removes_none_and_says_so() {
-        member.change(settings(Map.of("producer.id.quota.mode", "observe")));
+        change(settings(Map.of("producer.id.quota.mode", "observe")));
         run(MINUTE, second -> assertEquals(0, flood(SENSORS / 8)));
         assertEquals(clients, machine.sensors.count());
         assertEquals(

@@ -56,7 +56,13 @@ abstract class Simulation {
         Settings settings = settings(Map.of());
         member = new BudgetMember(Context.of(settings), budget, machine, user -> "clients of " + user);
         guard = member.guard();
+        machine.oldProducers.configure(settings);
         member.join(settings);
+    }
+
+    void change(Settings settings) {
+        machine.oldProducers.configure(settings);
+        member.change(settings);
     }
 
     static Settings settings(Map<String, String> more) {

@@ -76,7 +76,7 @@ class TransactionsTest extends Simulation {
 
     @Test
     void an_old_verification_stays_while_a_request_uses_it_again() {
-        member.change(settings(Map.of("producer.id.quota.min.idle.ms", "1000")));
+        change(settings(Map.of("producer.id.quota.min.idle.ms", "1000")));
         FakeLog log = wide.get(0);
         verify(log, 1);
         verify(log, 2);
@@ -94,7 +94,7 @@ class TransactionsTest extends Simulation {
 
     @Test
     void a_new_verification_outlasts_its_request_however_short_the_idle_time() {
-        member.change(settings(Map.of("producer.id.quota.min.idle.ms", "1000")));
+        change(settings(Map.of("producer.id.quota.min.idle.ms", "1000")));
         machine.transactionalIds = 2 * BUDGET;
         verify(wide.get(0), 1);
         idle(45 * SECOND);

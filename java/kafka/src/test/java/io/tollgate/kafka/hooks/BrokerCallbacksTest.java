@@ -1,18 +1,26 @@
 package io.tollgate.kafka.hooks;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.BrokerHook;
 import io.tollgate.kafka.QuotaHook;
 import io.tollgate.kafka.broker.Generation;
+import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.Lines;
+import io.tollgate.kafka.pack.PackedEntry;
+import java.io.File;
 import java.lang.management.ManagementFactory;
+import java.lang.ref.Reference;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -34,13 +42,19 @@ import kafka.server.metadata.UserEntity;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.asm.MemberRemoval;
 import net.bytebuddy.dynamic.ClassFileLocator;
+import net.bytebuddy.dynamic.loading.ByteArrayClassLoader;
 import net.bytebuddy.dynamic.scaffold.subclass.ConstructorStrategy;
 import net.bytebuddy.implementation.StubMethod;
 import net.bytebuddy.matcher.ElementMatchers;
 import net.bytebuddy.pool.TypePool;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.storage.internals.log.ProducerStateEntry;
+import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import scala.Option;
 
 /**
@@ -170,6 +184,7 @@ class BrokerCallbacksTest {
         assertEquals(Map.of(1, FIRST), guarded());
         assertEquals(0L, JMX.getAttribute(new ObjectName(FIRST), "HeapBudgetBytes"));
         assertTrue(attribute(1, "PartsOffNames").toString().contains("heap-budget"));
+        assertTrue(attribute(1, "PartsOffNames").toString().contains("old-producers"));
         assertTrue((Long) attribute(1, "PartsOff") > 0);
         List<String> said =
                 lines.soFar().stream().filter(line -> line.contains("heap")).toList();
@@ -177,6 +192,36 @@ class BrokerCallbacksTest {
         assertTrue(said.get(0).matches("Tollgate does not bound the heap .*addProducerId.* is missing.*"), said.get(0));
         assertTrue(said.get(0).contains("it charges a running producer again"), said.get(0));
         assertTrue(said.get(1).endsWith(", no heap budget"), said.get(1));
+    }
+
+    @Test
+    void where_entries_cannot_be_packed_old_producers_are_still_known(@TempDir File folder) throws Exception {
+        byte[] hooked = ProducerStateHookTest.hookedManager(
+                ProducerStateHookTest.kafkaWithField(ProducerStateEntry.class, Modifier.PRIVATE));
+        Part.OLD_PRODUCERS.switchOn();
+        Part.HEAP_BUDGET.switchOn();
+        broker(1).start();
+        String partsOff = attribute(1, "PartsOffNames").toString();
+        assertTrue(partsOff.contains("heap-budget") && !partsOff.contains("old-producers"), partsOff);
+        List<String> said = lines.soFar().stream()
+                .filter(line -> line.startsWith("Tollgate does not bound"))
+                .toList();
+        assertEquals(1, said.size(), said.toString());
+        assertTrue(said.get(0).contains("novelty") && !said.get(0).contains("charges"), said.get(0));
+
+        Class<?> type = new ByteArrayClassLoader.ChildFirst(
+                        KafkaApis.class.getClassLoader(), Map.of(ProducerStateHook.MANAGER, hooked))
+                .loadClass(ProducerStateHook.MANAGER);
+        Object manager = type.getConstructors()[0].newInstance(
+                new TopicPartition("orders", 0), folder, 1, new ProducerStateManagerConfig(1, false), Time.SYSTEM);
+        Method load = type.getDeclaredMethod("loadProducerEntry", ProducerStateEntry.class);
+        load.setAccessible(true);
+        PackedEntry entry = new PackedEntry(7, (short) 0, 0, 0, PackedEntry.NONE, new long[0]);
+        load.invoke(manager, KafkaEntries.fromPacked(List.of(entry)).get(0));
+        assertTrue(HeapCallbacks.OLD_PRODUCERS.contains(7, List.of("other"), "orders"::equals));
+        assertFalse(HeapCallbacks.OLD_PRODUCERS.contains(8, List.of("orders"), topic -> true));
+        assertEquals(0L, attribute(1, "Faults"));
+        Reference.reachabilityFence(manager);
     }
 
     @Test

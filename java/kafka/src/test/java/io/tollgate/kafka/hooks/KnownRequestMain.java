@@ -2,12 +2,10 @@ package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.Generation;
-import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.guard.Guard;
-import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.Jvm;
+import io.tollgate.kafka.guard.Guards;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.Constructor;
@@ -56,13 +54,7 @@ public final class KnownRequestMain {
         System.out.println("batches " + adapter.batches(request));
 
         Settings settings = Settings.read(Map.of(Setting.RATE.key, "1"));
-        try (Guard guard = new Guard(
-                new FakeLeader(adapter),
-                settings.engine(),
-                settings,
-                new LiveQuotas(),
-                new HeapBudget(Jvm.real(), null),
-                null)) {
+        try (Guard guard = Guards.withoutBudget(new FakeLeader(adapter), settings.engine(), settings)) {
             com.sun.management.ThreadMXBean threads =
                     (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
             long allocated = Long.MAX_VALUE;

@@ -50,7 +50,9 @@ public final class LogHistoryMain {
 
         Packing(Path folder) throws Settings.Refused {
             this.folder = folder;
-            probe.budget().configure(Settings.read(Map.of("log.cleaner.enable", "false")));
+            Settings settings = Settings.read(Map.of("log.cleaner.enable", "false"));
+            HeapCallbacks.OLD_PRODUCERS.configure(settings);
+            probe.budget().configure(settings);
             probe.limitSnapshots(ENTRIES_IN_SNAPSHOTS);
             probe.budget().startThread();
             Thread thread = new Thread(this::pack);

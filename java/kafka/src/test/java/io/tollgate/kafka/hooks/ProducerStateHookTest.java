@@ -1,12 +1,12 @@
 package io.tollgate.kafka.hooks;
 
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.lang.reflect.Modifier;
+import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.dynamic.ClassFileLocator;
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ProducerStateHookTest {
     /** The real Kafka, but one of its classes has a further field. */
-    private static ClassLoader kafkaWithField(Class<?> type, int modifiers) {
+    static ClassLoader kafkaWithField(Class<?> type, int modifiers) {
         byte[] code = new ByteBuddy()
                 .redefine(type)
                 .defineField("novelty", long.class, modifiers)
@@ -35,22 +35,27 @@ class ProducerStateHookTest {
         };
     }
 
-    private static byte[] hookedManager(ClassLoader kafka) {
+    static byte[] hookedManager(ClassLoader kafka) {
         byte[] code = ClassFileLocator.ForClassLoader.read(ProducerStateManager.class);
         return new HookTransformer().transform(kafka, ProducerStateHook.MANAGER.replace('.', '/'), null, null, code);
+    }
+
+    /** The class has a further hook, which fits in any case. */
+    private static boolean replacesMap(byte[] manager) {
+        return new String(manager, StandardCharsets.ISO_8859_1).contains("SnapshotCallbacks");
     }
 
     @ParameterizedTest
     @ValueSource(classes = {ProducerStateEntry.class, BatchMetadata.class})
     void a_field_that_packing_would_lose_leaves_the_hook_out(Class<?> type) {
         ClassLoader kafka = kafkaWithField(type, Modifier.PRIVATE);
-        assertNull(hookedManager(kafka));
+        assertFalse(replacesMap(hookedManager(kafka)));
         String why = Feature.HEAP_BUDGET.lack(kafka, Map.of());
         assertTrue(why.startsWith(type.getName() + " has the fields") && why.contains("novelty"), why);
     }
 
     @Test
     void a_new_constant_does_not() {
-        assertNotNull(hookedManager(kafkaWithField(ProducerStateEntry.class, Modifier.STATIC)));
+        assertTrue(replacesMap(hookedManager(kafkaWithField(ProducerStateEntry.class, Modifier.STATIC))));
     }
 }

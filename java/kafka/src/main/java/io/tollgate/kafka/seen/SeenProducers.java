@@ -1,12 +1,13 @@
-package io.tollgate.kafka.heap;
+package io.tollgate.kafka.seen;
 
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
-import io.tollgate.kafka.broker.ProducerState;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Remembers which topics have had a producer ID in a replica on this broker, also after Kafka or
@@ -45,12 +46,9 @@ final class SeenProducers {
         anyTopic = engine.intern("any topic", nowMs);
     }
 
-    void add(ProducerState log, long producerId, long nowMs) {
-        // In internal topics, transactions leave producer IDs that nobody has charged.
-        if (!log.isInternal()) {
-            engine.remember(group(log.topic()), key(log.topic(), producerId), nowMs);
-            engine.remember(anyTopic, producerId, nowMs);
-        }
+    void add(String topic, long producerId, long nowMs) {
+        engine.remember(group(topic), key(topic, producerId), nowMs);
+        engine.remember(anyTopic, producerId, nowMs);
     }
 
     /**
@@ -58,12 +56,12 @@ final class SeenProducers {
      *
      * @param requested topics that the user may write to. They are asked in any case, because a
      *     flood pushes IDs out of {@link #anyTopic} first
-     * @param logs those whose topics are asked if the ID was seen at all
+     * @param topics those of the broker, which are asked if the ID was seen at all
      */
     boolean contains(
             long producerId,
             Collection<String> requested,
-            Collection<TrackedLog> logs,
+            Supplier<Stream<String>> topics,
             Predicate<String> mayWrite,
             long nowMs) {
         for (String topic : requested) {
@@ -75,13 +73,8 @@ final class SeenProducers {
             return false;
         }
         Set<String> asked = new HashSet<>(requested);
-        for (TrackedLog log : logs) {
-            String topic = log.state().topic();
-            if (asked.add(topic) && contains(topic, producerId, nowMs) && mayWrite.test(topic)) {
-                return true;
-            }
-        }
-        return false;
+        return topics.get()
+                .anyMatch(topic -> asked.add(topic) && contains(topic, producerId, nowMs) && mayWrite.test(topic));
     }
 
     private boolean contains(String topic, long producerId, long nowMs) {

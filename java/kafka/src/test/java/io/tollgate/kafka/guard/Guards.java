@@ -1,0 +1,20 @@
+package io.tollgate.kafka.guard;
+
+import io.tollgate.Tollgate;
+import io.tollgate.kafka.broker.BrokerAdapter;
+import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.HeapBudget;
+import io.tollgate.kafka.heap.Jvm;
+import io.tollgate.kafka.seen.OldProducers;
+
+public final class Guards {
+    private Guards() {}
+
+    /** As in a Kafka that the heap's budget does not fit. */
+    public static Guard withoutBudget(BrokerAdapter broker, Tollgate engine, Settings settings) {
+        Jvm jvm = Jvm.real();
+        OldProducers old = new OldProducers(jvm.heapBytes(), jvm::nowMs);
+        return new Guard(broker, engine, settings, new LiveQuotas(), old, new HeapBudget(jvm, null, old), null);
+    }
+}
