@@ -71,6 +71,7 @@ public final class LogEvents {
 
     /** Kafka has added an entry. It holds the log's lock, unless it is still loading the log. */
     public void added(Object manager, long producerId) {
+        assert holdsLock(manager);
         Thresholds thresholds = current.get();
         Policy policy = thresholds.policy();
         if (!oldProducers.isOn() && !policy.isOn()) {
@@ -90,6 +91,7 @@ public final class LogEvents {
 
     /** Kafka looks up a packed entry, with the same lock as in {@link #added}. */
     public void willUnpack(Object manager) {
+        assert holdsLock(manager);
         Thresholds thresholds = current.get();
         packer.willUnpack(thresholds.limits());
         if (thresholds.policy().isOn()) {
@@ -130,6 +132,13 @@ public final class LogEvents {
         }
     }
 
+    /** Kafka is about to remove a log's expired entries. It holds the log's lock. */
+    public void willExpire(Object manager, long nowMs) {
+        assert holdsLock(manager);
+        ProducerState state = logs.stateOf(manager);
+        state.producers().beginExpiry(nowMs, state.expirationMs());
+    }
+
     /** Kafka has removed a log's expired entries. It holds the log's lock. */
     public void hasExpired(Object manager) {
         TrackedLog log = logs.ifOpen(manager);
@@ -149,6 +158,7 @@ public final class LogEvents {
      * @param isNew false if an earlier request has left it
      */
     public void verifies(Object manager, long producerId, boolean isNew) {
+        assert holdsLock(manager);
         Thresholds thresholds = current.get();
         TrackedLog log = logs.ifOpen(manager);
         if (log == null || !thresholds.policy().isOn()) {
@@ -164,6 +174,7 @@ public final class LogEvents {
 
     /** A transaction has begun in a log. Kafka holds its lock, unless it is still loading it. */
     public void began(Object manager) {
+        assert holdsLock(manager);
         Thresholds thresholds = current.get();
         TrackedLog log = logs.ifOpen(manager);
         if (log != null && thresholds.policy().isOn()) {
@@ -176,6 +187,15 @@ public final class LogEvents {
         log.count();
         refuser.checkOpenings(thresholds.policy());
         packer.wakeIfDue(thresholds);
+    }
+
+    /**
+     * Packing is safe only if Kafka holds this lock from its look-up of an entry to its change. A
+     * log that is not open has none.
+     */
+    private boolean holdsLock(Object manager) {
+        TrackedLog log = logs.ifOpen(manager);
+        return log == null || log.mayChange();
     }
 
     /** Whether Kafka must not hold so many further entries at once. */

@@ -224,19 +224,16 @@ public final class Snapshots {
         }
 
         void flush() {
-            long before = log.state().producers().packed().count();
-            log.state().producers().addBlocks(blocks);
+            long entries = log.addLoaded(blocks, part);
             blocks.clear();
-            log.state().producers().addPacked(part);
             part.clear();
-            log.state().publishCount();
-            events.loadedPacked(log, log.count().packedEntries() - before);
+            events.loadedPacked(log, entries);
         }
 
         void discard() {
             blocks.clear();
             part.clear();
-            log.state().producers().clear();
+            log.discardLoaded();
         }
     }
 }

@@ -8,6 +8,7 @@ import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntries.Range;
 import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.pack.Ranks;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.HashMap;
@@ -61,6 +62,8 @@ final class TrackedLog implements OldProducers.Log {
     private final BooleanSupplier isCompacted;
 
     private final Object lock;
+    /** Means something only while the log is being loaded. */
+    private final Thread loader = Thread.currentThread();
     /** Guarded by the lock. */
     private final IdleClock clock = new IdleClock();
 
@@ -72,8 +75,8 @@ final class TrackedLog implements OldProducers.Log {
 
     /** As {@link #usage} has it. It changes only under this object's monitor. */
     private volatile Size size = Size.NOTHING;
-    /** Guarded by this. */
-    private boolean isReleased;
+    /** As {@link #size}. */
+    private volatile boolean isReleased;
 
     /** Guarded by the lock. */
     private long packedBytesAtHelp;
@@ -110,6 +113,20 @@ final class TrackedLog implements OldProducers.Log {
     @Override
     public long entries() {
         return size.entries();
+    }
+
+    /**
+     * For assertions. Kafka has no lock for a log that is being loaded, and the agent no longer
+     * knows the lock of one that is closed.
+     */
+    boolean mayChange() {
+        return isLoading() ? Thread.currentThread() == loader : Thread.holdsLock(lock) || isReleased;
+    }
+
+    /** Each change of the state goes through here. */
+    private ProducerState stateToChange() {
+        assert mayChange() : "needs the log's lock, or the thread that loads it";
+        return state;
     }
 
     /** As of the latest count. Takes no lock. */
@@ -166,6 +183,25 @@ final class TrackedLog implements OldProducers.Log {
         }
     }
 
+    /**
+     * Adds entries of a snapshot. Kafka holds the lock, unless it is still loading the log.
+     *
+     * @return by how many the packed entries have grown
+     */
+    long addLoaded(List<Block> blocks, List<PackedEntry> entries) {
+        ProducerMap<?> producers = stateToChange().producers();
+        long before = producers.packed().count();
+        producers.addBlocks(blocks);
+        producers.addPacked(entries);
+        state.publishCount();
+        return count().packedEntries() - before;
+    }
+
+    /** Removes what {@link #addLoaded} has added, with the same lock. */
+    void discardLoaded() {
+        stateToChange().producers().clear();
+    }
+
     /** Kafka truncates the log, and may load an older state. */
     void truncated(long endOffset) {
         synchronized (lock) {
@@ -188,7 +224,7 @@ final class TrackedLog implements OldProducers.Log {
             synchronized (lock) {
                 long before = state.producers().packed().heapBytes();
                 int slice = (int) Math.min(SLICE, Math.max(toPack - packed.entries, toVisit / SLICE));
-                int entries = state.producers().pack(slice);
+                int entries = stateToChange().producers().pack(slice);
                 packed = packed.and(new Packed(entries, count().packedBytes() - before));
                 toVisit -= slice;
             }
@@ -219,7 +255,7 @@ final class TrackedLog implements OldProducers.Log {
         synchronized (lock) {
             Mark idle = clock.before(minIdleMs, wallMs);
             if (idle != null) {
-                state.removeVerifications(idle.wallMs(), reverifiedMs::containsKey);
+                stateToChange().removeVerifications(idle.wallMs(), reverifiedMs::containsKey);
                 count();
             }
         }
@@ -303,7 +339,7 @@ final class TrackedLog implements OldProducers.Log {
         private void remove(Range range, Cut cut) {
             synchronized (lock) {
                 idle = clock.before(minIdleMs, wallMs.getAsLong());
-                state.producers().removePacked(range, entry -> {
+                stateToChange().producers().removePacked(range, entry -> {
                     boolean goes = cut.takes(entry) && mayGo(entry);
                     if (goes) {
                         gone.accept(entry.producerId());
@@ -311,7 +347,7 @@ final class TrackedLog implements OldProducers.Log {
                     }
                     return goes;
                 });
-                state.publishCount();
+                stateToChange().publishCount();
                 packedBytesAtHelp = Math.min(packedBytesAtHelp, count().packedBytes());
             }
         }

@@ -165,8 +165,8 @@ public final class HeapCallbacks {
     /** @param producers the manager's map */
     public static void willExpire(Object manager, Object producers, long nowMs) {
         try {
-            if (producers instanceof ProducerMap<?> map) {
-                map.beginExpiry(nowMs, BUDGET.events().stateOf(manager).expirationMs());
+            if (producers instanceof ProducerMap) {
+                BUDGET.events().willExpire(manager, nowMs);
             }
         } catch (Throwable e) {
             BUDGET.addFault(e);

@@ -63,8 +63,10 @@ final class LogOnDisk {
     }
 
     private void apply(long producerId) {
-        if (log.append(producerId, 0)) {
-            budget.events().added(log, producerId);
+        synchronized (log) {
+            if (log.append(producerId, 0)) {
+                budget.events().added(log, producerId);
+            }
         }
     }
 

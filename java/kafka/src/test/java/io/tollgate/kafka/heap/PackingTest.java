@@ -70,7 +70,9 @@ class PackingTest extends Simulation {
     void look_ups_of_all_packed_entries_do_not_fill_the_heap() {
         fill(log, 0, BUDGET);
         LongStream.range(0, BUDGET).forEach(id -> {
-            assertTrue(log.producers().get(id) != null);
+            synchronized (log) {
+                assertTrue(log.producers().get(id) != null);
+            }
             assertTrue(budget.usage.all() < 2.2 * BUDGET_BYTES);
         });
     }

@@ -31,7 +31,9 @@ class SeenProducersTest extends Simulation {
         FakeLog quiet = log("quiet");
         LongStream.range(0, 1_000).forEach(id -> write(quiet, id));
         FakeLog flooded = log("flooded");
-        LongStream.range(1_000, 1_000_000).forEach(id -> budget.events().added(flooded, id));
+        synchronized (flooded) {
+            LongStream.range(1_000, 1_000_000).forEach(id -> budget.events().added(flooded, id));
+        }
         assertFalse(machine.oldProducers.contains(2_000, List.of("flooded"), topic -> true), "the filter has no limit");
         assertTrue(LongStream.range(0, 1_000)
                 .allMatch(id -> machine.oldProducers.contains(id, List.of("quiet"), topic -> false)));

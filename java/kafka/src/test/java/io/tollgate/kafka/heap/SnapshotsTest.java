@@ -105,7 +105,9 @@ class SnapshotsTest {
         configure("off");
         disk.roll();
         disk.log.clear();
-        budget.snapshots().read(disk.log, disk.snapshot, 0);
+        synchronized (disk.log) {
+            budget.snapshots().read(disk.log, disk.snapshot, 0);
+        }
         assertEquals(ENTRIES, disk.log.entries());
     }
 

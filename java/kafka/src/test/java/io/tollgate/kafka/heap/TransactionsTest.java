@@ -25,7 +25,7 @@ class TransactionsTest extends Simulation {
 
     private final List<FakeLog> wide = topic("wide", 4);
 
-    /** As at a request for a producer ID, after which the producer is known. Returns -1 if refused. */
+    /** As a request for a producer ID, after which the producer is known. Returns -1 if refused. */
     private long init(Applicant who) {
         if (guard.waitMs(who, 1, machine.nowMs) > 0) {
             return -1;
@@ -51,7 +51,9 @@ class TransactionsTest extends Simulation {
         verify(log, producerId);
         log.verifications.remove(producerId);
         write(log, producerId, () -> log.beginTransaction(producerId));
-        budget.events().began(log);
+        synchronized (log) {
+            budget.events().began(log);
+        }
         return true;
     }
 
