@@ -13,10 +13,15 @@ import java.util.concurrent.atomic.AtomicLong;
  * Counts what the transaction coordinators keep. Clients choose names and partitions, so no sample
  * can be trusted, and each ID is measured. Between two measurements, the requests tell what they
  * may have added.
+ *
+ * <p>A request may name partitions that Kafka never adds. If a measurement shows such a false
+ * alarm, the next alarm has to wait a little. Meanwhile the named partitions count as added.
  */
 final class Coordinators {
     /** With this pause, the measurements take about a thousandth of a core. */
     private static final int IDS_FOR_A_MS_OF_PAUSE = 10;
+    /** The same after a false alarm: about a tenth of a core. */
+    private static final int IDS_FOR_A_MS_AFTER_FALSE_ALARM = 1_000;
     /** A measurement is due at once when the IDs or the budget have changed by this part. */
     private static final int CHANGE_DIVISOR = 32;
     /** Partitions that were not measured count for at most this part of the budget. */
@@ -32,6 +37,8 @@ final class Coordinators {
     // Only for the thread that ticks:
     private Count measured = new Count(0, 0);
     private long measuredMs;
+    private long measuredBytes;
+    private long nextAlarmMs = Long.MIN_VALUE / 2;
     private boolean hasFailed;
 
     Coordinators(Brokers brokers, TrackedLogs logs, Usage usage, Runnable wakeBudget) {
@@ -54,7 +61,9 @@ final class Coordinators {
     }
 
     private void expect(Policy policy, long bytes) {
-        if (isMuch(policy, expectedBytes.addAndGet(bytes))) {
+        long expected = expectedBytes.addAndGet(bytes);
+        // Only once. Then the budget's thread knows, and asks when the measurement is due.
+        if (isMuch(policy, expected) && !isMuch(policy, expected - bytes)) {
             wakeBudget.run();
         }
     }
@@ -72,7 +81,7 @@ final class Coordinators {
                 count = count.and(one.count());
             }
             if (isDue(policy, count, nowMs)) {
-                measure(policy, all, count);
+                measure(policy, all, count, nowMs);
                 measured = count;
                 measuredMs = nowMs;
             }
@@ -90,18 +99,30 @@ final class Coordinators {
         return nowMs - measuredMs >= count.ids() / IDS_FOR_A_MS_OF_PAUSE
                 || count.partitions() != measured.partitions()
                 || Math.abs(count.ids() - measured.ids()) > measured.ids() / CHANGE_DIVISOR
-                || isMuch(policy, expectedBytes.get());
+                || dueInMs(policy, nowMs) == 0;
     }
 
-    private void measure(Policy policy, List<Coordinator> all, Count count) throws ReflectiveOperationException {
+    /** The milliseconds until the requests' alarm leads to a measurement. */
+    long dueInMs(Policy policy, long nowMs) {
+        return isMuch(policy, expectedBytes.get()) ? Math.max(0, nextAlarmMs - nowMs) : Long.MAX_VALUE;
+    }
+
+    private void measure(Policy policy, List<Coordinator> all, Count count, long nowMs)
+            throws ReflectiveOperationException {
         boolean freesTables = policy.enforces()
                 && usage.all() + usage.forTakeover() > policy.limits().budget();
-        expectedBytes.set(0);
+        long expected = expectedBytes.getAndSet(0);
         Bytes bytes = new Bytes(0, 0);
         for (Coordinator one : all) {
             bytes = bytes.and(one.measure(freesTables));
         }
         usage.setCoordinator(bytes, count.ids() == 0 ? 1 : takeoverFactor(count.partitions()));
+
+        long total = bytes.ofIds() + bytes.ofTransactions();
+        if (isMuch(policy, expected) && total - measuredBytes < expected / 2) {
+            nextAlarmMs = nowMs + count.ids() / IDS_FOR_A_MS_AFTER_FALSE_ALARM;
+        }
+        measuredBytes = total;
     }
 
     /**

@@ -82,9 +82,10 @@ final class Counter {
 
     /** The milliseconds until the next count. */
     long dueInMs(Policy policy) {
-        if (!policy.isOn()) {
-            return COUNT_MS;
-        }
+        return policy.isOn() ? Math.min(pauseMs(policy), coordinators.dueInMs(policy, jvm.nowMs())) : COUNT_MS;
+    }
+
+    private long pauseMs(Policy policy) {
         if (Packer.hasFixedRoom()) {
             return COUNT_IN_TESTS_MS;
         }

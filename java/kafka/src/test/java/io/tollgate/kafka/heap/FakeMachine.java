@@ -24,6 +24,10 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public volatile long transactionalIds;
     /** The partitions of the coordinators' topic that this broker leads. */
     int coordinated = 1;
+    /** What the partitions in open transactions take at the coordinator. */
+    long partitionBytes;
+
+    int measurements;
 
     final FakeSensors sensors = new FakeSensors();
     public final OldProducers oldProducers = new OldProducers(HEAP_BYTES, this::nowMs);
@@ -80,7 +84,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     @Override
     public Bytes measure(boolean freesTables) {
-        return new Bytes(FakeLog.PACKED_BYTES * transactionalIds, 0);
+        measurements++;
+        return new Bytes(FakeLog.PACKED_BYTES * transactionalIds, partitionBytes);
     }
 
     @Override

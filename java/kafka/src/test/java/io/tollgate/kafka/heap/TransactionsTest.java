@@ -173,6 +173,33 @@ class TransactionsTest extends Simulation {
         assertEquals(0, budget.forgetter.entries());
     }
 
+    @Test
+    void requests_that_only_name_partitions_do_not_get_a_measurement_each() {
+        machine.transactionalIds = BUDGET;
+        idle(MINUTE);
+        machine.measurements = 0;
+        for (int request = 0; request < 100; request++) {
+            guard.expectPartitions(25_000_000);
+            assertTrue(budget.tick.run() <= 10 || request % 10 == 0, "an alarm that waits is not lost");
+            machine.nowMs++;
+        }
+        // 10,000 IDs get a pause of 10 ms.
+        assertEquals(10, machine.measurements);
+    }
+
+    @Test
+    void partitions_that_kafka_adds_are_measured_at_once_each_time() {
+        machine.transactionalIds = BUDGET;
+        idle(MINUTE);
+        int partitions = (int) (BUDGET_BYTES / 16 / ObjectSizes.HERE.partition());
+        for (int request = 0; request < 10; request++) {
+            guard.expectPartitions(partitions);
+            machine.partitionBytes += (long) partitions * ObjectSizes.HERE.partition();
+            budget.tick.run();
+            assertEquals(machine.partitionBytes, budget.usage.ofTransactions());
+        }
+    }
+
     /** A broker that has just started leads one partition, which a client may have filled alone. */
     @Test
     void a_guess_about_a_takeover_costs_no_entry() {
