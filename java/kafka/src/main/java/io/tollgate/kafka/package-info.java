@@ -19,7 +19,6 @@
  * {@code pack}, {@code config}, {@code log}. Their public classes are internal, and may change with
  * any release.
  *
- * <p>docs/charging.md says what is charged, and what gets past the quota. A user is charged before
- * Kafka checks whether it may write to the topic; that harms no other user.
+ * <p>docs/quotas.md says what is charged, and what gets past the quota.
  */
 package io.tollgate.kafka;

@@ -16,7 +16,7 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * The agent's file beside a snapshot of Kafka. docs/packed-format.md specifies it. Each later
+ * The agent's file beside a snapshot of Kafka. docs/design.md specifies it. Each later
  * release must read this version.
  */
 final class PackedFile {
