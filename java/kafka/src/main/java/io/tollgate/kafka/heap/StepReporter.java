@@ -103,26 +103,26 @@ final class StepReporter {
         String meaning = switch (step) {
             case PACK ->
                 " Packing loses nothing, and no client notices it. If a client creates producers in a loop,"
-                        + " let it keep them open, before the packed state fills the budget, too";
+                        + " change it to reuse one, before the packed state fills the budget, too";
             case EXPIRE_SENSORS ->
                 " No quota gets weaker by that, but the metrics of idle clients go. If a client creates producers"
-                        + " in a loop, let it keep them open, or give them all one client.id";
+                        + " in a loop, change it to reuse one, or give them all one client.id";
             case FORGET_IDLE ->
                 " Packing no longer makes enough room. The fullest topics keep idle producers for "
                         + (idleMs == NO_IDLE_TIME
                                 ? "at least " + StepMessages.time(policy.minIdleMs())
                                 : "about " + StepMessages.time(idleMs))
-                        + ". If a client creates producers in a loop, let it keep them open."
+                        + ". If a client creates producers in a loop, change it to reuse one."
                         + " To keep idle producers for longer, give the broker more heap";
             case REFUSE ->
                 " The heap is in danger, so new producers of the users and addresses that add most have to"
-                        + " wait. Their messages fail if they wait too long, and so do their open transactions."
-                        + " Let those clients keep their producers open, or give the broker more heap";
+                        + " wait. If they wait too long, their messages fail and their transactions are aborted."
+                        + " Change those clients to reuse their producers, or give the broker more heap";
             case LAST_RESORT ->
                 " This is the last resort against a full heap: the fullest topics lose their oldest"
                         + " entries, even if those were used within " + StepMessages.time(policy.minIdleMs())
                         + ". If such a producer sends a batch again, it may be stored twice or out of order."
-                        + " Let clients keep their producers open, and give all brokers the agent and the"
+                        + " Change clients to reuse their producers, and give all brokers the agent and the"
                         + " same heap";
         };
         return "Tollgate " + step.verb + "s " + step.whom + ": " + why + meaning;
