@@ -62,8 +62,9 @@ public final class BrokerProcess implements AutoCloseable {
     BrokerProcess(BrokerBuilder settings) throws IOException {
         this.settings = settings;
         this.users = new SaslUsers(settings.users);
-        this.home = BuildTree.itTarget().resolve("brokers").resolve(settings.name + "-" + ProcessHandle.current().pid()
-                + "-" + COUNT.incrementAndGet());
+        this.home = BuildTree.itTarget()
+                .resolve("brokers")
+                .resolve(settings.name + "-" + ProcessHandle.current().pid() + "-" + COUNT.incrementAndGet());
         this.data = settings.data == null ? home.resolve("data") : settings.data;
         this.logs = new BrokerLogs(home);
         this.port = Ports.free();
@@ -90,13 +91,22 @@ public final class BrokerProcess implements AutoCloseable {
         command.addAll(java(settings.heapMb));
         if (!settings.asInProduction) {
             command.addAll(QuickStart.options(settings.java, settings.version));
+            // The agent asserts that it holds Kafka's locks.
+            command.add("-ea:io.tollgate...");
         }
         // The collector and the pause goal that Kafka's own start script sets.
-        command.addAll(List.of("-server", "-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20",
-                "-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExitOnOutOfMemoryError"));
-        command.addAll(List.of("-Dcom.sun.management.jmxremote.port=" + jmxPort,
-                "-Dcom.sun.management.jmxremote.rmi.port=" + jmxPort, "-Dcom.sun.management.jmxremote.host=127.0.0.1",
-                "-Djava.rmi.server.hostname=127.0.0.1", "-Dcom.sun.management.jmxremote.authenticate=false",
+        command.addAll(List.of(
+                "-server",
+                "-XX:+UseG1GC",
+                "-XX:MaxGCPauseMillis=20",
+                "-XX:InitiatingHeapOccupancyPercent=35",
+                "-XX:+ExitOnOutOfMemoryError"));
+        command.addAll(List.of(
+                "-Dcom.sun.management.jmxremote.port=" + jmxPort,
+                "-Dcom.sun.management.jmxremote.rmi.port=" + jmxPort,
+                "-Dcom.sun.management.jmxremote.host=127.0.0.1",
+                "-Djava.rmi.server.hostname=127.0.0.1",
+                "-Dcom.sun.management.jmxremote.authenticate=false",
                 "-Dcom.sun.management.jmxremote.ssl=false"));
         if (settings.agent != null) {
             command.add("-javaagent:" + settings.agent);
@@ -106,7 +116,10 @@ public final class BrokerProcess implements AutoCloseable {
             command.addAll(List.of("kafka.Kafka", propertiesFile().toString()));
         } else {
             settings.guest.formatOnce();
-            command.addAll(List.of(OneJvm.class.getName(), propertiesFile().toString(), settings.guest.propertiesFile().toString()));
+            command.addAll(List.of(
+                    OneJvm.class.getName(),
+                    propertiesFile().toString(),
+                    settings.guest.propertiesFile().toString()));
         }
         stopRequested = false;
         closeJmx();
@@ -124,16 +137,22 @@ public final class BrokerProcess implements AutoCloseable {
     }
 
     private List<String> java(int heapMb) {
-        return List.of(settings.java.resolve("bin/java").toString(), "-Xmx" + heapMb + "m",
-                "-Dlog4j2.configurationFile=" + home.resolve("log4j2.properties"), "-cp", BuildTree.brokerClassPath(settings.version)
-                + (settings.guest == null ? "" : File.pathSeparator + BuildTree.classes()));
+        return List.of(
+                settings.java.resolve("bin/java").toString(),
+                "-Xmx" + heapMb + "m",
+                "-Dlog4j2.configurationFile=" + home.resolve("log4j2.properties"),
+                "-cp",
+                BuildTree.brokerClassPath(settings.version)
+                        + (settings.guest == null ? "" : File.pathSeparator + BuildTree.classes()));
     }
 
     /** Runs Kafka's storage tool for the first broker of a version and role. Others get a copy. */
     private void format() throws IOException, InterruptedException {
         Files.createDirectories(home);
-        Files.writeString(propertiesFile(),
-                BrokerSettings.render(settings.roles, settings.zooKeeper, port, controllerPort, data, users, settings.properties));
+        Files.writeString(
+                propertiesFile(),
+                BrokerSettings.render(
+                        settings.roles, settings.zooKeeper, port, controllerPort, data, users, settings.properties));
         Files.writeString(home.resolve("log4j2.properties"), BrokerSettings.log4j(logFile()));
         if (settings.zooKeeper) {
             startZooKeeper();
@@ -153,18 +172,32 @@ public final class BrokerProcess implements AutoCloseable {
     /** It runs until {@link #close}, also while the broker does not. */
     private void startZooKeeper() throws IOException, InterruptedException {
         Path properties = home.resolve("zookeeper.properties");
-        Files.write(properties, List.of("dataDir=" + zooKeeperData(), "clientPort=" + controllerPort,
-                "clientPortAddress=127.0.0.1", "admin.enableServer=false"));
-        List<String> command = new ArrayList<>(List.of(settings.java.resolve("bin/java").toString(), "-Xmx64m", "-Dlog4j2.level=ERROR"));
+        Files.write(
+                properties,
+                List.of(
+                        "dataDir=" + zooKeeperData(),
+                        "clientPort=" + controllerPort,
+                        "clientPortAddress=127.0.0.1",
+                        "admin.enableServer=false"));
+        List<String> command = new ArrayList<>(
+                List.of(settings.java.resolve("bin/java").toString(), "-Xmx64m", "-Dlog4j2.level=ERROR"));
         command.addAll(QuickStart.options(settings.java, settings.version));
-        command.addAll(List.of("-cp", BuildTree.brokerClassPath(settings.version),
-                "org.apache.zookeeper.server.quorum.QuorumPeerMain", properties.toString()));
+        command.addAll(List.of(
+                "-cp",
+                BuildTree.brokerClassPath(settings.version),
+                "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+                properties.toString()));
         zooKeeper = ChildProcess.start(command, home, outputFile());
     }
 
     private void runStorageTool() throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(java(128));
-        command.addAll(List.of("kafka.tools.StorageTool", "format", "-t", settings.clusterId, "-c",
+        command.addAll(List.of(
+                "kafka.tools.StorageTool",
+                "format",
+                "-t",
+                settings.clusterId,
+                "-c",
                 propertiesFile().toString()));
         ChildProcess format = ChildProcess.start(command, home, outputFile());
         if (!format.waitFor(START_TIMEOUT) || format.exitCode() != 0) {
@@ -177,11 +210,13 @@ public final class BrokerProcess implements AutoCloseable {
         long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
         while (!Files.isRegularFile(logFile()) || !serves()) {
             if (!process.isAlive()) {
-                throw new IOException(settings.name + " ended at start with code " + process.exitCode() + ":\n" + logs.troubles());
+                throw new IOException(
+                        settings.name + " ended at start with code " + process.exitCode() + ":\n" + logs.troubles());
             }
             if (System.nanoTime() > deadline) {
                 kill();
-                throw new IOException(settings.name + " does not serve after " + START_TIMEOUT.toSeconds() + " s:\n" + logs.troubles());
+                throw new IOException(settings.name + " does not serve after " + START_TIMEOUT.toSeconds() + " s:\n"
+                        + logs.troubles());
             }
             Thread.sleep(100);
         }
@@ -266,7 +301,8 @@ public final class BrokerProcess implements AutoCloseable {
 
     private static void delete(Path directory) {
         try (Stream<Path> files = Files.walk(directory)) {
-            files.sorted(Comparator.reverseOrder()).forEach(file -> file.toFile().delete());
+            files.sorted(Comparator.reverseOrder())
+                    .forEach(file -> file.toFile().delete());
         } catch (IOException ignored) {
             // There are no data yet. If some could not be deleted, the next format reports them.
         }

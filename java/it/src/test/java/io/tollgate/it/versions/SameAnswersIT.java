@@ -64,6 +64,7 @@ class SameAnswersIT {
                 version,
                 agent,
                 "-javaagent:" + BuildTree.agentJar(),
+                "-ea:io.tollgate...",
                 "-Dtollgate.test.unpacked.bytes=" + UNPACKED_BYTES);
         List<String> expected = history(stockJvm, stock);
         List<String> actual = history(agentJvm, agent);
