@@ -94,7 +94,7 @@
                   <arg line="build --quiet --locked --release -p tollgate --features jni --target-dir target/jni" />
                 </exec>
                 <java classname="io.tollgate.NativePlatform" classpath="${project.build.outputDirectory}" fork="true"
-                      failonerror="true" outputproperty="native.resource" />
+                      failonerror="true" outputproperty="native.resource" errorproperty="native.errors" />
                 <basename property="native.file" file="${native.resource}" />
                 <delete dir="${project.build.outputDirectory}/io/tollgate/native" />
                 <copy file="${tollgate.cargo.dir}/${native.file}"
