@@ -1,6 +1,6 @@
-# Alerts for Tollgate. docs/metrics.md has more about each. Name the job of the brokers
-# kafka, or change it here. docs/settings.md says how to change a setting that begins with
-# producer.id.quota: most of them need a restart.
+# Alerts for Tollgate. docs/metrics.md lists them, and docs/troubleshooting.md says what to do.
+# Name the job of the brokers kafka, or change it here. docs/settings.md says how to change a
+# setting that begins with producer.id.quota: most of them need a restart.
 groups:
   - name: tollgate
     rules:
@@ -65,7 +65,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate refuses new producers to protect the heap of {{ $labels.instance }}"
-          description: "Clients add more than the heap bears, although Tollgate packs what it can. Messages of the refused ones fail after delivery.timeout.ms. Search the broker's log for 'Tollgate refuses new producers': it names the clients. Let them keep their producers open, end their transactions and reuse their transactional IDs. Or give the broker more heap (docs/heap.md)."
+          description: "Producer state grows too fast for the heap, although Tollgate packs what it can. Messages of the refused ones fail after delivery.timeout.ms. Search the broker's log for 'Tollgate refuses new producers': it names the clients. Let them keep their producers open, end their transactions and reuse their transactional IDs. Or give the broker more heap (docs/heap.md)."
 
       - alert: TollgateForgetsActiveProducers
         # The step also shows what a start forgot before the first scrape. The counter also shows a

@@ -3,7 +3,6 @@ package io.tollgate.it.metrics;
 import io.tollgate.it.broker.BuildTree;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -18,10 +17,12 @@ record MetricsPage(Map<String, Row> ofBoth, Map<String, Row> ofSums) {
     private static final Pattern ROW = Pattern.compile("\\| `(\\w+)` \\| ([\\w.]+)(?:, [^|]+)? \\| `(\\w+)`([^|]*) \\| [^|]+ \\| [^|]+ \\|");
 
     static MetricsPage read() throws IOException {
-        Path page = BuildTree.repository().resolve("docs/metrics.md");
-        String attributes = Files.readString(page).split("\n## ")[1];
-        String[] tables = attributes.split("\nIn the sums,");
-        return new MetricsPage(rows(tables[0]), rows(tables[1]));
+        String page = Files.readString(BuildTree.repository().resolve("docs/metrics.md"));
+        return new MetricsPage(rows(table(page, "both")), rows(table(page, "heap") + table(page, "sums")));
+    }
+
+    private static String table(String page, String name) {
+        return page.split("<!-- scripts/generate: " + name + " -->")[1].split("<!-- end -->")[0];
     }
 
     private static Map<String, Row> rows(String table) {
