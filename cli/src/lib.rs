@@ -16,6 +16,7 @@ pub mod chart;
 mod id_list;
 pub mod kafka_log;
 mod key_limit;
+mod manual;
 mod options;
 pub mod output;
 mod properties;
@@ -27,7 +28,7 @@ mod table;
 pub mod text;
 pub mod trace;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser, Subcommand};
@@ -52,7 +53,10 @@ Exit status:
   0    success
   1    failure; a message says why
   2    success, but some of the input was skipped; messages name it
-  130  stopped by Ctrl-C or SIGTERM; no output file is incomplete")]
+  130  stopped by Ctrl-C or SIGTERM; no output file is incomplete
+
+The manual pages explain the reports, the fields of JSON and the forms of input. If they are not
+installed, `tollgate man DIR` writes them.")]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -100,7 +104,7 @@ pub fn run() -> ExitCode {
         Command::Advise(arguments) => advise::run(&arguments),
         Command::Replay(arguments) => replay::run(arguments),
         Command::Completions { shell } => completions(shell).map(|()| Success::Complete),
-        Command::Man { dir } => manual(dir.as_deref()).map(|()| Success::Complete),
+        Command::Man { dir } => manual::run(Cli::command(), dir.as_deref()).map(|()| Success::Complete),
     };
     match done {
         Ok(Success::Complete) => ExitCode::SUCCESS,
@@ -116,18 +120,4 @@ fn completions(shell: Shell) -> Result<(), String> {
     let mut script = Vec::new();
     clap_complete::generate(shell, &mut Cli::command(), "tollgate", &mut script);
     output::print(script)
-}
-
-fn manual(dir: Option<&Path>) -> Result<(), String> {
-    let command = Cli::command().disable_help_subcommand(true);
-    let Some(dir) = dir else {
-        let mut page = Vec::new();
-        clap_mangen::Man::new(command).render(&mut page).map_err(|e| e.to_string())?;
-        return output::print(page);
-    };
-    let write = || {
-        std::fs::create_dir_all(dir)?;
-        clap_mangen::generate_to(command, dir)
-    };
-    write().map_err(|e| format!("can't write to {}: {e}", dir.display()))
 }
