@@ -1,5 +1,5 @@
-# Builds the example programs. `make examples` at the top builds them against this tree. docs/c.md
-# shows the first ones word for word. To build against an installed Tollgate:
+# Builds the example programs. `make examples` at the top builds them against this tree.
+# To build against an installed Tollgate:
 #   make -C examples TOLLGATE_CFLAGS="$(pkg-config --cflags tollgate)" \
 #       TOLLGATE_LIBS="$(pkg-config --libs tollgate)"
 

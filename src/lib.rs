@@ -1,16 +1,13 @@
-//! Limits how many new keys each principal may bring, such as new producer IDs of a Kafka user.
+//! Limits the keys of each owner, such as a tenant's active series or a user's new devices.
 //!
 //! For each call the engine decides, in nanoseconds and in bounded memory: is this key new to its
-//! principal, and if so, may another new one pass?
-//!
-//! It was written to protect Apache Kafka brokers. Each idempotent producer has a producer ID, and
-//! for each ID and partition the broker keeps state for a day. A client that creates producers in a
-//! loop fills the heap until the broker dies. KIP-936 proposes a quota for that. This crate is the
-//! engine of such a quota, and any program can use it that admits keys for principals.
+//! owner, and if so, may another new one pass? Known keys always pass. docs/library.md has a whole
+//! program, and explains the settings.
 //!
 //! # Vocabulary
-//! - *Principal*: an owner of keys, such as a Kafka user or a tenant.
-//! - *Key*: a 64-bit number, such as a producer ID. Some public names call it `pid`.
+//! - *Principal*: an owner of keys, such as a tenant or a user.
+//! - *Key*: a 64-bit number that stands for a series, a session or a device. Some public names call
+//!   it `pid`.
 //! - *Window* (W): how long a key is remembered.
 //! - *Layer*: a Bloom filter for the keys of one *layer period*, W/L. L is the layer count.
 //! - *Quota*: how many new keys may pass per hour.
@@ -20,8 +17,7 @@
 //! # Where things are
 //! `engine` has the public calls. It finds a principal by its handle and decides. `filter` knows
 //! whether a key is new, `quota` whether a new one may pass. The types in [`rate`] work without
-//! an engine. docs/architecture.md lists the rules that the engine keeps, and the file that keeps
-//! each.
+//! an engine. docs/design.md says why the engine is built like this.
 //!
 //! # Progress
 //!
@@ -38,7 +34,7 @@
 //! after about a tenth of a second.
 //!
 //! Each thread that has used an engine makes it a little slower to admit a key, with a quota or
-//! without: see docs/engine.md.
+//! without: see docs/design.md.
 //!
 //! # `fork()`
 //! The child has a copy of each engine and may use it, even if other threads of the parent were in
@@ -66,6 +62,11 @@
 #[cfg(doctest)]
 #[doc = include_str!("../docs/library.md")]
 struct RustPage;
+
+/// The same for docs/rates.md.
+#[cfg(doctest)]
+#[doc = include_str!("../docs/rates.md")]
+struct RatesPage;
 
 mod config;
 mod decision;

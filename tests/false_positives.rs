@@ -1,5 +1,5 @@
 //! False positives at the settings that an operator may choose: rates and layer counts, from empty
-//! to overfull, with IDs as Kafka hands them out. Also checks the table of docs/sizing.md.
+//! to overfull, with IDs as Kafka hands them out. Also checks the table of docs/measurements.md.
 
 #[path = "shared/binomial.rs"]
 mod binomial;
@@ -127,11 +127,11 @@ fn matrix(per_layer: u64, wrong: f64, least: u64, mut at_full: impl FnMut(f64, u
     }
 }
 
-/// A row of docs/sizing.md: bytes per id and layer, and the measured rate of full layers.
+/// A row of docs/measurements.md: bytes per id and layer, and the measured rate of full layers.
 fn documented(rate: f64, layers: u32) -> (&'static str, f64) {
     let start = format!("| {rate} | {layers} | ");
-    let row = include_str!("../docs/sizing.md").lines().find_map(|line| line.strip_prefix(&start));
-    let row = row.unwrap_or_else(|| panic!("docs/sizing.md has no row {start}"));
+    let row = include_str!("../docs/measurements.md").lines().find_map(|line| line.strip_prefix(&start));
+    let row = row.unwrap_or_else(|| panic!("docs/measurements.md has no row {start}"));
     let (bytes, measured) = row.trim_end_matches(" |").split_once(" | ").expect("two columns");
     (bytes, measured.parse().unwrap_or_else(|_| panic!("{start}: {measured}")))
 }
@@ -159,7 +159,7 @@ fn false_positives_at_a_hundred_thousand_ids_a_layer() {
         let (_, shown) = documented(rate, layers);
         let spread = 5.5 * (2.0 * rate / asked as f64).sqrt() + 1e-6;
         if (measured - shown).abs() > spread {
-            drifted.push(format!("P {rate}, L {layers}: {measured} measured, {shown} in docs/sizing.md"));
+            drifted.push(format!("P {rate}, L {layers}: {measured} measured, {shown} on the page"));
         }
     });
     assert!(drifted.is_empty(), "{drifted:#?}");

@@ -13,7 +13,7 @@ use crate::report::{Report, Table};
 use crate::text::{bytes, count, duration, number, thousands};
 
 /// What a broker keeps for a producer ID in one partition, as measured on Kafka 4.4.0
-/// (docs/charging.md): 276 bytes after the first batch, 440 from the fifth on.
+/// (docs/heap.md): 276 bytes after the first batch, 440 from the fifth on.
 const FIRST_BATCH_BYTES: f64 = 276.0;
 const FIVE_BATCHES_BYTES: f64 = 440.0;
 

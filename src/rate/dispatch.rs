@@ -29,6 +29,17 @@ const AT_REST: f64 = 1e-9;
 /// It keeps the average messages per entry of what the consumer was sent. Any number of threads may
 /// use it. `record_push` is lock-free, the other calls are wait-free; `to_json` allocates.
 ///
+/// # Differences from Pulsar
+/// The class `Consumer` of Pulsar 4.0.4 has the same formula, and its average is also unknown at
+/// first. It differs in these cases:
+///
+/// - Pulsar rounds the average to a whole number before it divides. At 1.4 messages in an entry it
+///   reads 10 entries for 10 permits, and this estimator reads 8.
+/// - A push of messages without an entry makes Pulsar's average infinite. Here it changes nothing.
+/// - Pulsar takes an average below 1 for unknown. Here it is kept, and counts as 1.
+/// - Pulsar can lose one of two pushes that come at once. Here none is lost.
+/// - Pulsar multiplies by 0.1 before it divides by the entries, so the last digits can differ.
+///
 /// # Examples
 /// ```
 /// use tollgate::DispatchEstimator;

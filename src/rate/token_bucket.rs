@@ -34,6 +34,16 @@ const MAX_AMOUNT: f64 = (1_u64 << 53) as f64;
 /// caller whose time is behind finds fewer tokens, because the latest ones have not come yet by its
 /// clock.
 ///
+/// # Differences from Kafka
+/// Tokens and waits are those of Kafka's class `TokenBucket`, except in these cases.
+/// `KafkaTokenBucketTest` in java/engine checks both sides of each.
+///
+/// - Kafka's bucket is empty at time 0, which a clock since 1970 never shows. This one starts full.
+/// - Kafka's rounding errors add up, so it can refuse with a wait of 0 ms. Here they do not add up,
+///   and a refusal names at least 1 ms.
+/// - If a full bucket is read and then the clock goes back, Kafka loses tokens until the clock has
+///   caught up. Here a reading changes nothing.
+///
 /// # Examples
 /// ```
 /// use tollgate::rate::TokenBucket;

@@ -77,6 +77,18 @@ pub enum Policy {
 /// Any number of threads may use it. Times are milliseconds from any origin. Amounts are whole
 /// numbers, such as events or bytes. A sample holds up to 2^40 - 1 of them.
 ///
+/// # Differences from Kafka
+/// With [`Policy::Overlap`], the rate, the window and the throttle time are those of Kafka's class
+/// `Rate`, except in these cases. `KafkaRateTest` in java/engine checks both sides of each.
+///
+/// - Kafka's reading empties an expired sample, and starts it again at the time of the reading. A
+///   reading before any event starts the first sample. Here a reading changes nothing.
+/// - In Kafka, an event with an earlier time than the last one sets its sample's last event back.
+///   Here the latest time counts.
+/// - In Kafka, a reading before the start of the newest sample shortens the window. Here it counts
+///   as a reading at that start.
+/// - Kafka can take an event back with a negative amount. Here amounts are never negative.
+///
 /// # Examples
 /// ```
 /// use tollgate::rate::{Policy, WindowedRate};

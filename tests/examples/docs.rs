@@ -1,13 +1,13 @@
-//! docs/c.md, docs/library.md and examples/README.md show programs as they are in their files, and
-//! output as it was printed. The commands of docs/c.md work in their order.
+//! docs/library.md and examples/README.md show programs as they are in their files, and output as
+//! it was printed. The commands for the first C and C++ programs work in their order.
 
 use super::program::{printed, program, root, run, scratch, Running};
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::process::Command;
 
-const FIRST_PROGRAMS: &str = "docs/c.md";
-const MORE_PROGRAMS: &str = "examples/README.md";
+const LIBRARY: &str = "docs/library.md";
+const EXAMPLES: &str = "examples/README.md";
 
 /// The contents of each code block of a language.
 fn blocks(page: &str, language: &str) -> Vec<String> {
@@ -35,39 +35,27 @@ fn shape(text: &str) -> String {
     shape.trim_end().to_owned()
 }
 
+/// The pages link to all other programs, so there is no copy that could go stale.
 #[test]
 fn programs_are_the_compiled_ones() {
-    for (language, files) in [
-        ("c", &["examples/c/readme.c"][..]),
-        ("cpp", &["examples/cpp/login.cpp", "examples/cpp/restart.cpp"]),
-    ] {
-        let programs: Vec<String> = files.iter().map(|file| read(file).trim_end().to_owned()).collect();
-        assert_eq!(blocks(FIRST_PROGRAMS, language), programs, "{language}");
-    }
-}
-
-#[test]
-fn the_library_page_shows_its_programs_as_they_are() {
-    for (language, file) in [
-        ("rust,no_run", "examples/rust/series.rs"),
-        ("c", "examples/c/series.c"),
-        ("cpp", "examples/cpp/series.cpp"),
-        ("java", "examples/java/Series.java"),
-    ] {
-        assert_eq!(blocks("docs/library.md", language), [read(file).trim_end()], "{file}");
+    assert_eq!(blocks(LIBRARY, "rust,no_run"), [read("examples/rust/series.rs").trim_end()]);
+    for page in [LIBRARY, EXAMPLES] {
+        for language in ["c", "cpp", "java"] {
+            assert_eq!(blocks(page, language), [""; 0], "{page} has {language} that no test compiles");
+        }
     }
 }
 
 #[test]
 fn small_programs_print_what_is_shown() {
-    let text = blocks(MORE_PROGRAMS, "text");
+    let text = blocks(EXAMPLES, "text");
     let home = scratch("docs-restart");
     let run_here = |name: &str| printed(&run(Command::new(program(name)).current_dir(&home))).to_owned();
-    for (name, shown) in [("restart", &text), ("restart-cpp", &blocks(FIRST_PROGRAMS, "text"))] {
+    for name in ["restart", "restart-cpp"] {
         let _ = fs::remove_dir_all(&home);
         fs::create_dir_all(&home).expect("a directory");
         let twice = run_here(name) + &run_here(name);
-        assert!(shown.contains(&twice.trim_end().to_owned()), "{twice}");
+        assert!(text.contains(&twice.trim_end().to_owned()), "{twice}");
     }
     for name in ["sources", "sizing", "rates"] {
         let lines = run_here(name);
@@ -77,12 +65,12 @@ fn small_programs_print_what_is_shown() {
 
 #[test]
 fn login_guard_prints_what_is_shown() {
-    let command = blocks(MORE_PROGRAMS, "sh").pop().expect("the last command");
+    let command = blocks(EXAMPLES, "sh").pop().expect("the last command");
     let built = program("login_guard");
     let command = command.replace("target/examples-c/login_guard", &built.display().to_string());
     let output = run(Command::new("bash").current_dir(root()).args(["-euo", "pipefail", "-c", &command]));
     assert!(
-        blocks(MORE_PROGRAMS, "text").contains(&printed(&output).trim_end().to_owned()),
+        blocks(EXAMPLES, "text").contains(&printed(&output).trim_end().to_owned()),
         "{}",
         printed(&output)
     );
@@ -98,7 +86,7 @@ fn gateway_and_load_print_what_is_shown() {
         run(Command::new(program("load")).args(["--port", port, "--sessions", "4000", "--calls", "20000"]));
     gateway.signal("USR1");
     let stats: Vec<String> = lines.by_ref().take(5).collect();
-    let shown = blocks(MORE_PROGRAMS, "text")
+    let shown = blocks(EXAMPLES, "text")
         .into_iter()
         .find(|text| text.contains("kill -USR1"))
         .expect("the gateway's block");
@@ -120,7 +108,7 @@ fn first_program_works_from_install_on() {
     ] {
         fs::copy(root().join(from), home.join("work").join(to)).expect("a copy");
     }
-    let commands = blocks(FIRST_PROGRAMS, "sh");
+    let commands = blocks(EXAMPLES, "sh");
     let in_work = commands[1..4].join("\necho ---\n");
     let script = format!("{}\ncd $HOME/work\necho ---\n{in_work}", commands[0]);
     let outside = std::env::var("HOME").unwrap_or_default();
@@ -138,7 +126,7 @@ fn first_program_works_from_install_on() {
         .env_remove("DESTDIR"));
     let printed = printed(&output).replace(&home.display().to_string(), "/home/you");
     let parts: Vec<&str> = printed.split("---\n").collect();
-    let text = blocks(FIRST_PROGRAMS, "text");
+    let text = blocks(EXAMPLES, "text");
     assert_eq!(parts.len(), 4, "{printed}");
     assert!(parts[0].trim_end().ends_with(&text[0]), "{}", parts[0]);
     assert_eq!(shape(parts[1]), shape(&text[1]), "C");

@@ -9,8 +9,8 @@ use hashbrown::HashMap;
 
 use crate::kafka_log::transaction_log::Transaction;
 
-// What Kafka keeps, with compressed pointers. These are upper figures: docs/cli.md has the
-// measured ones. The agent counts the same for an ID.
+// What Kafka keeps, with compressed pointers. These are upper figures, and the agent counts the
+// same for an ID. TransactionalIdHeapIT compares them with the heap of a real broker.
 const ID_BYTES: u64 = 400;
 const TOPIC_BYTES: u64 = 64;
 const PARTITION_BYTES: u64 = 80;

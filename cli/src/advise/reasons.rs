@@ -135,7 +135,7 @@ fn steady(topic: &str, Application { counts, .. }: &Application) -> String {
     format!(
         "{topic} gets new transactional IDs all the time, up to {} in an hour. Flink's exactly-once sink needs them by \
          design, so the quota covers them. Idle subtasks and restarts take further ones, which the log does \
-         not show: see docs/frameworks.md. If this is another client, let it keep its transactional ID.",
+         not show: see docs/clients.md. If this is another client, let it keep its transactional ID.",
         thousands(counts.new_per_hour.most)
     )
 }

@@ -64,7 +64,7 @@ fn flink_gets_the_quota_that_it_needs() {
         report.contains("app0 gets new transactional IDs all the time, up to 720 in an hour"),
         "{report}"
     );
-    assert!(report.contains("docs/frameworks.md") && !report.contains("reuse one producer"), "{report}");
+    assert!(report.contains("docs/clients.md") && !report.contains("reuse one producer"), "{report}");
 }
 
 #[test]

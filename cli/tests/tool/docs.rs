@@ -1,4 +1,4 @@
-//! The commands in docs/cli.md are valid, and `tollgate size` prints what is shown.
+//! The commands in docs/tool.md are valid, and `tollgate size` prints what is shown.
 
 use std::fs;
 use std::path::Path;
@@ -7,7 +7,7 @@ use std::process::{Command, Output};
 /// Each `$ tollgate …` command of the pages, with the output below it.
 fn shown() -> Vec<(String, String)> {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
-    let pages = fs::read_to_string(docs.join("cli.md")).unwrap();
+    let pages = fs::read_to_string(docs.join("tool.md")).unwrap();
     let blocks = pages.split("```console\n$ ").skip(1).map(|rest| rest.split("```").next().unwrap());
     blocks.map(|block| block.split_once('\n').unwrap()).map(|(c, o)| (c.to_owned(), o.to_owned())).collect()
 }

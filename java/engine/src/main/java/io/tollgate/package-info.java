@@ -11,10 +11,10 @@
  *
  * <p>Vocabulary:
  * <dl>
- *   <dt>principal</dt><dd>the owner of keys, such as a Kafka user or a tenant.
+ *   <dt>principal</dt><dd>the owner of keys, such as a tenant or a user.
  *   {@link io.tollgate.Tollgate#intern} turns its name into an {@code int} handle for the other
  *   calls.</dd>
- *   <dt>ID</dt><dd>the key: any {@code long}, such as a Kafka producer id.
+ *   <dt>ID</dt><dd>the key: any {@code long}, such as the number of a session.
  *   {@link io.tollgate.Tollgate#keyOf(String)} makes one of a string.</dd>
  *   <dt>window</dt><dd>how long an ID stays known at most after its last use. It is cut into
  *   layers; a layer period is the window divided by the number of layers.</dd>
