@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
 /** The tables of attributes in docs/metrics.md. */
 record MetricsPage(Map<String, Row> ofBoth, Map<String, Row> ofSums) {
     /** @param metric its name in Prometheus; rows of {@code ofBoth} leave out the prefix */
-    record Row(String type, String metric, boolean usersOnly) {
-    }
+    record Row(String type, String metric, boolean usersOnly) {}
 
-    private static final Pattern ROW = Pattern.compile("\\| `(\\w+)` \\| ([\\w.]+)(?:, [^|]+)? \\| `(\\w+)`([^|]*) \\| [^|]+ \\| [^|]+ \\|");
+    private static final Pattern ROW =
+            Pattern.compile("\\| `(\\w+)` \\| ([\\w.]+)(?:, [^|]+)? \\| `(\\w+)`([^|]*) \\| [^|]+ \\| [^|]+ \\|");
 
     static MetricsPage read() throws IOException {
         String page = Files.readString(BuildTree.repository().resolve("docs/metrics.md"));
@@ -29,9 +29,11 @@ record MetricsPage(Map<String, Row> ofBoth, Map<String, Row> ofSums) {
         Map<String, Row> rows = new LinkedHashMap<>();
         table.lines().filter(line -> line.startsWith("| `")).forEach(line -> {
             Matcher row = ROW.matcher(line);
-            if (!row.matches() || rows.put(row.group(1), new Row(row.group(2), row.group(3), row.group(4).contains("users only"))) != null) {
+            if (!row.matches() || rows.containsKey(row.group(1))) {
                 throw new IllegalStateException("docs/metrics.md: malformed or duplicate row: " + line);
             }
+            boolean usersOnly = row.group(4).contains("users only");
+            rows.put(row.group(1), new Row(row.group(2), row.group(3), usersOnly));
         });
         return rows;
     }
