@@ -16,7 +16,7 @@ import javax.management.JMException;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** Tests both factors of the memory bound in docs/charging.md: size and number of entries. */
+/** Tests both factors of the memory bound in docs/quotas.md: size and number of entries. */
 @Release
 class ProducerStateIT {
     private static final int PARTITIONS = 20;
@@ -24,7 +24,8 @@ class ProducerStateIT {
     @Test
     void a_producer_state_entry_takes_as_much_heap_as_documented() throws Exception {
         int producers = 2_500;
-        try (BrokerProcess broker = BrokerProcess.builder("held-bytes").start(); Jmx jmx = broker.openJmx();
+        try (BrokerProcess broker = BrokerProcess.builder("held-bytes").start();
+                Jmx jmx = broker.openJmx();
                 RawProducer raw = new RawProducer(broker, "", 30_000)) {
             broker.createTopic("held", PARTITIONS);
             // Warm up, so that all code is loaded and compiled before the heap is read.
@@ -40,7 +41,8 @@ class ProducerStateIT {
                 send(raw, 1_000_000, producers, sequence);
             }
             double five = (heapBytes(jmx) - before) / entries;
-            ClientRun.tell("  a producer ID in a partition: %.0f bytes of heap after one batch, %.0f after five", one, five);
+            ClientRun.tell(
+                    "  a producer ID in a partition: %.0f bytes of heap after one batch, %.0f after five", one, five);
             assertTrue(one > 150 && one < 300, "bytes after one batch: " + one);
             assertTrue(five > one + 4 * 30 && five < 500, "bytes after five batches: " + five);
         }
@@ -54,9 +56,13 @@ class ProducerStateIT {
         int partitions = 4;
         // Expired entries may be seen for some seconds more: Kafka and this test look at intervals.
         int lateS = 6;
-        try (BrokerProcess broker = new Quota(atOnce, perSecond).on(Guarded.broker("held-bound")).property(Guarded.MAX_THROTTLE, "200")
-                .property("producer.id.expiration.ms", Integer.toString(1_000 * expirationS))
-                .property("producer.id.expiration.check.interval.ms", "1000").start(); Jmx jmx = broker.openJmx()) {
+        try (BrokerProcess broker = new Quota(atOnce, perSecond)
+                        .on(Guarded.broker("held-bound"))
+                        .property(Guarded.MAX_THROTTLE, "200")
+                        .property("producer.id.expiration.ms", Integer.toString(1_000 * expirationS))
+                        .property("producer.id.expiration.check.interval.ms", "1000")
+                        .start();
+                Jmx jmx = broker.openJmx()) {
             broker.createTopic("held", partitions);
             try (RawFlood flood = new RawFlood(broker, "", "held", partitions, 1_000_000, 500, 20_000)) {
                 long start = System.nanoTime();
@@ -70,8 +76,9 @@ class ProducerStateIT {
                     Thread.sleep(100);
                 }
                 long steady = (long) partitions * perSecond * (expirationS + lateS);
-                ClientRun.tell("  held at most %d entries, later %d; quota x expiration x partitions: %d", most, late,
-                        partitions * perSecond * expirationS);
+                ClientRun.tell(
+                        "  held at most %d entries, later %d; quota x expiration x partitions: %d",
+                        most, late, partitions * perSecond * expirationS);
                 assertTrue(most <= partitions * atOnce + steady, "at most " + most);
                 assertTrue(late <= steady, "in the long run " + late);
                 assertTrue(late >= partitions * perSecond * expirationS / 2, "the quota was hardly used: " + late);
@@ -83,7 +90,10 @@ class ProducerStateIT {
     /** Sends one batch of each producer to each partition. */
     private static void send(RawProducer raw, long first, int producers, int sequence) throws IOException {
         for (int i = 0; i < producers; i++) {
-            assertEquals(Errors.NONE, raw.send("held", 0, PARTITIONS, first + i, (short) 0, sequence, (short) 1).error());
+            assertEquals(
+                    Errors.NONE,
+                    raw.send("held", 0, PARTITIONS, first + i, (short) 0, sequence, (short) 1)
+                            .error());
         }
     }
 

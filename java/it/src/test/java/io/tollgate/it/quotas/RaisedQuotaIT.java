@@ -13,7 +13,7 @@ import java.io.IOException;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** The example of docs/quotas.md on a real broker. RaiseLogTest has the other settings. */
+/** The rule of docs/quotas.md on a real broker. RaiseLogTest has the other settings. */
 @Release
 class RaisedQuotaIT {
     private long lastPid;
@@ -28,13 +28,20 @@ class RaisedQuotaIT {
 
     @Test
     void as_many_pass_at_once_as_the_log_says() throws Exception {
-        try (BrokerProcess broker = Guarded.broker("raised").property(Guarded.RATE, "5")
-                .property(Guarded.MAX_THROTTLE, "50").start(); RawProducer raw = new RawProducer(broker, "", 60_000)) {
+        try (BrokerProcess broker = Guarded.broker("raised")
+                        .property(Guarded.RATE, "5")
+                        .property(Guarded.MAX_THROTTLE, "50")
+                        .start();
+                RawProducer raw = new RawProducer(broker, "", 60_000)) {
             broker.createTopic("raised", 1);
             assertEquals(5, passing(raw));
             new QuotaAdmin(broker).set(QuotaAdmin.user("ANONYMOUS"), 30);
-            Eventually.assertEquals(true, () -> broker.log().contains("Tollgate quota raised: the busiest address of"
-                    + " user ANONYMOUS gets about 13 new producer IDs at once, and then up to 30 per hour."));
+            Eventually.assertEquals(
+                    true,
+                    () -> broker.log()
+                            .contains("Tollgate quota raised: the busiest address of"
+                                    + " user ANONYMOUS gets about 13 new producer IDs at once,"
+                                    + " and then up to 30 per hour."));
             assertEquals(13, passing(raw));
         }
     }

@@ -35,7 +35,7 @@ class OperatorToolIT {
     private static final long EXPIRATION_MS = 86_400_000;
     /**
      * Bytes that an entry takes in a broker, after one batch and after five or more
-     * (docs/charging.md).
+     * (docs/quotas.md).
      */
     private static final double LEAST_ENTRY = 276;
 

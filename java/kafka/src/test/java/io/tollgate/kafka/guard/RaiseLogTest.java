@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The table in docs/quotas.md: what a higher quota lets pass at once, and that the log says the same. */
+/** The rule in docs/quotas.md: what a higher quota lets pass at once, and that the log says the same. */
 class RaiseLogTest extends GuardRig<TransactionGuardTest.FakeCoordinator> {
     private long lastPid;
 
