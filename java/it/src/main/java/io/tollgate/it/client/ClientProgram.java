@@ -10,8 +10,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -20,6 +22,7 @@ import java.util.TreeMap;
  */
 public final class ClientProgram implements AutoCloseable {
     private static final Path HOME = BuildTree.repository().resolve("target/clients");
+    private static final Set<String> BUILT = new HashSet<>();
 
     /**
      * What a program has to do.
@@ -60,8 +63,14 @@ public final class ClientProgram implements AutoCloseable {
         this.process = process;
     }
 
-    /** Builds a program if necessary, with the versions in its lock file. */
-    public static void build(String name) throws IOException, InterruptedException {
+    /**
+     * Builds a program with the versions in its lock file. It does so once in each JVM, because a
+     * second build could delete the files of a program that another test is running.
+     */
+    public static synchronized void build(String name) throws IOException, InterruptedException {
+        if (BUILT.contains(name)) {
+            return;
+        }
         Path log = Files.createTempFile("tollgate-it", ".log");
         try {
             ChildProcess build = ChildProcess.start(
@@ -79,6 +88,7 @@ public final class ClientProgram implements AutoCloseable {
             if (build.exitCode() != 0) {
                 throw new AssertionError(name + " could not be built: " + Files.readString(log));
             }
+            BUILT.add(name);
         } finally {
             Files.delete(log);
         }
@@ -92,8 +102,8 @@ public final class ClientProgram implements AutoCloseable {
             throw new IllegalStateException(program + " has not been built (scripts/build-clients " + name + ")");
         }
         Path logs = Files.createDirectories(BuildTree.itTarget().resolve("clients"));
-        Path output = logs.resolve(name + "-" + mode + ".out");
-        Path errors = logs.resolve(name + "-" + mode + ".err");
+        Path output = logs.resolve(topic + ".out");
+        Path errors = logs.resolve(topic + ".err");
         Files.deleteIfExists(output);
         Files.deleteIfExists(errors);
         List<String> command = new ArrayList<>(List.of(

@@ -180,11 +180,16 @@ public record ClientRun(
     }
 
     /** Every message was acknowledged, and is in the log once and in order. */
-    public void assertDelivered() {
+    public void assertAllInLog() {
         assertEquals(Map.of(), failures());
         assertEquals(load.all(), result.acknowledged());
         assertHonest();
         assertEquals(load.all(), inLog);
+    }
+
+    /** The same, and each producer was charged once. */
+    public void assertDelivered() {
+        assertAllInLog();
         assertEquals(load.producers(), admitted, "producer IDs charged");
     }
 

@@ -6,16 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerCluster;
-import io.tollgate.it.broker.BuildTree;
-import io.tollgate.it.broker.ChildProcess;
 import io.tollgate.it.client.ClientProgram;
 import io.tollgate.it.client.Log;
 import io.tollgate.it.client.Producers;
 import io.tollgate.it.client.RawProducer;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
@@ -24,7 +18,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -35,11 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class Frameworks {
     private static final int BROKERS = 2;
     private static final int RECORDS = 300;
-    private static final Duration LIMIT = Duration.ofMinutes(10);
     private static BrokerCluster cluster;
-
-    @TempDir
-    Path home;
 
     @BeforeAll
     static void start() throws Exception {
@@ -98,7 +87,9 @@ class Frameworks {
         cluster.createTopic(topic, 1);
         long throttled = total("Throttled");
         long passed = total("UnchargedTransactionalIds");
-        run(program, cluster.node(1).bootstrap(), topic, Integer.toString(RECORDS), Integer.toString(timeoutMs));
+        try (Job job = Job.start(program, cluster.node(1), topic, RECORDS, timeoutMs)) {
+            job.awaitSuccess();
+        }
 
         List<Integer> delivered = Log.read(cluster.node(1), topic, BROKERS).stream()
                 .map(Integer::valueOf)
@@ -117,17 +108,6 @@ class Frameworks {
                 delivered.size(),
                 total("Throttled") - throttled,
                 total("UnchargedTransactionalIds") - passed);
-    }
-
-    private void run(String program, String... arguments) throws Exception {
-        List<String> command = new ArrayList<>(List.of(arguments));
-        command.add(
-                0, BuildTree.repository().resolve("target/clients/" + program).toString());
-        Path output = home.resolve("output.txt");
-        ChildProcess job = ChildProcess.start(command, home, output);
-        boolean hasEnded = job.waitFor(LIMIT);
-        job.signal("KILL");
-        assertTrue(hasEnded && job.exitCode() == 0, Files.readString(output));
     }
 
     private static long total(String attribute) throws Exception {

@@ -1,2 +1,2 @@
-/** Real Flink and Kafka Streams over the quota. {@code make test-frameworks} runs them. */
+/** Real Flink and Kafka Streams, and real clients beside them, against a broker that refuses. */
 package io.tollgate.it.frameworks;

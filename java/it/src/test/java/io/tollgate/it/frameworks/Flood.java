@@ -1,0 +1,94 @@
+package io.tollgate.it.frameworks;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.it.agent.Eventually;
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.client.BatchSender;
+import io.tollgate.it.client.TransactionalIds;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import org.apache.kafka.common.protocol.Errors;
+
+/** One-shot producers from the address of the real clients, so that these have to wait with them. */
+final class Flood implements AutoCloseable {
+    private static final String TOPIC = "flooded";
+    private static final int PARTITIONS = 20;
+    /** A turn with these holds up the others for about a second and a half. */
+    private static final int PARTITIONS_OF_TURN = 4;
+
+    private static final int MOST_PRODUCERS = 20_000;
+    /** The flood leaves the turns to a client when that has been refused so often. */
+    private static final int ENOUGH_REFUSALS = 2;
+
+    private final BrokerProcess broker;
+    private final BatchSender sender;
+    /** Far above the IDs that the broker gives to the clients. */
+    private long nextId = 1_000_000;
+
+    private long ownRefusals;
+    private volatile boolean isClientRunning;
+
+    Flood(BrokerProcess broker) throws Exception {
+        this.broker = broker;
+        broker.createTopic(TOPIC, PARTITIONS);
+        this.sender = new BatchSender(broker, "", "127.0.0.1");
+    }
+
+    /** No entry is idle for a quarter of an hour, so the heap stays in danger for that long. */
+    void untilRefused() throws Exception {
+        for (int producers = 0; ownRefusals == 0; producers++) {
+            assertTrue(producers < MOST_PRODUCERS, "the flood is not refused");
+            send(PARTITIONS);
+        }
+        // Transactional producers pass until the budget has looked for idle entries to forget.
+        TransactionalIds.await(sender.connection(), "flood");
+        Eventually.assertEquals(Errors.COORDINATOR_LOAD_IN_PROGRESS, () -> {
+            send(PARTITIONS_OF_TURN);
+            return Errors.forCode(
+                    TransactionalIds.ask(sender.connection(), "flood-" + nextId).errorCode());
+        });
+        ownRefusals = Guarded.total(broker, "HeapRefusals");
+    }
+
+    /**
+     * Runs a client, and takes the turns from it at first.
+     *
+     * @return how many of the client's requests the heap's budget refused
+     */
+    long beside(Callable<?> client) throws Exception {
+        long before = refusalsOfOthers();
+        FutureTask<Void> turns = new FutureTask<>(() -> {
+            while (isClientRunning && refusalsOfOthers() < before + ENOUGH_REFUSALS) {
+                // After a refusal, the broker reads the next request only when a turn is due.
+                send(PARTITIONS_OF_TURN);
+            }
+            return null;
+        });
+        isClientRunning = true;
+        new Thread(turns, "flood").start();
+        try {
+            client.call();
+        } finally {
+            isClientRunning = false;
+            turns.get();
+        }
+        return refusalsOfOthers() - before;
+    }
+
+    private void send(int partitions) throws Exception {
+        if (!sender.send(TOPIC, partitions, nextId++, 0).passed()) {
+            ownRefusals++;
+        }
+    }
+
+    private long refusalsOfOthers() throws Exception {
+        return Guarded.total(broker, "HeapRefusals") - ownRefusals;
+    }
+
+    @Override
+    public void close() {
+        sender.close();
+    }
+}
