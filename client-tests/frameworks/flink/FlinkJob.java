@@ -9,12 +9,15 @@ import org.apache.flink.connector.base.DeliveryGuarantee;
 import org.apache.flink.connector.datagen.source.DataGeneratorSource;
 import org.apache.flink.connector.kafka.sink.KafkaRecordSerializationSchema;
 import org.apache.flink.connector.kafka.sink.KafkaSink;
+import org.apache.flink.connector.kafka.sink.KafkaSinkBuilder;
+import org.apache.flink.streaming.api.datastream.DataStream;
 import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /** Writes numbers with Flink's exactly-once sink. client-tests/README.md has the arguments. */
 public final class FlinkJob {
     private static final int SUBTASKS = 2;
     private static final int RECORDS_PER_CHECKPOINT = 100;
+    private static final int DEFAULT_REQUEST_TIMEOUT_MS = 30_000;
 
     private FlinkJob() {}
 
@@ -25,23 +28,39 @@ public final class FlinkJob {
                 Long.parseLong(arguments[2]),
                 RateLimiterStrategy.perCheckpoint(RECORDS_PER_CHECKPOINT),
                 Types.STRING);
-        KafkaRecordSerializationSchema<String> records = KafkaRecordSerializationSchema.builder()
-                .setTopic(topic)
-                .setValueSerializationSchema(new SimpleStringSchema())
-                .build();
-        KafkaSink<String> sink = KafkaSink.<String>builder()
-                .setBootstrapServers(arguments[0])
+        KafkaSink<String> sink = sinkTo(arguments[0], topic)
                 .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE)
                 .setTransactionalIdPrefix(topic)
                 .setProperty("transaction.timeout.ms", arguments[3])
-                .setRecordSerializer(records)
                 .build();
 
         StreamExecutionEnvironment job = StreamExecutionEnvironment.createLocalEnvironment(SUBTASKS, onLoopback());
         job.enableCheckpointing(1_000);
-        job.fromSource(numbers, WatermarkStrategy.noWatermarks(), "numbers").sinkTo(sink);
+        DataStream<String> stream = job.fromSource(numbers, WatermarkStrategy.noWatermarks(), "numbers");
+        stream.sinkTo(sink);
+        if (arguments.length > 4) {
+            stream.sinkTo(atLeastOnce(arguments[0], topic + "-copy", Integer.parseInt(arguments[4])));
+        }
         job.execute(topic);
         System.exit(0);
+    }
+
+    private static KafkaSink<String> atLeastOnce(String bootstrap, String topic, int deliveryTimeoutMs) {
+        // Kafka's producer demands a request timeout below its delivery timeout.
+        int requestTimeoutMs = Math.min(DEFAULT_REQUEST_TIMEOUT_MS, deliveryTimeoutMs / 2);
+        return sinkTo(bootstrap, topic)
+                .setDeliveryGuarantee(DeliveryGuarantee.AT_LEAST_ONCE)
+                .setProperty("delivery.timeout.ms", Integer.toString(deliveryTimeoutMs))
+                .setProperty("request.timeout.ms", Integer.toString(requestTimeoutMs))
+                .build();
+    }
+
+    private static KafkaSinkBuilder<String> sinkTo(String bootstrap, String topic) {
+        KafkaRecordSerializationSchema<String> records = KafkaRecordSerializationSchema.builder()
+                .setTopic(topic)
+                .setValueSerializationSchema(new SimpleStringSchema())
+                .build();
+        return KafkaSink.<String>builder().setBootstrapServers(bootstrap).setRecordSerializer(records);
     }
 
     /** By default, a local cluster listens on all addresses. */
