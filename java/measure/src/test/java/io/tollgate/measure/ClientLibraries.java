@@ -26,13 +26,14 @@ import org.junit.jupiter.api.TestFactory;
 /**
  * Runs every client library over the quota, one after the other. {@code make test-clients} runs
  * this, and writes the results into docs/clients.md if all tests passed. {@code make test} does not
- * run it, because it takes twenty minutes.
+ * run it, because it takes over twenty minutes.
  */
 class ClientLibraries {
     private static final Quota QUOTA = new Quota(10, 2);
     private static final ClientProgram.Load LOAD = new ClientProgram.Load(80, 25, 40);
     private static final ClientProgram.Load TRANSACTIONS = new ClientProgram.Load(60, 10, 20);
     private static final ClientProgram.Load FEWER_ACKS = new ClientProgram.Load(40, 5, 20);
+    private static final ClientProgram.Load LONG_WAIT = new ClientProgram.Load(12, 3, 12);
     private static final List<String> PROGRAMS = List.of(
             "kafka-clients-4.4.0",
             "kafka-clients-2.8.2",
@@ -50,6 +51,7 @@ class ClientLibraries {
 
     private static final String KAFKA = System.getProperty("tollgate.clients.kafka", BrokerBuilder.NEWEST);
     private static final List<ClientRun> RUNS = new ArrayList<>();
+    private static final List<ClientRun> GIVEN_UP = new ArrayList<>();
     private static int planned;
     private static int passed;
     private static BrokerProcess broker;
@@ -66,7 +68,7 @@ class ClientLibraries {
                 && KAFKA.equals(BrokerBuilder.NEWEST)
                 && passed == planned
                 && planned > 3 * PROGRAMS.size()) {
-            ClientsPage.write(RUNS);
+            ClientsPage.write(RUNS, GIVEN_UP);
         }
     }
 
@@ -88,15 +90,38 @@ class ClientLibraries {
         });
     }
 
+    /**
+     * A token comes every five seconds, so the last producer waits for nearly a minute. These
+     * libraries count their retries, and a short throttle time lets them run out in seconds.
+     */
     @TestFactory
-    Stream<DynamicTest> a_client_that_gives_up_by_default_reports_each_message() {
+    Stream<DynamicTest> a_client_that_needs_a_setting_gives_up_without_it_and_delivers_with_it() throws Exception {
+        BrokerProcess scarce = Guarded.broker("clients-scarce")
+                .kafka(KAFKA)
+                .property(Guarded.RATE, "720")
+                .property(Guarded.BURST, "0")
+                .property(Guarded.MAX_THROTTLE, "500")
+                .start();
         return each(ADVISED, program -> {
-            ClientRun run = run(program, "defaults", LOAD);
-            run.assertHonest();
-            assertEquals(
-                    LOAD.all(),
-                    run.result().acknowledged() + run.result().failed().size());
-        });
+                    ClientRun without = ClientRun.of(scarce, program, "defaults", LONG_WAIT);
+                    ClientRun.tell("%s", without.line());
+                    assertGaveUpAndSaidSo(without);
+                    ClientRun with = ClientRun.of(scarce, program, "advised", LONG_WAIT);
+                    ClientRun.tell("%s", with.line());
+                    with.assertDelivered();
+                    assertEquals(0, Guarded.total(scarce, "Faults"));
+                    GIVEN_UP.add(without);
+                })
+                .onClose(scarce::close);
+    }
+
+    private static void assertGaveUpAndSaidSo(ClientRun run) {
+        ClientProgram.Result result = run.result();
+        assertFalse(result.failed().isEmpty(), "it did not give up, so it needs no setting");
+        assertEquals(Set.of(Errors.REQUEST_TIMED_OUT.name()), run.refused().keySet());
+        assertEquals(run.load().all(), result.acknowledged() + result.failed().size(), "acknowledged or failed");
+        run.assertHonest();
+        assertEquals(result.acknowledged(), run.inLog(), "a failed message is in the log");
     }
 
     @TestFactory

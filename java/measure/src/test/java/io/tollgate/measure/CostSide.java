@@ -12,33 +12,16 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
-import javax.management.JMException;
-import org.HdrHistogram.Histogram;
-import org.HdrHistogram.SynchronizedHistogram;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/**
- * One of the brokers that are compared, with a producer for each {@link CostShape}. Not
- * thread-safe.
- */
+/** A broker with a producer for each {@link CostShape}. Not thread-safe. */
 final class CostSide implements AutoCloseable {
-    private static final long LONGEST_MICROS = 60_000_000;
     /**
      * The logs are kept here if possible, because the load of a disk would hide the agent's cost.
      */
     private static final Path MEMORY = Path.of("/dev/shm");
-
-    /**
-     * Measurements of a short time of producing.
-     *
-     * @param perSecond records acknowledged per second
-     * @param p99Ms 99th percentile of the time from when a record was due to its acknowledgement;
-     *     NaN if the shape is not paced
-     * @param brokerMicros the broker's CPU time per record
-     */
-    record Slice(double perSecond, double p99Ms, double brokerMicros) {}
 
     private final BrokerProcess broker;
     private final Jmx jmx;
@@ -54,8 +37,12 @@ final class CostSide implements AutoCloseable {
             builder.data(Files.createTempDirectory(MEMORY, "tollgate-cost"));
         }
         // Delete old segments early, so that a run needs little room.
-        BrokerProcess broker = builder.asInProduction().property("log.segment.bytes", "67108864").property("log.retention.bytes", "67108864")
-                .property("log.retention.check.interval.ms", "5000").property("log.segment.delete.delay.ms", "1000").start();
+        BrokerProcess broker = builder.asInProduction()
+                .property("log.segment.bytes", "67108864")
+                .property("log.retention.bytes", "67108864")
+                .property("log.retention.check.interval.ms", "5000")
+                .property("log.segment.delete.delay.ms", "1000")
+                .start();
         try {
             CostSide side = new CostSide(broker);
             for (CostShape shape : CostShape.ALL) {
@@ -79,40 +66,28 @@ final class CostSide implements AutoCloseable {
         return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
     }
 
-    Slice run(CostShape shape, Duration duration) throws IOException, JMException {
+    void run(CostShape shape, Duration duration) {
         KafkaProducer<byte[], byte[]> producer = producers.get(shape);
-        Histogram micros = new SynchronizedHistogram(LONGEST_MICROS, 3);
         AtomicReference<Exception> failed = new AtomicReference<>();
         byte[] value = new byte[shape.recordBytes()];
-        long cpu = cpuNanos();
         long start = System.nanoTime();
         long end = start + duration.toNanos();
-        long sent = 0;
-        for (long due = start; due < end; due = shape.isPaced() ? start + sent * 1_000_000_000L / shape.perSecond() : System.nanoTime()) {
+        long due = start;
+        for (long sent = 1; due < end; sent++) {
             for (long wait; (wait = due - System.nanoTime()) > 0; ) {
                 LockSupport.parkNanos(wait);
             }
-            long since = due;
             producer.send(new ProducerRecord<>(shape.name(), value), (metadata, error) -> {
                 if (error != null) {
                     failed.set(error);
-                } else if (shape.isPaced()) {
-                    micros.recordValue(Math.min(LONGEST_MICROS, (System.nanoTime() - since) / 1_000));
                 }
             });
-            sent++;
+            due = shape.isPaced() ? start + sent * 1_000_000_000L / shape.perSecond() : System.nanoTime();
         }
         producer.flush();
-        double seconds = (System.nanoTime() - start) / 1e9;
         if (failed.get() != null) {
             throw new AssertionError(shape.name() + ": a record was not acknowledged", failed.get());
         }
-        return new Slice(sent / seconds, shape.isPaced() ? micros.getValueAtPercentile(99) / 1e3 : Double.NaN,
-                (cpuNanos() - cpu) / 1e3 / sent);
-    }
-
-    private long cpuNanos() throws IOException, JMException {
-        return (Long) jmx.attribute("java.lang:type=OperatingSystem", "ProcessCpuTime");
     }
 
     BrokerProcess broker() {

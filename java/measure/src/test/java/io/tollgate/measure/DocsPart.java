@@ -15,6 +15,8 @@ import java.util.Locale;
  * @param target the make target
  */
 record DocsPart(String page, String target) {
+    private static final int COLUMNS = 125;
+
     void write(String text) throws IOException, InterruptedException {
         Process process = new ProcessBuilder("target/release/tollgate-reports", "part", page, "make " + target)
                 .directory(BuildTree.repository().toFile())
@@ -33,11 +35,28 @@ record DocsPart(String page, String target) {
         write(show(rows));
     }
 
-    static String show(List<List<String>> rows) {
+    /** Shows and writes a paragraph. */
+    void writeParagraph(String text) throws IOException, InterruptedException {
+        ClientRun.tell("%s", wrap(text));
+        write(wrap(text));
+    }
+
+    /** Breaks a paragraph into lines. */
+    static String wrap(String text) {
+        return text.replaceAll("(.{1," + COLUMNS + "})( |$)", "$1\n");
+    }
+
+    private static String show(List<List<String>> rows) {
         StringBuilder text = new StringBuilder();
         table(text, rows, 1);
         ClientRun.tell("%s", text);
         return text.toString();
+    }
+
+    /** Such as "a, b and c". */
+    static String list(List<String> items) {
+        int last = items.size() - 1;
+        return last == 0 ? items.get(0) : String.join(", ", items.subList(0, last)) + " and " + items.get(last);
     }
 
     static String format(String cell, Object... values) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * differ too much between two brokers to show that, so the appends run in a loop inside them.
  */
 class HeapAppend {
-    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-cost TEST=HeapAppend");
+    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapAppend");
     private static final int PRODUCERS = 10_000;
     private static final int BATCHES_IN_TURN = 10_000;
     private static final int WARM_TURNS = 30;
@@ -31,7 +31,7 @@ class HeapAppend {
     private static final double AIM_SHARE = 0.01;
 
     /** In nanoseconds. */
-    private record Row(String what, double stock, double guarded, Ratio added) {}
+    private record Row(String what, double stock, Ratio added) {}
 
     @Test
     void the_map_adds_at_most_a_hundredth_to_a_request(@TempDir Path directory) throws Exception {
@@ -53,42 +53,36 @@ class HeapAppend {
             Probed.assertNothingLost(guarded.broker());
             requestNanos = requestNanos(stock);
         }
-        List<List<String>> table = new ArrayList<>();
-        table.add(List.of(
-                "an append, ns",
-                "stock",
-                "guarded",
-                "added, with its 95 % interval",
-                format("share of a request of %,.0f ns", requestNanos)));
-        for (Row row : rows) {
-            Ratio added = row.added();
-            table.add(List.of(
-                    row.what(),
-                    format("%,.0f", row.stock()),
-                    format("%,.0f", row.guarded()),
-                    format("%,.0f (%,.0f to %,.0f)", added.median(), added.low(), added.high()),
-                    format("%.2f %%", 100 * added.median() / requestNanos)));
-        }
-        PART.writeTable(table);
+        PART.writeParagraph(text(rows, requestNanos));
         for (Row row : rows) {
             assertTrue(row.added().median() <= AIM_SHARE * requestNanos, row.toString());
         }
     }
 
+    private static String text(List<Row> rows, double requestNanos) {
+        List<String> added = rows.stream()
+                .map(row -> format(
+                        "%+,.0f ns (%+,.0f to %+,.0f) %s",
+                        row.added().median(), row.added().low(), row.added().high(), row.what()))
+                .toList();
+        return format(
+                "A stock broker takes %,.0f ns for an append, and %,.0f ns for the whole request. The agent changes"
+                        + " that by %s, with 95 %% intervals.",
+                rows.get(0).stock(), requestNanos, DocsPart.list(added));
+    }
+
     private static Row measure(String what, String topic, Probed stock, Probed guarded) throws Exception {
         List<Double> ofStock = new ArrayList<>();
-        List<Double> ofGuarded = new ArrayList<>();
         List<Double> added = new ArrayList<>();
         for (int turn = -WARM_TURNS; turn < TURNS; turn++) {
             double stockNanos = appendNanos(stock, topic);
             double guardedNanos = appendNanos(guarded, topic);
             if (turn >= 0) {
                 ofStock.add(stockNanos);
-                ofGuarded.add(guardedNanos);
                 added.add(guardedNanos - stockNanos);
             }
         }
-        return new Row(what, Ratio.of(ofStock).median(), Ratio.of(ofGuarded).median(), Ratio.of(added));
+        return new Row(what, Ratio.of(ofStock).median(), Ratio.of(added));
     }
 
     private static double appendNanos(Probed side, String topic) throws Exception {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Measures the heap of a one-shot producer's entry, and checks that PackedBytes tells the truth.
  */
 class HeapBytes {
-    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-cost TEST=HeapBytes");
+    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapBytes");
     private static final double AIM_BYTES = 16;
     /** How far PackedBytes may be from the histogram. */
     private static final double TOLERANCE = 0.1;
@@ -47,20 +47,20 @@ class HeapBytes {
             }
             Probed.assertNothingLost(guarded.broker());
         }
-        List<List<String>> table = new ArrayList<>();
-        table.add(List.of("bytes for each entry", "stock", "packed", "`PackedBytes` says"));
-        for (Row row : rows) {
-            table.add(List.of(
-                    row.shape().description,
-                    format("%.0f", row.stock()),
-                    format("%.1f", row.packed()),
-                    format("%.1f", row.counted())));
-        }
-        PART.writeTable(table);
+        PART.writeParagraph(text(rows));
         for (Row row : rows) {
             assertEquals(row.packed(), row.counted(), TOLERANCE * row.packed(), row.toString());
             assertTrue(row.shape() == Shape.RANDOM || row.packed() <= AIM_BYTES, row.toString());
         }
+    }
+
+    private static String text(List<Row> rows) {
+        List<String> packed = rows.stream()
+                .map(row -> format("%.1f in %s", row.packed(), row.shape().description))
+                .toList();
+        return format(
+                "A stock entry takes %.0f bytes. A packed one takes %s.",
+                rows.get(0).stock(), DocsPart.list(packed));
     }
 
     private static Row measure(Probed stock, Probed guarded, String topic, Shape shape, int entries) throws Exception {

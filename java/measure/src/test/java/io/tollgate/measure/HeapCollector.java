@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.ToDoubleFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Measures the collector's pauses under a flood. Two brokers with the same heap take it in turns.
  */
 class HeapCollector {
-    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-cost TEST=HeapCollector");
+    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapCollector");
     private static final int HEAP_MB = 768;
     private static final int PRODUCERS = 1_500_000;
     private static final int IN_TURN = 100_000;
@@ -49,22 +48,7 @@ class HeapCollector {
             assertTrue(Guarded.total(guarded, "PackedEntries") > 0);
             Probed.assertNothingLost(guarded);
         }
-        PART.writeTable(List.of(
-                List.of(format("%,d producers, %d MiB of heap", PRODUCERS, HEAP_MB), "stock", "guarded"),
-                row("pauses", sides, side -> side.pauses().ms().length),
-                row("full collections among them", sides, side -> side.pauses().full()),
-                row("median pause, ms", sides, side -> side.pauses().quantile(0.5)),
-                row("longest pause, ms", sides, side -> side.pauses().quantile(1)),
-                row(
-                        "all pauses, ms",
-                        sides,
-                        side -> Arrays.stream(side.pauses().ms()).sum()),
-                row(
-                        "processor time in them, ms",
-                        sides,
-                        side -> 1_000 * side.pauses().cpuS()),
-                row("processor time of the whole broker, s", sides, Side::cpuS),
-                row("live heap in the end, MiB", sides, Side::liveMb)));
+        PART.writeTable(table(sides.get(0), sides.get(1)));
         assertEquals(0, sides.get(1).pauses().full(), "full collections of the guarded broker");
     }
 
@@ -91,10 +75,27 @@ class HeapCollector {
         return (Long) broker.attribute("java.lang:type=OperatingSystem", "ProcessCpuTime") / 1e9;
     }
 
-    private static List<String> row(String what, List<Side> sides, ToDoubleFunction<Side> value) {
+    private static List<List<String>> table(Side stock, Side guarded) {
+        List<String> head = List.of(
+                format("%,d producers, %d MiB", PRODUCERS, HEAP_MB),
+                "pauses (full)",
+                "median, ms",
+                "longest, ms",
+                "all, s",
+                "broker's processor time, s",
+                "live heap, MiB");
+        return List.of(head, row("stock", stock), row("guarded", guarded));
+    }
+
+    private static List<String> row(String name, Side side) {
+        GcLog.Pauses pauses = side.pauses();
         return List.of(
-                what,
-                format("%,.0f", value.applyAsDouble(sides.get(0))),
-                format("%,.0f", value.applyAsDouble(sides.get(1))));
+                name,
+                format("%,d (%d)", pauses.ms().length, pauses.full()),
+                format("%,.0f", pauses.quantile(0.5)),
+                format("%,.0f", pauses.quantile(1)),
+                format("%.1f", Arrays.stream(pauses.ms()).sum() / 1_000),
+                format("%,.0f", side.cpuS()),
+                format("%,.0f", side.liveMb()));
     }
 }

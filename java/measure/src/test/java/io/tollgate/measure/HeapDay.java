@@ -10,7 +10,6 @@ import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.client.ClientRun;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -25,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * an entry, and the heap follows from them.
  */
 class HeapDay {
-    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-day");
+    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-day");
     private static final long DAY = 100_000_000;
     private static final long PRODUCERS = Long.getLong("tollgate.day.producers", DAY);
     private static final long TRIAL_PRODUCERS = 1_000_000;
@@ -58,26 +57,26 @@ class HeapDay {
             GcLog.Pauses pauses = gcLog.read();
             assertEquals(flood.sent(), broker.producerIdCount());
             assertFits(broker);
-            List<List<String>> table = List.of(
-                    List.of(format("with %,d MiB of heap", heapMb), "guarded"),
-                    row("producers", flood.sent()),
-                    row("minutes that this took", minutes),
-                    row("entries in the end", broker.producerIdCount()),
-                    row("packed entries", Guarded.total(broker, "PackedEntries")),
-                    List.of("bytes for each of them", format("%.2f", bytesEach(broker))),
-                    row("packed state, MiB", Guarded.total(broker, "PackedBytes") / MIB),
-                    row("budget, MiB", Guarded.total(broker, "HeapBudgetBytes") / MIB),
-                    row("live heap, MiB", liveMb(broker)),
-                    row("requests refused", Guarded.total(broker, "HeapRefusals")),
-                    row("entries forgotten", Guarded.total(broker, "Forgotten")),
-                    row("batches sent again, all recognised", retries),
-                    row("median pause of the collector, ms", pauses.quantile(0.5)),
-                    row("longest pause, ms", pauses.quantile(1)),
-                    row("full collections", pauses.full()));
+            String state = format(
+                    "With %,d MiB of heap, the broker took %,d producers in %.0f minutes, and refused and forgot"
+                            + " none. It packed %,d entries into %.2f bytes each: %,.0f MiB, of a budget of %,.0f MiB."
+                            + " The live heap was %,.0f MiB.",
+                    heapMb,
+                    flood.sent(),
+                    minutes,
+                    Guarded.total(broker, "PackedEntries"),
+                    bytesEach(broker),
+                    Guarded.total(broker, "PackedBytes") / MIB,
+                    Guarded.total(broker, "HeapBudgetBytes") / MIB,
+                    liveMb(broker));
+            String text = format(
+                    "%s It recognised all %,d batches that were sent again. The median pause was %,.0f ms and the"
+                            + " longest %,.0f ms, with %d full collections.",
+                    state, retries, pauses.quantile(0.5), pauses.quantile(1), pauses.full());
             if (PRODUCERS == DAY) {
-                PART.writeTable(table);
+                PART.writeParagraph(text);
             } else {
-                DocsPart.show(table);
+                ClientRun.tell("%s", DocsPart.wrap(text));
             }
         }
     }
@@ -142,9 +141,5 @@ class HeapDay {
         try (Jmx jmx = broker.openJmx()) {
             return jmx.live().mb();
         }
-    }
-
-    private static List<String> row(String what, double value) {
-        return List.of(what, format("%,.0f", value));
     }
 }

@@ -23,17 +23,17 @@ import org.junit.jupiter.api.io.TempDir;
  * guarded broker run in turn, and each round starts both from the files that the stock one wrote.
  */
 class HeapMillion {
-    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-cost TEST=HeapMillion");
+    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapMillion");
     private static final String TOPIC = "large";
     private static final int ROUNDS = 3;
     private static final int REPEATS = 3;
 
     private enum Work {
-        ROLL("a roll, which writes a snapshot"),
-        EXPIRE_NONE("the check for expired producers, which finds none"),
-        EXPIRE_ALL("the same when all have expired"),
-        LOAD_STOCK("loading at a start, from a stock broker's snapshot"),
-        LOAD_OWN("loading at a start, from the broker's own files");
+        ROLL("roll"),
+        EXPIRE_NONE("expiry of none"),
+        EXPIRE_ALL("expiry of all"),
+        LOAD_STOCK("load, stock snapshot"),
+        LOAD_OWN("load, own files");
 
         final String description;
 
@@ -54,8 +54,12 @@ class HeapMillion {
             return sorted[sorted.length / 2];
         }
 
-        String cell(Work work) {
-            return format("%,.0f (%,.0f)", median(work, Took::cpuMs), median(work, Took::ms));
+        List<String> row(String side, int heapMb) {
+            List<String> row = new ArrayList<>(List.of(format("%s, %,d MiB", side, heapMb)));
+            for (Work work : Work.values()) {
+                row.add(format("%,.0f (%,.0f)", median(work, Took::cpuMs), median(work, Took::ms)));
+            }
+            return row;
         }
     }
 
@@ -84,19 +88,19 @@ class HeapMillion {
                 guarded.stop();
             }
         }
-        List<List<String>> table = new ArrayList<>();
-        table.add(List.of(
-                "medians, ms of processor time (by the clock)",
-                format("stock, %,d MiB", Probed.STOCK_HEAP_MB),
-                format("guarded, %,d MiB", Probed.GUARDED_HEAP_MB)));
-        for (Work work : Work.values()) {
-            table.add(List.of(work.description, ofStock.cell(work), ofGuarded.cell(work)));
-        }
-        PART.writeTable(table);
+        PART.writeTable(table(ofStock, ofGuarded));
         List<Work> slower = Stream.of(Work.values())
                 .filter(work -> ofGuarded.median(work, Took::cpuMs) > ofStock.median(work, Took::cpuMs))
                 .toList();
         assertEquals(List.of(), slower, "slower than Kafka");
+    }
+
+    private static List<List<String>> table(Times stock, Times guarded) {
+        List<String> head = new ArrayList<>(List.of("median processor ms (by the clock)"));
+        for (Work work : Work.values()) {
+            head.add(work.description);
+        }
+        return List.of(head, stock.row("stock", Probed.STOCK_HEAP_MB), guarded.row("guarded", Probed.GUARDED_HEAP_MB));
     }
 
     /** @return the time of the load */

@@ -8,16 +8,17 @@ import io.tollgate.it.agent.Guarded;
 import io.tollgate.measure.LogProbeMBean.Neighbour;
 import io.tollgate.measure.LogProbeMBean.Waits;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Floods one log, so that it has to pack, while a log with a million entries is busy or stuck. */
 class HeapNeighbour {
-    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-cost TEST=HeapNeighbour");
+    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapNeighbour");
     /** Two budgets of unpacked entries. */
     private static final int PRODUCERS = 300_000;
     /** A log may wait for the thread that packs its own entries, and that may lack a processor. */
@@ -40,19 +41,7 @@ class HeapNeighbour {
             assertTrue(Guarded.total(guarded.broker(), "PackedEntries") > MILLION);
             Probed.assertNothingLost(guarded.broker());
         }
-        List<List<String>> table = new ArrayList<>();
-        table.add(List.of(
-                "the other log",
-                "stock: longest wait (all waits), ms",
-                "guarded: the same",
-                "stock: an append, µs",
-                "guarded: the same"));
-        for (Neighbour other : Neighbour.values()) {
-            Waits stock = ofStock.get(other);
-            Waits guarded = ofGuarded.get(other);
-            table.add(List.of(WORDS.get(other), waits(stock), waits(guarded), micros(stock), micros(guarded)));
-        }
-        PART.writeTable(table);
+        PART.writeParagraph(text(ofStock, ofGuarded));
         ofGuarded.forEach((other, waits) -> assertTrue(waits.longestWaitMs() <= MOST_WAIT_MS, other + ": " + waits));
     }
 
@@ -69,11 +58,21 @@ class HeapNeighbour {
         return waits;
     }
 
-    private static String waits(Waits waits) {
-        return format("%,d (%,d)", waits.longestWaitMs(), waits.allWaitsMs());
+    private static String text(Map<Neighbour, Waits> stock, Map<Neighbour, Waits> guarded) {
+        List<String> waits = Stream.of(Neighbour.values())
+                .map(other -> format("%,d ms if it %s", guarded.get(other).longestWaitMs(), WORDS.get(other)))
+                .toList();
+        long ofStock =
+                stock.values().stream().mapToLong(Waits::longestWaitMs).max().orElseThrow();
+        return format(
+                "Beside the large log, the longest wait is %s (stock: %,d ms). An append takes %s µs (stock: %s).",
+                DocsPart.list(waits), ofStock, micros(guarded), micros(stock));
     }
 
-    private static String micros(Waits waits) {
-        return format("%.1f", waits.took().cpuMs() * 1_000 / PRODUCERS);
+    private static String micros(Map<Neighbour, Waits> side) {
+        DoubleSummaryStatistics micros = side.values().stream()
+                .mapToDouble(waits -> waits.took().cpuMs() * 1_000 / PRODUCERS)
+                .summaryStatistics();
+        return format("%.1f to %.1f", micros.getMin(), micros.getMax());
     }
 }

@@ -6,18 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
-import io.tollgate.it.client.ClientRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.Locale;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Measures the processor time of the thread that keeps the heap's budget, below that budget. */
 class HeapThread {
-    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-heap-cost TEST=HeapThread");
+    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapThread");
     private static final int TOPICS = 8;
     private static final int PARTITIONS = 500;
     private static final int PRODUCERS = 10;
@@ -52,18 +49,10 @@ class HeapThread {
             assertEquals(TOPICS * PARTITIONS * PRODUCERS * 440L, Guarded.total(broker, "HeapUsedBytes"));
             assertEquals(0, Guarded.total(broker, "HeapStep"));
             double perCent = 100.0 * threadNanos / elapsedNanos;
-            StringBuilder text = new StringBuilder();
-            DocsPart.table(
-                    text,
-                    List.of(
-                            List.of("processor time in " + Math.round(elapsedNanos / 1e9) + " s", "% of a core"),
-                            row("the thread `tollgate-heap`", perCent),
-                            row(
-                                    "the rest of the broker, without requests",
-                                    100.0 * (brokerNanos - threadNanos) / elapsedNanos)),
-                    1);
-            ClientRun.tell("%s", text);
-            PART.write(text.toString());
+            PART.writeParagraph(DocsPart.format(
+                    "The thread `tollgate-heap` takes %.3f %% of a core. The rest of the broker takes %.1f %%"
+                            + " without requests.",
+                    perCent, 100.0 * (brokerNanos - threadNanos) / elapsedNanos));
             assertTrue(perCent < AIM_PER_CENT, perCent + " % of a core");
         }
     }
@@ -86,9 +75,5 @@ class HeapThread {
 
     private static long nanos(BrokerProcess broker) throws Exception {
         return (Long) broker.attribute("java.lang:type=OperatingSystem", "ProcessCpuTime");
-    }
-
-    private static List<String> row(String what, double perCent) {
-        return List.of(what, String.format(Locale.ROOT, "%.3f", perCent));
     }
 }

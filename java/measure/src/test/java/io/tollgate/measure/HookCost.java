@@ -15,19 +15,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures the time inside the hook for a known producer's request, and writes it into
- * docs/cost.md. It uses a real broker, because a loop around the hook alone would find all its data
- * in the processor's cache.
+ * Measures the processor time of the hook for a known producer's request, and writes it into
+ * docs/measurements.md. It uses a real broker, because a loop around the hook alone would find all
+ * its data in the processor's cache.
  */
 class HookCost {
-    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-cost TEST=HookCost");
+    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-cost TEST=HookCost");
     private static final Duration WARM_UP = Duration.ofSeconds(20);
     private static final Duration MEASURED = Duration.ofSeconds(10);
     private static final double LARGEST_SHARE = 0.02;
 
-    private record Row(CostShape shape, long requests, long medianNanos, long p99Nanos, long kafkaNanos) {
+    private record Row(CostShape shape, long requests, long meanNanos, long p99Nanos, long kafkaNanos) {
         double share() {
-            return (double) medianNanos / kafkaNanos;
+            return (double) meanNanos / kafkaNanos;
         }
     }
 
@@ -57,7 +57,7 @@ class HookCost {
         interval(side);
         side.run(shape, MEASURED);
         Map<?, ?> read = interval(side);
-        Row row = new Row(shape, (Long) read.get("requests"), (Long) read.get("median"), (Long) read.get("p99"), (Long)
+        Row row = new Row(shape, (Long) read.get("requests"), (Long) read.get("mean"), (Long) read.get("p99"), (Long)
                 read.get("kafka"));
         assertTrue(row.requests() > 1_000, row.toString());
         assertEquals(row.requests(), Guarded.total(side.broker(), "Known") - knownBefore, "timed and known requests");
@@ -70,12 +70,11 @@ class HookCost {
 
     private static String table(List<Row> rows) {
         List<List<String>> cells = new ArrayList<>();
-        cells.add(List.of("producing", "requests", "hook, median ns", "hook, p99 ns", "Kafka, mean ns", "share"));
+        cells.add(List.of("processor time of a request, ns", "hook, mean", "hook, p99", "Kafka, mean", "share"));
         for (Row row : rows) {
             cells.add(List.of(
                     row.shape().description(),
-                    count(row.requests()),
-                    count(row.medianNanos()),
+                    count(row.meanNanos()),
                     count(row.p99Nanos()),
                     count(row.kafkaNanos()),
                     String.format(Locale.ROOT, "%.1f %%", 100 * row.share())));

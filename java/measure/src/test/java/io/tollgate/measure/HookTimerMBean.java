@@ -5,9 +5,8 @@ import java.util.Map;
 /** What {@link HookTimer} shows in JMX. */
 public interface HookTimerMBean {
     /**
-     * Since the last reading: the number of "requests", the "median" and the "p99" of the
-     * nanoseconds in the hook, and the nanoseconds of processor time that "kafka" spent on a
-     * request.
+     * Since the last reading: the number of "requests", the "mean" and the "p99" of the hook's
+     * processor time, and the mean that "kafka" spent on a request. Times are in nanoseconds.
      */
     Map<String, Long> getInterval();
 }

@@ -12,7 +12,7 @@ public final class OneShots {
     public enum Shape {
         QUIET("a partition without other traffic"),
         BUSY("a busy partition"),
-        RANDOM("a busy partition, with random IDs and times");
+        RANDOM("a busy partition with random IDs and times");
 
         final String description;
 

@@ -21,12 +21,13 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Measures what the agent adds to a broker's start and to its memory, and writes the table in
- * docs/cost.md. Stock and guarded brokers start in turn, one at a time.
+ * docs/measurements.md. Stock and guarded brokers start in turn, one at a time.
  */
 class StartCost {
-    private static final DocsPart PART = new DocsPart("docs/cost.md", "test-start-cost");
+    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-start-cost");
     private static final int ROUNDS = Integer.getInteger("tollgate.cost.rounds", 5);
     private static final double MIB = 1 << 20;
+    private static final String HEAP = "live heap without byte arrays, MiB";
 
     @Test
     void the_agent_keeps_little_on_the_heap() throws Exception {
@@ -38,14 +39,20 @@ class StartCost {
             measure(BrokerProcess.builder("start-stock"), stock);
             measure(Guarded.broker("start-guarded").property(Guarded.RATE, "1000"), guarded);
         }
-        List<List<String>> rows = new ArrayList<>();
-        rows.add(List.of("medians of " + ROUNDS + " starts, lowest to highest", "stock", "guarded"));
-        stock.forEach((what, values) -> rows.add(List.of(what, cell(values), cell(guarded.get(what)))));
-        StringBuilder table = new StringBuilder();
-        DocsPart.table(table, rows, 1);
-        PART.write(table.toString());
-        String heap = "live heap without byte arrays, MiB";
-        assertTrue(Collections.min(guarded.get(heap)) - Collections.min(stock.get(heap)) < 5);
+        PART.writeTable(table(stock, guarded));
+        assertTrue(Collections.min(guarded.get(HEAP)) - Collections.min(stock.get(HEAP)) < 5);
+    }
+
+    private static List<List<String>> table(Map<String, List<Double>> stock, Map<String, List<Double>> guarded) {
+        List<String> head = new ArrayList<>(List.of("median of " + ROUNDS + " (range)"));
+        head.addAll(stock.keySet());
+        return List.of(head, row("stock", stock), row("guarded", guarded));
+    }
+
+    private static List<String> row(String side, Map<String, List<Double>> results) {
+        List<String> row = new ArrayList<>(List.of(side));
+        results.values().forEach(values -> row.add(cell(values)));
+        return row;
     }
 
     private static void measure(BrokerBuilder builder, Map<String, List<Double>> results) throws Exception {
@@ -53,17 +60,17 @@ class StartCost {
                 results.computeIfAbsent(what, first -> new ArrayList<>()).add(value);
         long start = System.nanoTime();
         try (BrokerProcess broker = builder.asInProduction().start()) {
-            add.accept("until it serves clients, s", (System.nanoTime() - start) / 1e9);
+            add.accept("start, s", (System.nanoTime() - start) / 1e9);
             try (Jmx jmx = broker.openJmx()) {
                 add.accept(
-                        "processor time until then, s",
+                        "its processor time, s",
                         (Long) jmx.attribute("java.lang:type=OperatingSystem", "ProcessCpuTime") / 1e9);
-                add.accept("live heap without byte arrays, MiB", jmx.live().withoutBytesMb());
+                add.accept(HEAP, jmx.live().withoutBytesMb());
                 CompositeData code = (CompositeData) jmx.attribute("java.lang:type=Memory", "NonHeapMemoryUsage");
-                add.accept("classes and compiled code, MiB", (Long) code.get("used") / MIB);
+                add.accept("classes and code, MiB", (Long) code.get("used") / MIB);
                 Path status = Path.of("/proc/" + jmx.attribute("java.lang:type=Runtime", "Pid") + "/status");
                 String residentKib = Files.readString(status).replaceFirst("(?s).*VmRSS:\\s*(\\d+).*", "$1");
-                add.accept("resident memory, MiB", Long.parseLong(residentKib) / 1024.0);
+                add.accept("resident, MiB", Long.parseLong(residentKib) / 1024.0);
             }
         }
     }
