@@ -61,7 +61,7 @@ final class CostSide implements AutoCloseable {
         settings.put("batch.size", Integer.toString(shape.batchBytes()));
         settings.put("linger.ms", Integer.toString(shape.lingerMs()));
         // Little can wait in the client, so the measurement begins and ends at the broker.
-        settings.put("buffer.memory", "2097152");
+        settings.put("buffer.memory", "262144");
         settings.put("metric.reporters", "");
         return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
     }
