@@ -241,10 +241,10 @@ test-cluster: engine-jni
 test-cluster-ci:
 	@$(MAKE) --no-print-directory test-cluster QUICK=1
 
-# Flink and Kafka Streams with exactly-once delivery, over the quota. Takes seven minutes.
+# Flink and Kafka Streams with exactly-once delivery, over the quota. Takes ten minutes.
 test-frameworks: engine-jni broker-jars
-	$(IT) -Dit.test=Frameworks -Djunit.jupiter.execution.parallel.enabled=false
-	@grep -h ' records once; ' java/it/target/failsafe-reports/*.Frameworks-output.txt
+	$(IT) -Dit.test=Frameworks,FlinkSecondSink -Djunit.jupiter.execution.parallel.enabled=false
+	@grep -h ' records once; ' java/it/target/failsafe-reports/*.frameworks.*-output.txt
 
 # Sends 10 million producer IDs, or COUNT, to a broker with the agent and 256 MB of heap. Takes a
 # quarter of an hour. CI sends 60,000.
@@ -274,7 +274,7 @@ header: ## include/tollgate.h, THIRD-PARTY.txt, and the texts of the statistics
 	TOLLGATE_BLESS=1 $(CARGO) test --locked --workspace --test header --test third_party
 
 # One after the other even with -j: at the same time, they would slow each other down.
-bench: ## docs/benchmarks.md: Tollgate and other libraries, in ten minutes; QUICK=1 only tries them
+bench: ## docs/measurements.md: Tollgate and other libraries, in ten minutes; QUICK=1 only tries them
 	$(CARGO) bench --locked -p tollgate-benches
 	$(MAKE) bench-java
 	$(CARGO) run --locked --release -q -p tollgate-reports -- benchmarks
@@ -293,26 +293,26 @@ test-clients: lint-clients engine-jni reports ## docs/clients.md: each client li
 	$(if $(KAFKA),scripts/broker-jars $(KAFKA))
 	$(IT) -Dit.test=ClientLibraries -Dtollgate.clients=$(CLIENTS) $(if $(KAFKA),-Dtollgate.clients.kafka=$(KAFKA))
 
-test-cost: engine-jni reports ## docs/cost.md: what a request costs, in twenty minutes; TEST=HookCost writes the page in two
+test-cost: engine-jni reports ## docs/measurements.md: what a request costs, in four minutes; TEST=HookCost only writes the page
 	$(IT) '-Dit.test=$(or $(TEST),HookCost$(comma)AgentCost)'
 
-test-start-cost: engine-jni reports ## docs/cost.md: a broker's start and memory with and without the agent
+test-start-cost: engine-jni reports ## docs/measurements.md: a broker's start and memory with and without the agent
 	$(IT) -Dit.test=StartCost
 
 # HEAP_MB is the guarded broker's heap beside a million entries.
 HEAP_COSTS := HeapBytes,HeapAppend,HeapMillion,HeapNeighbour,HeapCollector,HeapThread
-test-heap-cost: engine-jni reports ## docs/cost.md: what packing costs, in about seven minutes; TEST=HeapBytes measures one part
+test-heap-cost: engine-jni reports ## docs/measurements.md: what packing costs, in about seven minutes; TEST=HeapBytes measures one part
 	$(IT) '-Dit.test=$(or $(TEST),$(HEAP_COSTS))' $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB))
 
 # HEAP_MB replaces the smallest heap that a short trial finds.
-test-heap-day: engine-jni reports ## docs/cost.md: PagerDuty's whole day, in a quarter of an hour; COUNT=2000000 only tries it
+test-heap-day: engine-jni reports ## docs/measurements.md: PagerDuty's whole day, in a quarter of an hour; COUNT=2000000 only tries it
 	$(IT) -Dit.test=HeapDay $(if $(COUNT),-Dtollgate.day.producers=$(COUNT)) $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB))
 
-test-kafka-suite: engine-jni reports ## docs/kafka-suite.md: Kafka's own tests with the agent, in an hour; KAFKA=4.0.0 and CLASSES=a,b select some
+test-kafka-suite: engine-jni reports ## docs/measurements.md: Kafka's own tests with the agent, in an hour; KAFKA=4.0.0 and CLASSES=a,b select some
 	scripts/maven package -DskipTests -am -pl kafka
 	scripts/kafka-suite
 
-# The tests behind docs/rates.md and docs/dispatch.md.
+# The tests behind docs/rates.md.
 rates: engine-jni
 	$(CARGO) test --locked --workspace --features jni --test rates --test vectors
 	scripts/maven verify -pl engine -Dtest=KafkaRateTest,KafkaTokenBucketTest
