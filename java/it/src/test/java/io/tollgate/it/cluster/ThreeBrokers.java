@@ -26,7 +26,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /**
  * Restarts brokers, moves leaders and changes quotas in a cluster of three brokers under load.
- * docs/reliability.md shows what it prints.
  *
  * <p>The brokers have no default rate, so thousands of producers can start without a limit. Then
  * the default user gets a quota of 50 per hour through the Admin API. From then on, each of them
