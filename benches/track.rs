@@ -8,8 +8,9 @@
 
 mod common;
 
-use common::{fastbloom, fastbloom_xxh3, median, publish, quick, roomy, xxh3, Gate};
+use common::{fastbloom, median, publish, quick, roomy, xxh3, Gate};
 use common::{Random, LAYERS, PERIOD, RATE, STRANGERS};
+use foldhash::fast::RandomState as FastHash;
 use std::hint::black_box;
 use std::time::Instant;
 use tollgate::{Config, Decision, Quota};
@@ -58,7 +59,7 @@ fn each_known(gate: &Gate, keys: &[u64]) {
 fn known_at(per_layer: u64) -> Results {
     let gate = Gate::full(per_layer);
     let before = gate.stats();
-    let atomic = fastbloom_xxh3(LAYERS * per_layer);
+    let atomic = fastbloom(LAYERS * per_layer);
     // 17 bits for a key give the same false-positive rate.
     let mut parquet = sbbf_rs_safe::Filter::new(17, (LAYERS * per_layer) as usize);
     (0..LAYERS * per_layer).for_each(|key| _ = parquet.insert_hash(xxh3(key)));
@@ -173,7 +174,7 @@ fn new_keys() -> Results {
     let mut single = Newcomers::new();
     let mut many = Newcomers::new();
     let capacity = LAYERS * PER_LAYER;
-    let peer = fastbloom::AtomicBloomFilter::with_false_pos(RATE).expected_items(capacity as usize);
+    let peer = fastbloom(capacity);
     let mut inserted = 0_u64;
     let mut seen = 0_u64;
     let mut insert = |request: &[()]| {
@@ -201,10 +202,11 @@ fn new_keys() -> Results {
     results
 }
 
-/// 10,000 principals with four keys each: the cost of the registry and of the exact sets.
+/// 10,000 principals with four keys each: the cost of the registry and of the exact sets. Each key
+/// is a call of its own, so papaya is pinned for each.
 fn principals() -> Results {
     let engine = Gate::new(roomy().max_principals(10_001)).engine;
-    let exact = papaya::HashMap::new();
+    let exact = papaya::HashMap::with_hasher(FastHash::default());
     let mut random = Random(7);
     let mut pairs = Vec::new();
     for user in 0..10_000 {
@@ -227,6 +229,55 @@ fn principals() -> Results {
             ("papaya", &mut |pairs| pairs.iter().for_each(|&pair| assert!(is_in_map(black_box(pair))))),
         ],
     )
+}
+
+/// The memory of this process, on Linux.
+fn resident_bytes() -> f64 {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap();
+    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
+    line.trim().trim_end_matches(" kB").parse::<f64>().unwrap() * 1024.0
+}
+
+/// 10,000 tenants at their limit of 1,000 keys. A request has keys of one tenant. papaya holds each
+/// key with the time at which it last came, and is pinned once for a request.
+fn key_limit() -> Results {
+    const KEYS: u64 = 1_000;
+    let tenants: u64 = if quick() { 100 } else { 10_000 };
+    let config = roomy().max_principals(10_001).default_key_limit(Some(KEYS));
+    let engine = Gate::new(config).engine;
+    let ids: Vec<_> = (0..tenants).map(|tenant| engine.intern(&format!("tenant-{tenant}"), 0)).collect();
+    // In the second period, no key is left in an exact set.
+    for now in [0, PERIOD] {
+        for (first, &id) in (0..).step_by(KEYS as usize).zip(&ids) {
+            let keys: Vec<_> = (first..first + KEYS).collect();
+            engine.track_many(id, &keys, now, &mut [Decision::Stale; KEYS as usize]);
+        }
+    }
+    let before = resident_bytes();
+    let exact = papaya::HashMap::with_capacity_and_hasher((tenants * KEYS) as usize, FastHash::default());
+    (0..tenants * KEYS).for_each(|key| _ = exact.pin().insert(key, PERIOD));
+    let bytes_of_peer = resident_bytes() - before;
+
+    let mut random = Random(3);
+    let mut keys = Vec::new();
+    while keys.len() < keys_per_turn() {
+        let first = random.below(tenants) * KEYS;
+        keys.extend((0..REQUEST).map(|_| first + random.below(KEYS)));
+    }
+    let mut decisions = [Decision::Stale; REQUEST];
+    let mut many = |keys: &[u64]| {
+        engine.track_many(ids[(keys[0] / KEYS) as usize], keys, PERIOD, &mut decisions);
+        assert!(decisions.iter().all(|&decision| decision == Decision::Known));
+    };
+    let mut papaya = |keys: &[u64]| {
+        let pinned = exact.pin();
+        keys.iter().for_each(|key| assert!(pinned.get(key) == Some(&PERIOD)));
+    };
+    let mut results = take_turns("key_limit", &keys, &mut [("many", &mut many), ("papaya", &mut papaya)]);
+    let active = (tenants * KEYS) as f64;
+    results.push(("bytes_key_limit/tollgate".to_owned(), engine.totals(PERIOD).memory_bytes as f64 / active));
+    results.push(("bytes_key_limit/papaya".to_owned(), bytes_of_peer / active));
+    results
 }
 
 /// Known keys of a principal whose exact set is a quarter full, and full.
@@ -273,7 +324,9 @@ fn long_lived() -> Results {
 
 fn main() {
     type Comparison = fn() -> Results;
-    let comparisons: [(&str, Comparison); 6] = [
+    let comparisons: [(&str, Comparison); 7] = [
+        // First, while no freed memory can hide what the peer takes.
+        ("key_limit", key_limit),
         ("known", known),
         ("refused", refused),
         ("new", new_keys),

@@ -146,18 +146,9 @@ impl<'a, T: Copy> Round<'a, T> {
     }
 }
 
-/// The peer to compare with: fastbloom's atomic filter at P, with the IDs below `count` and its
-/// default hasher. It never forgets an ID.
-pub fn fastbloom(count: u64) -> fastbloom::AtomicBloomFilter {
-    let filter = fastbloom::AtomicBloomFilter::with_false_pos(RATE).expected_items(count as usize);
-    (0..count).for_each(|pid| {
-        filter.insert(&pid);
-    });
-    filter
-}
-
-/// The same with the engine's hash, to separate the filter from its hash.
-pub fn fastbloom_xxh3(count: u64) -> fastbloom::AtomicBloomFilter<BuildHasherDefault<Xxh3>> {
+/// The peer to compare with: fastbloom's atomic filter at P, with the IDs below `count`. It never
+/// forgets an ID. It gets XXH3, because its default hash, SipHash, is slower.
+pub fn fastbloom(count: u64) -> fastbloom::AtomicBloomFilter<BuildHasherDefault<Xxh3>> {
     let filter = fastbloom::AtomicBloomFilter::with_false_pos(RATE)
         .hasher(BuildHasherDefault::<Xxh3>::default())
         .expected_items(count as usize);

@@ -90,6 +90,16 @@ fn table<'a>(rows: impl Iterator<Item = &'a Measured>) -> String {
     table.markdown()
 }
 
+/// The manual shows no targets, and no times, which hold for one machine only.
+fn ratios<'a>(rows: impl Iterator<Item = &'a Measured>) -> String {
+    let mut table = Table::new(2, &["what", "peer", "ratio"]);
+    for measured in rows {
+        let Row { name, peer, .. } = *measured.row;
+        table.row(vec![name.to_owned(), peer.to_owned(), format!("{:.2}", measured.ratio())]);
+    }
+    table.markdown()
+}
+
 pub fn write() -> Result<(), String> {
     let results = Results::find();
     let measured: Vec<_> = ROWS.iter().filter_map(|row| Measured::of(row, &results)).collect();
@@ -102,7 +112,7 @@ pub fn write() -> Result<(), String> {
     // page.
     let is_quick = std::env::var_os("QUICK").is_some_and(|value| value != "0" && !value.is_empty());
     if missing == 0 && !is_quick {
-        let on_page = table(measured.iter().filter(|measured| measured.row.is_on_page));
+        let on_page = ratios(measured.iter().filter(|measured| measured.row.is_on_page));
         crate::replace_part(
             Path::new("docs/benchmarks.md"),
             "make bench",
