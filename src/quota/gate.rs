@@ -14,7 +14,7 @@
 //! snapshot had left, and what was charged since. Later changes only see the limiter in force.
 
 use super::bucket::Refill;
-use super::shared_bucket::{Level, SharedBucket};
+use super::shared_bucket::{Balance, Level, SharedBucket};
 use super::terms::{Limiter, LimiterConfig, Quota};
 use super::windowed_limiter::{SampleCount, Span, WindowedLimiter};
 use crate::snapshot::{Reader, Writer};
@@ -98,9 +98,14 @@ pub(crate) struct Refused {
     pub(crate) interval_ms: u64,
 }
 
-/// What a new key takes from a gate: its limiter afterwards, or nothing if it has no quota.
+/// What a new key takes from a gate. It fits into registers, which a whole limiter would not.
+#[derive(Clone, Copy)]
 #[must_use]
-pub(crate) struct Payment(Option<Meter>);
+pub(crate) enum Payment {
+    Free,
+    Token(Balance),
+    Place { at_ms: u64 },
+}
 
 /// A principal's quota at one moment.
 #[derive(Clone, Default)]
@@ -148,25 +153,25 @@ impl Gate {
     /// [`period_ms`](Self::period_ms), if the call names a source.
     #[inline(always)]
     pub(crate) fn payment(&self, count: Option<f64>, now_ms: u64) -> Result<Payment, Refused> {
-        let Some(meter) = self.meter() else { return Ok(Payment(None)) };
-        let next = match meter {
-            Meter::Bucket(bucket) => bucket.charge(count, now_ms).map(Meter::Bucket),
+        let Some(meter) = self.meter() else { return Ok(Payment::Free) };
+        let payment = match meter {
+            Meter::Bucket(bucket) => bucket.charge(count, now_ms).map(Payment::Token),
             // It promises a bound for every window, and has no reserve to share by source.
-            Meter::Window(window) => window.charge(now_ms).map(Meter::Window),
+            Meter::Window(window) => window.free_place(now_ms).map(|at_ms| Payment::Place { at_ms }),
         };
-        match next {
-            Ok(next) => Ok(Payment(Some(next))),
-            Err(wait_ms) => Err(Refused { wait_ms, interval_ms: meter.interval_ms() }),
-        }
+        payment.map_err(|wait_ms| Refused { wait_ms, interval_ms: meter.interval_ms() })
     }
 
     /// The payment must come from this gate, or from the one that it is a copy of.
     #[inline(always)]
     pub(crate) fn pay(&mut self, payment: Payment) {
-        if let Payment(Some(next)) = payment {
-            self.meter = Some(next);
-            self.charged = self.charged.wrapping_add(1);
+        match (payment, &mut self.meter) {
+            (Payment::Free, _) => return,
+            (Payment::Token(balance), Some(Meter::Bucket(bucket))) => bucket.set(balance),
+            (Payment::Place { at_ms }, Some(Meter::Window(window))) => window.take(at_ms),
+            _ => unreachable!("the payment is of another gate"),
         }
+        self.charged = self.charged.wrapping_add(1);
     }
 
     /// The gate with another quota. `is_own` if that was set for its name.

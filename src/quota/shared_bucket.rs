@@ -34,6 +34,13 @@ pub(crate) struct SharedBucket {
     reserve: u64,
 }
 
+/// What a charge changes, in ticks.
+#[derive(Clone, Copy)]
+pub(crate) struct Balance {
+    empty: u64,
+    reserve: u64,
+}
+
 impl SharedBucket {
     pub(crate) fn holding(refill: Refill, level: Level, first_ms: u64) -> Self {
         // Float to integer conversion saturates at 0 and above.
@@ -54,10 +61,10 @@ impl SharedBucket {
         (self.reserve + self.bucket.overflow(now)).min(self.refill().full)
     }
 
-    /// The bucket after one more token is taken, or the milliseconds until there is one. `count` is
+    /// The balance after one more token is taken, or the milliseconds until there is one. `count` is
     /// what the source of the call brought, if the call names one.
-    #[inline]
-    pub(crate) fn charge(&self, count: Option<f64>, now_ms: u64) -> Result<Self, u64> {
+    #[inline(always)]
+    pub(crate) fn charge(&self, count: Option<f64>, now_ms: u64) -> Result<Balance, u64> {
         let now = self.ticks(now_ms);
         let reserve = self.reserve(now);
         if let Some(count) = count {
@@ -67,11 +74,16 @@ impl SharedBucket {
             }
             let interval = self.refill().interval;
             if self.bucket.level(now) < interval {
-                return Ok(Self { reserve: reserve.saturating_sub(interval), ..*self });
+                return Ok(Balance { empty: self.bucket.empty, reserve: reserve.saturating_sub(interval) });
             }
         }
-        let empty = self.bucket.charge(now)?;
-        Ok(Self { bucket: Bucket { empty, ..self.bucket }, reserve })
+        Ok(Balance { empty: self.bucket.charge(now)?, reserve })
+    }
+
+    #[inline]
+    pub(crate) fn set(&mut self, balance: Balance) {
+        self.bucket.empty = balance.empty;
+        self.reserve = balance.reserve;
     }
 
     /// Milliseconds until there is a token, if `ahead` others come first and nobody else asks.

@@ -96,22 +96,26 @@ impl WindowedLimiter {
         &self.samples[self.samples.iter().take_while(has_gone).count()..]
     }
 
-    /// The limiter after one more place is taken, or the milliseconds until one is free.
-    pub(crate) fn charge(&self, now_ms: u64) -> Result<Self, u64> {
+    /// The time at which a place can be taken, or the milliseconds until one is free.
+    pub(crate) fn free_place(&self, now_ms: u64) -> Result<u64, u64> {
         // The engine's time never goes back, but this thread may have slept since it asked.
         let now_ms = self.samples.last().map_or(now_ms, |newest| newest.last_ms.max(now_ms));
-        let taken = self.taken(now_ms);
-        if sum(taken) >= u64::from(self.span.limit) {
+        if sum(self.taken(now_ms)) >= u64::from(self.span.limit) {
             return Err(self.wait_ms(0, now_ms));
         }
+        Ok(now_ms)
+    }
+
+    /// Takes a place, at the time that [`free_place`](Self::free_place) has returned.
+    pub(crate) fn take(&mut self, now_ms: u64) {
+        let taken = self.taken(now_ms);
         let one = SampleCount { last_ms: now_ms, count: 1 };
         match taken.split_last() {
             Some((newest, older)) if ticks(self.newest_ms, now_ms) < self.span.length / SAMPLES => {
                 let newest = SampleCount { count: newest.count + 1, ..one };
-                let samples = older.iter().copied().chain([newest]).collect();
-                Ok(Self { samples, ..*self })
+                self.samples = older.iter().copied().chain([newest]).collect();
             }
-            _ => Ok(Self::after(self.span, &[taken, &[one]].concat())),
+            _ => *self = Self::after(self.span, &[taken, &[one]].concat()),
         }
     }
 
@@ -144,7 +148,7 @@ mod tests {
     }
 
     fn takes(limit: &mut WindowedLimiter, now_ms: u64) -> bool {
-        limit.charge(now_ms).map(|next| *limit = next).is_ok()
+        limit.free_place(now_ms).map(|at_ms| limit.take(at_ms)).is_ok()
     }
 
     /// The most events in any window of `span` milliseconds.
@@ -194,14 +198,14 @@ mod tests {
         let mut limit = limit(3_600.0, 8.0);
         assert!(takes(&mut limit, 0) && (1..8).all(|_| takes(&mut limit, 2_000)));
         for now in [2_000, 7_999] {
-            assert_eq!(limit.charge(now).unwrap_err(), limit.wait_ms(0, now));
+            assert_eq!(limit.free_place(now).unwrap_err(), limit.wait_ms(0, now));
         }
         assert_eq!(limit.wait_ms(0, 7_999), 1);
         assert_eq!((limit.tokens(7_999), limit.tokens(8_000), limit.tokens(10_000)), (0.0, 1.0, 8.0));
         // The seven of the second moment leave together. The ninth in a row waits for a span.
         assert_eq!([0, 1, 7, 8].map(|ahead| limit.wait_ms(ahead, 8_000)), [0, 2_000, 2_000, 8_000]);
         // A thread that slept since it asked for the time frees no place.
-        assert_eq!(limit.charge(0).unwrap_err(), 6_000);
+        assert_eq!(limit.free_place(0).unwrap_err(), 6_000);
     }
 
     #[test]
