@@ -112,11 +112,14 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
         }
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn remove(&mut self, key: u64) {
-        if self.is_empty() {
-            return;
+        if !self.is_empty() {
+            self.search_and_remove(key);
         }
+    }
+
+    fn search_and_remove(&mut self, key: u64) {
         if let Some(place) = self.newest_place_of(key) {
             self.newest_count -= 1;
             self.newest[place] = self.newest[self.newest_count];

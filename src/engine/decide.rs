@@ -12,7 +12,11 @@ use super::call::{Ask, Attempt, Call, Outcome};
 use super::draft::{Draft, Lack};
 use super::slot::Loaded;
 use super::{Engine, PrincipalId};
-use crate::filter::{HashedKey, Window};
+use crate::filter::HashedKey;
+
+/// The cache lines of so many keys are on their way while one is decided. A processor has room for
+/// only a few dozen such requests.
+pub(super) const PREFETCHED_KEYS: usize = 4;
 
 /// How far a draft has come.
 struct Filled {
@@ -46,32 +50,39 @@ impl Engine {
             return Outcome::Known;
         }
         principal.keys.prefetch(key.hash);
-        self.decide_one(call, loaded, key.key)
+        self.decide_one(call, loaded, key)
     }
 
     #[inline(never)]
-    pub(super) fn decide_one(&self, call: Call<'_>, loaded: Loaded, key: u64) -> Outcome {
+    pub(super) fn decide_one(&self, mut call: Call<'_>, loaded: Loaded, key: HashedKey) -> Outcome {
         let mut outcome = [Outcome::Stale];
-        self.decide(&call, loaded, &[key], &mut outcome);
+        self.decide(&mut call, loaded, std::slice::from_ref(&key), &mut outcome);
         outcome[0]
     }
 
     /// Decides about keys in their order. They take one swap, unless one of them needs memory.
     #[inline(always)]
-    pub(super) fn decide(&self, call: &Call<'_>, mut loaded: Loaded, keys: &[u64], outcomes: &mut [Outcome]) {
+    pub(super) fn decide(
+        &self,
+        call: &mut Call<'_>,
+        mut loaded: Loaded,
+        keys: &[HashedKey],
+        outcomes: &mut [Outcome],
+    ) {
         let mut decided = 0;
         // It belongs to the first key that is not decided, and begins again with each such key.
         let mut attempt = Attempt::default();
         loop {
-            let call = &self.at_latest_time(call);
+            self.move_to_latest_time(call);
             let Some(principal) = call.enter(&loaded) else {
                 outcomes[decided..].fill(Outcome::Stale);
                 break;
             };
             let mut draft = Draft::new(self, call, principal);
-            let filled = self.fill(&mut draft, &keys[decided..], &mut outcomes[decided..], &attempt);
+            let filled = Self::fill(&mut draft, &keys[decided..], &mut outcomes[decided..], &attempt);
             let is_published = draft.publish(&loaded);
-            // A loaded value would keep evicted layers in memory.
+            // A draft or a loaded value would keep evicted layers in memory.
+            drop(draft);
             drop(loaded);
             if is_published {
                 decided += filled.decided;
@@ -92,24 +103,25 @@ impl Engine {
     /// A call can be long, or pinned. At its own time it would revive keys that have expired for
     /// other calls, and whose places under a key limit are taken by now.
     #[inline(always)]
-    pub(super) fn at_latest_time<'a>(&self, call: &Call<'a>) -> Call<'a> {
-        let window = Window { now_ms: self.time.latest_ms(), ..call.window };
-        Call { window, ..*call }
+    pub(super) fn move_to_latest_time(&self, call: &mut Call<'_>) {
+        call.window.now_ms = self.time.latest_ms();
     }
 
     /// Decides about keys until one needs memory.
     #[inline(always)]
     fn fill(
-        &self,
         draft: &mut Draft<'_>,
-        keys: &[u64],
+        keys: &[HashedKey],
         outcomes: &mut [Outcome],
         first_attempt: &Attempt,
     ) -> Filled {
         let later_attempt = Attempt::default();
         for (index, &key) in keys.iter().enumerate() {
             let attempt = if index == 0 { first_attempt } else { &later_attempt };
-            match draft.decide(self.hashed(key), attempt) {
+            if let Some(later) = keys.get(index + PREFETCHED_KEYS) {
+                draft.prefetch(*later);
+            }
+            match draft.decide(key, attempt) {
                 Ok(outcome) => outcomes[index] = outcome,
                 Err(lack) => return Filled { decided: index, lack: Some(lack) },
             }

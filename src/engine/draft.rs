@@ -24,8 +24,8 @@ pub(super) struct Draft<'a> {
     engine: &'a Engine,
     call: &'a Call<'a>,
     loaded: &'a Principal,
-    /// Made at the first change, on the heap, so that it is never copied again.
-    next: Option<Arc<Principal>>,
+    /// Made at the first change. In an `Arc`, each change would cost a locked instruction.
+    next: Option<Principal>,
     admitted: u32,
     throttled: u32,
     refused_for_memory: u32,
@@ -53,13 +53,21 @@ impl<'a> Draft<'a> {
     /// The principal with the changes so far.
     #[inline]
     fn current(&self) -> &Principal {
-        self.next.as_deref().unwrap_or(self.loaded)
+        self.next.as_ref().unwrap_or(self.loaded)
     }
 
     #[inline(always)]
     fn change(&mut self) -> &mut Principal {
-        let next = self.next.get_or_insert_with(|| Arc::new(self.loaded.successor()));
-        Arc::get_mut(next).expect("nobody else has a draft's value")
+        match &mut self.next {
+            Some(next) => next,
+            // Not `get_or_insert_with`, which is not inlined, and copies the value once more.
+            none => none.insert(self.loaded.successor()),
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch(&self, key: HashedKey) {
+        self.loaded.keys.prefetch(key.hash);
     }
 
     /// After an error the draft is as before.
@@ -114,7 +122,7 @@ impl<'a> Draft<'a> {
         Ok(Outcome::Admitted)
     }
 
-    #[inline]
+    #[inline(always)]
     fn refuse(&mut self, key: HashedKey, refused: Refused) -> Outcome {
         self.throttled += 1;
         let most_ms = self.engine.config.max_throttle_ms();
@@ -154,7 +162,7 @@ impl<'a> Draft<'a> {
         self.loaded.shared.re_recorded.fetch_add(1, Relaxed);
     }
 
-    #[inline]
+    #[inline(always)]
     fn destination(&self, key: HashedKey, found: Found, attempt: &Attempt) -> Result<Destination, Lack> {
         let principal = self.current();
         let window = self.call.window;
@@ -169,20 +177,29 @@ impl<'a> Draft<'a> {
         principal.keys.destination(key.key, window, overfill).ok_or(Lack::Layer)
     }
 
-    /// Makes the outcomes hold, and counts them. `false` if another thread was faster.
+    /// Makes the outcomes hold, and counts them. `false` if another thread was faster. Call it
+    /// once: it borrows the draft only because a move would copy the whole value.
     #[must_use]
     #[inline(always)]
-    pub(super) fn publish(mut self, loaded: &Loaded) -> bool {
-        if let Some(next) = self.next.take() {
-            if !self.call.seat.slot.replace(loaded, Some(Arc::clone(&next))) {
-                return false;
-            }
-            step();
-            next.keys.settle();
-            // Until here these keys count twice, which admits nobody too many.
-            self.left_layers.iter().for_each(|&index| next.keys.layers[index].note_moved());
+    pub(super) fn publish(&mut self, loaded: &Loaded) -> bool {
+        // Asked first, because `take` copies the room of a whole value even if there is none.
+        if self.next.is_some() && !self.swap(loaded) {
+            return false;
         }
         self.count();
+        true
+    }
+
+    #[inline(always)]
+    fn swap(&mut self, loaded: &Loaded) -> bool {
+        let next = Arc::new(self.next.take().expect("the draft has a change"));
+        if !self.call.seat.slot.replace(loaded, Some(Arc::clone(&next))) {
+            return false;
+        }
+        step();
+        next.keys.settle();
+        // Until here these keys count twice, which admits nobody too many.
+        self.left_layers.iter().for_each(|&index| next.keys.layers[index].note_moved());
         true
     }
 

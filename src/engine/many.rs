@@ -5,10 +5,11 @@
 //! one swap.
 
 use super::call::{Ask, Call, Outcome};
+use super::decide::PREFETCHED_KEYS;
 use super::slot::{Loaded, Slot};
 use super::{Engine, PrincipalId};
 use crate::decision::Decision;
-use crate::filter::MOST_PENDING;
+use crate::filter::{HashedKey, MOST_PENDING};
 
 const GROUP: usize = MOST_PENDING;
 
@@ -77,10 +78,10 @@ impl Engine {
             decisions[..known].fill(Decision::Known);
             call.count_known(known);
             if known < keys.len() {
-                for &key in &keys[known..] {
+                for &key in keys[known..].iter().take(PREFETCHED_KEYS) {
                     principal.keys.prefetch(self.hashed(key).hash);
                 }
-                self.decide_rest(&call, loaded, &keys[known..], &mut decisions[known..]);
+                self.decide_rest(call, loaded, &keys[known..], &mut decisions[known..]);
                 were_all_recent = false;
             }
         }
@@ -91,9 +92,13 @@ impl Engine {
     }
 
     #[inline(never)]
-    fn decide_rest(&self, call: &Call<'_>, loaded: Loaded, keys: &[u64], decisions: &mut [Decision]) {
+    fn decide_rest(&self, mut call: Call<'_>, loaded: Loaded, keys: &[u64], decisions: &mut [Decision]) {
         let outcomes = &mut [Outcome::Stale; GROUP][..keys.len()];
-        self.decide(call, loaded, keys, outcomes);
+        let hashed = &mut [HashedKey::default(); GROUP][..keys.len()];
+        for (hashed, &key) in hashed.iter_mut().zip(keys) {
+            *hashed = self.hashed(key);
+        }
+        self.decide(&mut call, loaded, hashed, outcomes);
         for (decision, outcome) in decisions.iter_mut().zip(outcomes) {
             *decision = outcome.decision();
         }

@@ -71,13 +71,13 @@ impl<'a> Pinned<'a> {
 
     #[inline(always)]
     fn charge(&mut self, source: Option<u64>, key: u64) -> Decision {
-        let Some(call) = &self.call else { return Decision::Stale };
+        let Some(call) = &mut self.call else { return Decision::Stale };
         let Some(principal) = self.loaded.as_deref().and_then(Option::as_deref) else {
             return Decision::Stale;
         };
         // A sweep moves the time by a window, so no key of a dropped principal is recent then.
-        let window = self.engine.at_latest_time(call).window;
-        if principal.keys.is_recent(self.engine.hashed(key), window) {
+        self.engine.move_to_latest_time(call);
+        if principal.keys.is_recent(self.engine.hashed(key), call.window) {
             self.known += 1;
             return Decision::Known;
         }
@@ -87,11 +87,11 @@ impl<'a> Pinned<'a> {
 
     /// The pinned value may be out of date, so it can't admit or refuse.
     #[inline(never)]
-    fn decide_on_newest_value(&mut self, call: Call<'a>, key: u64) -> Decision {
+    fn decide_on_newest_value(&mut self, mut call: Call<'a>, key: u64) -> Decision {
         // Otherwise the call could wait for memory that this handle holds.
         self.loaded = None;
-        let outcome = self.engine.decide_one(call, call.seat.slot.load(), key);
-        let call = self.engine.at_latest_time(&call);
+        let outcome = self.engine.decide_one(call, call.seat.slot.load(), self.engine.hashed(key));
+        self.engine.move_to_latest_time(&mut call);
         self.loaded = load_unless_stale(&call);
         self.call = Some(call);
         outcome.decision()

@@ -17,7 +17,7 @@ pub(crate) fn key_of(bytes: &[u8], seed: u64) -> u64 {
 }
 
 /// A key with its hash.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Default)]
 pub(crate) struct HashedKey {
     pub(crate) key: u64,
     pub(crate) hash: KeyHash,
@@ -31,7 +31,7 @@ impl HashedKey {
 }
 
 /// A key's 128 bits: its block in any layer, and its bit in each word of the block.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct KeyHash {
     /// A layer scales this number to the number of its blocks. So a layer of any size uses all its
     /// blocks.

@@ -180,7 +180,7 @@ impl Keys {
     }
 
     /// Lets the processor fetch all that [`find`](Self::find) may read, so that the misses overlap.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn prefetch(&self, hash: KeyHash) {
         for layer in self.layers.iter() {
             layer.prefetch(layer.place_of(hash));
@@ -267,7 +267,7 @@ impl Keys {
     }
 
     /// Where a key goes now without a key limit. `None` if it needs another layer.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn destination(&self, key: u64, window: Window, overfill: Overfill) -> Option<Destination> {
         let Some(newest) = self.layers.first().filter(|newest| window.is_live(newest.start_ms)) else {
             if self.small.has_room_for(key, window) {

@@ -40,8 +40,9 @@ struct List {
 }
 
 impl List {
-    fn new() -> Self {
-        Self { places: Vec::with_capacity(MOST_PENDING), blocks: [0; 16] }
+    #[inline(never)]
+    fn new() -> Box<Self> {
+        Box::new(Self { places: Vec::with_capacity(MOST_PENDING), blocks: [0; 16] })
     }
 
     /// The word of `blocks` for a place, and its bit there.
@@ -66,11 +67,11 @@ impl List {
 }
 
 impl Pending {
-    #[inline]
+    #[inline(always)]
     pub(super) fn push(&mut self, place: Place) {
         match self.first.get() {
             None => self.first = OptionalPlace(place),
-            Some(_) => self.further.get_or_insert_with(|| Box::new(List::new())).push(place),
+            Some(_) => self.further.get_or_insert_with(List::new).push(place),
         }
     }
 
