@@ -51,6 +51,16 @@ fn fingerprint_of(hash: KeyHash) -> u64 {
     hash.block >> (u64::BITS - FINGERPRINT_BITS)
 }
 
+/// The numbers of the bits that are set, the lowest first.
+#[inline(always)]
+fn ones(mut bits: u64) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let lowest = (bits != 0).then(|| bits.trailing_zeros())?;
+        bits &= bits - 1;
+        Some(lowest as usize)
+    })
+}
+
 impl Table {
     /// The table for the next value. It names no writes, so settle this one first.
     #[inline]
@@ -139,8 +149,22 @@ impl Table {
             *wanted = (page, fingerprint);
         }
         let period = self.newest;
-        let is_here = |&&(page, fingerprint): &&(&Page, u64)| page.contains(Entry { fingerprint, period });
-        wanted[..keys.len()].iter().take_while(is_here).count()
+        let wanted = &wanted[..keys.len()];
+        // Nobody can predict which keys are not in their first bucket. So they are noted without a
+        // branch, and their second buckets are fetched together.
+        const { assert!(MOST_PENDING <= u64::BITS as usize) };
+        let mut away = 0_u64;
+        for (index, &(page, fingerprint)) in wanted.iter().enumerate() {
+            away |= u64::from(!page.is_at_home(Entry { fingerprint, period })) << index;
+        }
+        for (page, fingerprint) in ones(away).map(|index| wanted[index]) {
+            page.prefetch_second(fingerprint);
+        }
+        let is_missing = |&index: &usize| {
+            let (page, fingerprint) = wanted[index];
+            !page.contains(Entry { fingerprint, period })
+        };
+        ones(away).find(is_missing).unwrap_or(keys.len())
     }
 
     #[inline]

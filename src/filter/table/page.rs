@@ -88,6 +88,16 @@ fn prime_from(least: u64) -> u64 {
     number
 }
 
+/// Without a branch for each word, because nobody can predict which one it is.
+#[inline(always)]
+fn is_among(words: [u64; WORDS], wanted: u64) -> bool {
+    let mut least_difference = u64::MAX;
+    for word in words {
+        least_difference = least_difference.min(word ^ wanted);
+    }
+    least_difference == 0
+}
+
 impl Page {
     /// Builds a page. The entries must fit, and none may be older than `oldest_period`. Of two with
     /// one fingerprint, the later one stays.
@@ -194,8 +204,22 @@ impl Page {
     }
 
     #[inline(always)]
+    pub(super) fn prefetch_second(&self, fingerprint: u64) {
+        if let Some(second) = self.path_of(fingerprint).nth(1) {
+            vector::prefetch(&self.buckets[second]);
+        }
+    }
+
+    #[inline(always)]
     pub(super) fn read(&self, bucket: usize) -> [u64; WORDS] {
         self.buckets[bucket].words().each_ref().map(|held| held.load(Relaxed))
+    }
+
+    /// Like [`contains`](Self::contains), but reads only the key's first bucket.
+    #[inline(always)]
+    pub(super) fn is_at_home(&self, entry: Entry) -> bool {
+        let Some(wanted) = self.word_of(entry) else { return false };
+        is_among(self.read(self.home_of(entry.fingerprint)), wanted)
     }
 
     /// Whether the key was last recorded in just this period. Wait-free.
@@ -204,12 +228,7 @@ impl Page {
         let Some(wanted) = self.word_of(entry) else { return false };
         for bucket in self.path_of(entry.fingerprint) {
             let words = self.read(bucket);
-            // Without a branch for each word, because nobody can predict which one it is.
-            let mut least_difference = u64::MAX;
-            for word in words {
-                least_difference = least_difference.min(word ^ wanted);
-            }
-            if least_difference == 0 {
+            if is_among(words, wanted) {
                 return true;
             }
             if words[WORDS - 1] == EMPTY {
