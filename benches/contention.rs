@@ -1,133 +1,152 @@
 //! Compares the throughput of two threads on one principal with that of one thread. What the two
 //! share must not cost them the second processor.
 //!
-//! Each round measures one thread and then two, which each do the same work. The ratio of a round
-//! is the throughput of the two over that of the one, and the median round counts. The same is
-//! measured with a fastbloom filter, whose lookups write nothing. That shows how much the machine
-//! itself loses.
+//! A machine's own speed-up changes from moment to moment: its processors may share a core with each
+//! other or with a neighbour, and two threads that have just started may share a processor. So the
+//! same two threads run all rounds and never sleep, a round takes only milliseconds, and each ratio
+//! is taken within one round. The yardstick is the same code with an engine for each thread.
+//! fastbloom, whose lookups write nothing, is measured too.
 
 mod common;
 
 use common::{fastbloom, median, publish, quick, roomy, shuffled, Gate, Round, LAYERS, RATE};
 use std::hint::black_box;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::sync::Barrier;
 use std::time::Instant;
 use tollgate::Decision;
 
-/// Nanoseconds from the first start to the last end of `threads` threads that each do `work` once.
-fn measure(threads: usize, work: impl Fn(usize) + Sync) -> f64 {
-    let barrier = Barrier::new(threads);
-    let times: Vec<_> = std::thread::scope(|scope| {
-        let run = |thread| {
-            barrier.wait();
-            let start = Instant::now();
-            work(thread);
-            (start, Instant::now())
-        };
-        let running: Vec<_> = (0..threads).map(|thread| scope.spawn(move || run(thread))).collect();
-        running.into_iter().map(|thread| thread.join().unwrap()).collect()
-    });
-    let start = times.iter().map(|time| time.0).min().unwrap();
-    let end = times.iter().map(|time| time.1).max().unwrap();
+type Results = Vec<(String, f64)>;
+/// When a thread began its work, and when it was done.
+type Span = (Instant, Instant);
+
+/// Calls of each thread in one phase of a round.
+const CALLS: u64 = 50_000;
+
+fn timed(work: impl FnOnce()) -> Span {
+    let start = Instant::now();
+    work();
+    (start, Instant::now())
+}
+
+/// From the first start to the last end.
+fn nanoseconds(spans: &[Span]) -> f64 {
+    let start = spans.iter().map(|span| span.0).min().unwrap();
+    let end = spans.iter().map(|span| span.1).max().unwrap();
     (end - start).as_nanos() as f64
 }
 
-/// The results of all rounds.
-struct Rounds {
-    one_ns: Vec<f64>,
-    ratio: Vec<f64>,
+/// Runs `work` once in each of `threads` threads, which get their number.
+fn in_threads<T: Send>(threads: usize, work: impl Fn(usize) -> T + Sync) -> Vec<T> {
+    let work = &work;
+    std::thread::scope(|scope| {
+        let running: Vec<_> = (0..threads).map(|thread| scope.spawn(move || work(thread))).collect();
+        running.into_iter().map(|thread| thread.join().unwrap()).collect()
+    })
 }
 
-impl Rounds {
-    fn new() -> Self {
-        Self { one_ns: Vec::new(), ratio: Vec::new() }
-    }
+/// Nanoseconds in which `threads` threads each do `work` once.
+fn measure(threads: usize, work: impl Fn(usize) + Sync) -> f64 {
+    let barrier = Barrier::new(threads);
+    nanoseconds(&in_threads(threads, |thread| {
+        barrier.wait();
+        timed(|| work(thread))
+    }))
+}
 
-    /// `one` and `two` are the times of the same number of calls per thread.
-    fn add(&mut self, one: f64, two: f64, calls: u64) {
-        self.one_ns.push(one / calls as f64);
-        self.ratio.push(2.0 * one / two);
-    }
+/// A barrier for two threads. It spins, because a thread that slept may wake on the other's
+/// processor.
+#[derive(Default)]
+struct Meeting(AtomicUsize);
 
-    fn put(mut self, values: &mut Vec<(String, f64)>, name: &str) {
-        values.push((format!("{name}_one_ns"), median(&mut self.one_ns)));
-        values.push((format!("{name}_ratio"), median(&mut self.ratio)));
+impl Meeting {
+    fn wait(&self) {
+        let both = (self.0.fetch_add(1, Relaxed) / 2 + 1) * 2;
+        while self.0.load(Relaxed) < both {
+            std::hint::spin_loop();
+        }
     }
 }
 
-fn known(per_layer: u64, rounds: usize, calls: u64, values: &mut Vec<(String, f64)>) {
-    let gate = Gate::full(per_layer);
+/// How many of the two threads work, and what they do with their number and a key.
+type Phase<'a> = (usize, &'a (dyn Fn(usize, &mut Round<'_, u64>) + Sync));
+
+/// The nanoseconds of each phase in each round.
+fn in_rounds<const N: usize>(rounds: usize, keys: u64, phases: [Phase<'_>; N]) -> Vec<[f64; N]> {
+    let orders = [shuffled(0..keys), shuffled(shuffled(0..keys))];
+    let meeting = Meeting::default();
+    let spans = in_threads(2, |thread| {
+        let mut order = Round::new(&orders[thread]);
+        let mut run = |(threads, work): Phase<'_>| {
+            meeting.wait();
+            (thread < threads).then(|| timed(|| work(thread, &mut order)))
+        };
+        // The first run of a phase fills the caches.
+        let mut second_run = |phase| {
+            run(phase);
+            run(phase)
+        };
+        (0..rounds).map(|_| phases.map(&mut second_run)).collect::<Vec<_>>()
+    });
+    let of_phase = |round: usize, phase: usize| {
+        nanoseconds(&spans.iter().filter_map(|of_thread| of_thread[round][phase]).collect::<Vec<_>>())
+    };
+    (0..rounds).map(|round| std::array::from_fn(|phase| of_phase(round, phase))).collect()
+}
+
+fn known(per_layer: u64, rounds: usize) -> Results {
+    let gates = [Gate::full(per_layer), Gate::full(per_layer)];
     let peer = fastbloom(per_layer * LAYERS);
-    let before = gate.stats();
-    // Each thread has an order of its own.
-    let orders = [shuffled(0..per_layer), shuffled(shuffled(0..per_layer))];
-    let ours = |thread: usize| {
-        let mut pids = Round::new(&orders[thread]);
-        (0..calls).for_each(|_| gate.known(black_box(pids.next())));
+    let before = gates[0].stats();
+    let ask =
+        |gate: &Gate, keys: &mut Round<'_, u64>| (0..CALLS).for_each(|_| gate.known(black_box(keys.next())));
+    let shared = |_, keys: &mut Round<'_, u64>| ask(&gates[0], keys);
+    let apart = |thread: usize, keys: &mut Round<'_, u64>| ask(&gates[thread], keys);
+    let theirs = |_, keys: &mut Round<'_, u64>| {
+        (0..CALLS).for_each(|_| assert!(peer.contains(&black_box(keys.next()))));
     };
-    let theirs = |thread: usize| {
-        let mut pids = Round::new(&orders[thread]);
-        (0..calls).for_each(|_| assert!(peer.contains(&black_box(pids.next()))));
-    };
-    let (mut tollgate, mut fastbloom) = (Rounds::new(), Rounds::new());
-    for _ in 0..rounds {
-        tollgate.add(measure(1, ours), measure(2, ours), calls);
-        fastbloom.add(measure(1, theirs), measure(2, theirs), calls);
-    }
-    let after = gate.stats();
-    assert_eq!(after.known - before.known, 3 * rounds as u64 * calls, "no call is lost in the count");
+    let times =
+        in_rounds(rounds, per_layer, [(1, &shared), (2, &shared), (2, &apart), (1, &theirs), (2, &theirs)]);
+    let after = gates[0].stats();
+    assert_eq!(after.known - before.known, 8 * rounds as u64 * CALLS, "no call is lost in the count");
     assert_eq!(after.re_recorded, before.re_recorded);
-    tollgate.put(values, &format!("known_{per_layer}_tollgate"));
-    fastbloom.put(values, &format!("known_{per_layer}_fastbloom"));
+
+    let result = |what: &str, of_round: fn([f64; 5]) -> f64| {
+        let mut values: Vec<_> = times.iter().copied().map(of_round).collect();
+        (format!("known_{per_layer}_{what}"), median(&mut values))
+    };
+    vec![
+        result("tollgate_ratio", |[one, two, ..]| 2.0 * one / two),
+        result("apart_ratio", |[one, _, apart, ..]| 2.0 * one / apart),
+        result("fastbloom_ratio", |[.., one, two]| 2.0 * one / two),
+        result("over_apart", |[_, shared, apart, ..]| shared / apart),
+        result("over_fastbloom", |[one, two, _, peers_one, peers_two]| one / two / (peers_one / peers_two)),
+    ]
 }
 
 /// New IDs in an empty engine. Each thread has IDs of its own.
-fn admitted(rounds: usize, calls: u64, values: &mut Vec<(String, f64)>) {
-    let mut tollgate = Rounds::new();
-    for _ in 0..rounds {
-        let round = |threads: usize| {
-            let gate = Gate::new(roomy());
-            let time = measure(threads, |thread| {
-                let first = thread as u64 * calls;
-                for pid in first..first + calls {
-                    assert!(matches!(gate.track(black_box(pid)), Decision::Admitted | Decision::Known));
-                }
-            });
-            let stats = gate.stats();
-            let all = threads as u64 * calls;
-            assert_eq!(stats.admitted + stats.known, all);
-            assert!(stats.known as f64 <= 2.0 * RATE * all as f64, "{} of {all} known", stats.known);
-            time
-        };
-        tollgate.add(round(1), round(2), calls);
-    }
-    tollgate.put(values, "admitted_tollgate");
-}
-
-/// New IDs while other threads exist that have used the engine and now sleep. Whoever replaces a
-/// principal looks at each of them, in case it is reading the old one.
-fn admitted_beside(sleepers: usize, calls: u64, values: &mut Vec<(String, f64)>) {
-    let gate = Gate::new(roomy());
-    let (ready, done) = (Barrier::new(sleepers + 1), Barrier::new(sleepers + 1));
-    std::thread::scope(|scope| {
-        for _ in 0..sleepers {
-            scope.spawn(|| {
-                assert!(!gate.engine.contains(gate.alice, 0, gate.now));
-                ready.wait();
-                done.wait();
-            });
-        }
-        ready.wait();
-        let time = measure(1, |_| (1..=calls).for_each(|pid| _ = gate.track(black_box(pid))));
-        values.push((format!("admitted_beside_{sleepers}_ns"), time / calls as f64));
-        done.wait();
-    });
+fn admitted(rounds: usize, calls: u64) -> Results {
+    let round = |threads: usize| {
+        let gate = Gate::new(roomy());
+        let time = measure(threads, |thread| {
+            let first = thread as u64 * calls;
+            for pid in first..first + calls {
+                assert!(matches!(gate.track(black_box(pid)), Decision::Admitted | Decision::Known));
+            }
+        });
+        let stats = gate.stats();
+        let all = threads as u64 * calls;
+        assert_eq!(stats.admitted + stats.known, all);
+        assert!(stats.known as f64 <= 2.0 * RATE * all as f64, "{} of {all} known", stats.known);
+        time
+    };
+    let mut ratios: Vec<_> = (0..rounds).map(|_| 2.0 * round(1) / round(2)).collect();
+    vec![("admitted_tollgate_ratio".to_owned(), median(&mut ratios))]
 }
 
 /// Known IDs while another thread floods their principal, which has no quota. Each new ID replaces
 /// the value that the known ones read.
-fn known_beside_a_flood(calls: u64, values: &mut Vec<(String, f64)>) {
+fn known_beside_a_flood(calls: u64, values: &mut Results) {
     let (gate, is_over) = (Gate::new(roomy()), AtomicBool::new(false));
     gate.remember(0..1_000);
     let known = || measure(1, |_| (0..calls).for_each(|n| gate.known(black_box(n % 1_000)))) / calls as f64;
@@ -140,17 +159,12 @@ fn known_beside_a_flood(calls: u64, values: &mut Vec<(String, f64)>) {
 }
 
 fn main() {
-    // Many short rounds, so that a neighbour who takes the second processor for seconds does not
-    // decide the median.
-    let (rounds, calls) = if quick() { (3, 500_000) } else { (81, 2_000_000) };
+    let rounds = if quick() { 5 } else { 601 };
     let mut values = Vec::new();
     for per_layer in [1_000, 250_000] {
-        known(per_layer, rounds, calls, &mut values);
+        values.extend(known(per_layer, rounds));
     }
-    admitted(rounds.min(21), 250_000, &mut values);
-    known_beside_a_flood(calls, &mut values);
-    for sleepers in [0, 100] {
-        admitted_beside(sleepers, calls / 4, &mut values);
-    }
+    values.extend(admitted(rounds.min(11), 250_000));
+    known_beside_a_flood(20 * CALLS, &mut values);
     publish("contention", &values);
 }

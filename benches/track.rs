@@ -4,7 +4,7 @@
 //! them. A result is the nanoseconds for a key in the median turn. Keys come in requests of 256.
 //!
 //! Every answer is checked, so a benchmark that takes another path than its name says panics.
-//! `cargo bench --bench track -- refused` runs one comparison.
+//! `cargo bench --bench track -- refused` runs one comparison, and `TURNS=5` makes it shorter.
 
 mod common;
 
@@ -12,6 +12,7 @@ use common::{fastbloom, median, publish, quick, roomy, xxh3, Gate};
 use common::{Random, LAYERS, PERIOD, RATE, STRANGERS};
 use foldhash::fast::RandomState as FastHash;
 use std::hint::black_box;
+use std::sync::{Arc, Barrier};
 use std::time::Instant;
 use tollgate::{Config, Decision, Quota};
 
@@ -31,8 +32,16 @@ fn keys_per_turn() -> usize {
     }
 }
 
+fn turns() -> usize {
+    match std::env::var("TURNS") {
+        Ok(turns) => turns.parse().expect("TURNS is a number"),
+        Err(_) if quick() => 3,
+        Err(_) => 31,
+    }
+}
+
 fn take_turns<T>(comparison: &str, keys: &[T], contestants: &mut [Contestant<'_, T>]) -> Results {
-    let turns = if quick() { 3 } else { 31 };
+    let turns = turns();
     let mut times = vec![Vec::new(); contestants.len()];
     for _ in 0..turns {
         for ((_, handle), times) in contestants.iter_mut().zip(&mut times) {
@@ -114,11 +123,17 @@ fn refused() -> Results {
     let is_absent = |key: &u64| !layers.iter().any(|layer| layer.contains(key));
     strangers.retain(is_absent);
     let is_refused = |key: u64| matches!(gate.track(key), Decision::Throttled { .. });
+    let mut decisions = [Decision::Stale; REQUEST];
+    let mut many = |keys: &[u64]| {
+        gate.engine.track_many(gate.alice, keys, gate.now, &mut decisions);
+        assert!(decisions.iter().all(|decision| matches!(decision, Decision::Throttled { .. })));
+    };
     take_turns(
         "refused",
         &drawn_from(&strangers),
         &mut [
             ("single", &mut |keys| keys.iter().for_each(|&key| assert!(is_refused(black_box(key))))),
+            ("many", &mut many),
             ("fastbloom", &mut |keys| keys.iter().for_each(|&key| assert!(is_absent(&black_box(key))))),
         ],
     )
@@ -169,6 +184,25 @@ impl Newcomers {
     }
 }
 
+/// Starts threads that use an engine once, and then sleep until the process ends. Whoever replaces
+/// a principal looks at each of them, in case it is reading the old one.
+fn sleep_in_other_threads() {
+    const SLEEPERS: usize = 100;
+    let gate = Arc::new(Gate::new(roomy()));
+    let ready = Arc::new(Barrier::new(SLEEPERS + 1));
+    for _ in 0..SLEEPERS {
+        let (gate, ready) = (Arc::clone(&gate), Arc::clone(&ready));
+        std::thread::spawn(move || {
+            assert!(!gate.engine.contains(gate.alice, 0, gate.now));
+            ready.wait();
+            loop {
+                std::thread::park();
+            }
+        });
+    }
+    ready.wait();
+}
+
 /// New keys, with the rotations of the layers. The peer is emptied when it is full.
 fn new_keys() -> Results {
     let mut single = Newcomers::new();
@@ -187,7 +221,7 @@ fn new_keys() -> Results {
         }
     };
     // A new key can't come twice, so each contestant makes its own.
-    let results = take_turns(
+    let mut results = take_turns(
         "new",
         &vec![(); keys_per_turn()],
         &mut [
@@ -196,6 +230,12 @@ fn new_keys() -> Results {
             ("fastbloom", &mut insert),
         ],
     );
+    sleep_in_other_threads();
+    results.extend(take_turns(
+        "new_beside_sleepers",
+        &vec![(); keys_per_turn() / 4],
+        &mut [("single", &mut |_| single.one_by_one()), ("many", &mut |_| many.at_once())],
+    ));
     single.check();
     many.check();
     assert!(seen as f64 <= 2.0 * RATE * inserted as f64, "{seen} of {inserted} seen");
@@ -206,7 +246,6 @@ fn new_keys() -> Results {
 /// is a call of its own, so papaya is pinned for each.
 fn principals() -> Results {
     let engine = Gate::new(roomy().max_principals(10_001)).engine;
-    let exact = papaya::HashMap::with_hasher(FastHash::default());
     let mut random = Random(7);
     let mut pairs = Vec::new();
     for user in 0..10_000 {
@@ -214,10 +253,13 @@ fn principals() -> Results {
         for _ in 0..4 {
             let key = random.below(1 << 40);
             assert_eq!(engine.track(id, key, 0), Decision::Admitted);
-            exact.pin().insert((id, key), 0_u64);
             pairs.push((id, key));
         }
     }
+    // In a loop of its own, so that papaya's entries lie side by side. Between the engine's
+    // principals they would take far more cache lines and pages.
+    let exact = papaya::HashMap::with_hasher(FastHash::default());
+    pairs.iter().for_each(|&pair| _ = exact.pin().insert(pair, 0_u64));
     assert_eq!(engine.totals(0).overflow_interns, 0);
     let is_known = |(id, key)| engine.track(id, key, 0) == Decision::Known;
     let is_in_map = |pair| exact.pin().contains_key(&pair);
@@ -277,6 +319,8 @@ fn key_limit() -> Results {
     let active = (tenants * KEYS) as f64;
     results.push(("bytes_key_limit/tollgate".to_owned(), engine.totals(PERIOD).memory_bytes as f64 / active));
     results.push(("bytes_key_limit/papaya".to_owned(), bytes_of_peer / active));
+    // To free it takes seconds, and would scatter what later comparisons allocate.
+    std::mem::forget(exact);
     results
 }
 
@@ -329,10 +373,11 @@ fn main() {
         ("key_limit", key_limit),
         ("known", known),
         ("refused", refused),
-        ("new", new_keys),
         ("principals", principals),
         ("small", small),
         ("long_lived", long_lived),
+        // Last, because its sleeping threads stay.
+        ("new", new_keys),
     ];
     let chosen = std::env::args().skip(1).find(|argument| !argument.starts_with('-'));
     let mut results = Results::new();

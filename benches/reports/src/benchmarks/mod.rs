@@ -1,4 +1,4 @@
-//! Writes the results of the benchmarks into docs/benchmarks.md and target/bench/report.json.
+//! Writes the results of the benchmarks into docs/measurements.md and target/bench/report.json.
 //!
 //! If a row was not measured, the page stays as it is.
 
@@ -114,7 +114,7 @@ pub fn write() -> Result<(), String> {
     if missing == 0 && !is_quick {
         let on_page = ratios(measured.iter().filter(|measured| measured.row.is_on_page));
         crate::replace_part(
-            Path::new("docs/benchmarks.md"),
+            Path::new("docs/measurements.md"),
             "make bench",
             &format!("{on_page}\n{machine}\n"),
         )?;

@@ -14,6 +14,8 @@ pub enum Source {
     /// A JMH benchmark by class and method, and its perLayer parameter: the median iteration, in
     /// nanoseconds.
     Jmh(&'static str, Option<u64>),
+    /// The number 1, as the peer of a result that is a ratio already.
+    One,
 }
 
 /// All results of one run.
@@ -51,6 +53,7 @@ impl Results {
     /// `None` if it was not measured. Panics if the value is not a number.
     pub fn value(&self, source: Source) -> Option<f64> {
         let (found, name) = match source {
+            Source::One => return Some(1.0),
             Source::Criterion(id) => {
                 let estimates = json(&self.criterion.join(id).join("new/estimates.json"))?;
                 (estimates["median"]["point_estimate"].clone(), id.to_owned())

@@ -1,6 +1,6 @@
 //! The rows of the report. To add one, add it to the list here.
 
-use super::results::Source::{self, Criterion, Jmh, Ours};
+use super::results::Source::{self, Criterion, Jmh, One, Ours};
 
 /// What a row's ratio must meet.
 #[derive(Clone, Copy)]
@@ -25,6 +25,11 @@ impl Row {
     /// Nanoseconds, without a target.
     const fn new(name: &'static str, ours: Source, peer: &'static str, peers: Source) -> Self {
         Self { name, unit: "ns", ours, peer, peers, target: None, is_on_page: true }
+    }
+
+    /// A ratio that the benchmark has taken itself, within each of its rounds.
+    const fn of_ratio(name: &'static str, ratio: Source, peer: &'static str) -> Self {
+        Self::new(name, ratio, peer, One).in_unit("x")
     }
 
     const fn at_most(self, ratio: f64) -> Self {
@@ -56,43 +61,54 @@ const fn from_java(benchmark: &'static str) -> Source {
     Jmh(benchmark, Some(250_000))
 }
 
-const FASTBLOOM_XXH3: &str = "fastbloom with XXH3";
-const PAPAYA: &str = "papaya with foldhash";
+const FASTBLOOM: &str = "fastbloom";
+const PAPAYA: &str = "papaya";
+const FOUR_LOOKUPS: &str = "four look-ups in fastbloom";
+const INSERT: &str = "fastbloom's insert";
+const APART: &str = "an engine for each thread";
 const SENSOR: &str = "Kafka's Sensor with a Rate";
 const SENSOR_TIME: Source = Jmh("RateRecord.kafkaSensor", None);
 
 #[rustfmt::skip]
 pub const ROWS: &[Row] = &[
-    Row::new("known, many, 4 x 1,000", track("known_1000/many"), FASTBLOOM_XXH3, track("known_1000/fastbloom")).at_most(0.6),
-    Row::new("known, many, 4 x 250,000", track("known_250000/many"), FASTBLOOM_XXH3, track("known_250000/fastbloom")).at_most(0.45),
-    Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), FASTBLOOM_XXH3, track("known_4000000/fastbloom")).at_most(0.15),
+    Row::new("known, many, 4 x 1,000", track("known_1000/many"), FASTBLOOM, track("known_1000/fastbloom")).at_most(0.6).off_page(),
+    Row::new("known, many, 4 x 250,000", track("known_250000/many"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.45),
+    Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(0.15),
     Row::new("known, many, 4 x 1,000", track("known_1000/many"), "sbbf-rs", track("known_1000/sbbf")),
     Row::new("known, many, 4 x 250,000", track("known_250000/many"), "sbbf-rs", track("known_250000/sbbf")).at_most(1.0),
-    Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), "sbbf-rs", track("known_4000000/sbbf")).at_most(1.0),
-    Row::new("known, pinned, 4 x 1,000", track("known_1000/pinned"), FASTBLOOM_XXH3, track("known_1000/fastbloom")).at_most(0.75),
-    Row::new("known, pinned, 4 x 250,000", track("known_250000/pinned"), FASTBLOOM_XXH3, track("known_250000/fastbloom")).at_most(0.75),
-    Row::new("known, pinned, 4 x 4,000,000", track("known_4000000/pinned"), FASTBLOOM_XXH3, track("known_4000000/fastbloom")).at_most(0.75),
-    Row::new("known, single, 4 x 1,000", track("known_1000/single"), FASTBLOOM_XXH3, track("known_1000/fastbloom")).at_most(1.2),
-    Row::new("known, single, 4 x 250,000", track("known_250000/single"), FASTBLOOM_XXH3, track("known_250000/fastbloom")).at_most(1.2),
-    Row::new("known, single, 4 x 4,000,000", track("known_4000000/single"), FASTBLOOM_XXH3, track("known_4000000/fastbloom")).at_most(1.2),
-    Row::new("known, 10,000 principals of 4 keys", track("principals/single"), PAPAYA, track("principals/papaya")).at_most(1.3),
-    Row::new("known under a key limit, many, 10,000 x 1,000", track("key_limit/many"), PAPAYA, track("key_limit/papaya")).at_most(0.5),
-    Row::new("refused", track("refused/single"), "four look-ups in fastbloom with XXH3", track("refused/fastbloom")).at_most(1.0),
-    Row::new("new keys, many", track("new/many"), "fastbloom's insert with XXH3", track("new/fastbloom")).at_most(2.0),
-    Row::new("new keys, single", track("new/single"), "fastbloom's insert with XXH3", track("new/fastbloom")).at_most(4.0),
+    Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), "sbbf-rs", track("known_4000000/sbbf")).at_most(1.0).off_page(),
+    Row::new("known, pinned, 4 x 1,000", track("known_1000/pinned"), FASTBLOOM, track("known_1000/fastbloom")).at_most(0.75).off_page(),
+    Row::new("known, pinned, 4 x 250,000", track("known_250000/pinned"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.75),
+    Row::new("known, pinned, 4 x 4,000,000", track("known_4000000/pinned"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(0.75).off_page(),
+    Row::new("known, single, 4 x 1,000", track("known_1000/single"), FASTBLOOM, track("known_1000/fastbloom")).at_most(1.2).off_page(),
+    Row::new("known, single, 4 x 250,000", track("known_250000/single"), FASTBLOOM, track("known_250000/fastbloom")).at_most(1.2),
+    Row::new("known, single, 4 x 4,000,000", track("known_4000000/single"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(1.2).off_page(),
+    Row::new("known, single, 10,000 principals of 4 keys", track("principals/single"), PAPAYA, track("principals/papaya")).at_most(1.3),
+    Row::new("known, many, 10,000 key limits of 1,000", track("key_limit/many"), PAPAYA, track("key_limit/papaya")).at_most(0.5),
+    Row::new("known, 10,000 old keys under 100 an hour", track("long_lived/quota"), "no quota", track("long_lived/no_quota")).at_most(1.5).off_page(),
+
+    Row::of_ratio("known, two threads on one principal", contention("known_250000_over_apart"), APART).at_most(1.05),
+    Row::of_ratio("known, two threads on one principal, 4 x 1,000", contention("known_1000_over_apart"), APART).at_most(1.05).off_page(),
+    Row::of_ratio("known, two threads over one", contention("known_250000_over_fastbloom"), FASTBLOOM).at_least(0.95).off_page(),
+    Row::of_ratio("known, two threads over one, 4 x 1,000", contention("known_1000_over_fastbloom"), FASTBLOOM).at_least(0.95).off_page(),
+
     Row::new("known from Java, many", from_java("KnownNewest.tollgateMany"), "ConcurrentHashMap's key set", from_java("KnownNewest.concurrentHashMap")).at_most(0.5),
     Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")),
-    Row::new("known, two threads over one", contention("known_250000_tollgate_ratio"), FASTBLOOM_XXH3, contention("known_250000_fastbloom_ratio")).in_unit("x").at_least(0.95),
-    Row::new("new keys, while 100 other threads sleep", contention("admitted_beside_100_ns"), "no other threads", contention("admitted_beside_0_ns")).at_most(1.5),
-    Row::new("memory for a live key", track("bytes_250000/tollgate"), "fastbloom", track("bytes_250000/fastbloom")).in_unit("bytes"),
-    Row::new("memory for an active key under a key limit", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
-    Row::new("windowed rate, sliding, one event", Criterion("windowed_record/sliding"), SENSOR, SENSOR_TIME).at_most(0.2),
-    Row::new("token bucket, one charge", Criterion("bucket_charge/tollgate"), "governor", Criterion("bucket_charge/governor")).at_most(1.0),
+    Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine", Jmh("KnownNewest.caffeine", Some(1_000))).at_most(1.0).off_page(),
 
+    Row::new("refused, many", track("refused/many"), FOUR_LOOKUPS, track("refused/fastbloom")).at_most(1.0),
+    Row::new("refused, single", track("refused/single"), FOUR_LOOKUPS, track("refused/fastbloom")).at_most(1.0),
+    Row::new("new, many", track("new/many"), INSERT, track("new/fastbloom")).at_most(2.0),
+    Row::new("new, single", track("new/single"), INSERT, track("new/fastbloom")).at_most(4.0),
+    Row::new("new, many, while 100 threads sleep", track("new_beside_sleepers/many"), "no other threads", track("new/many")).at_most(1.5),
+    Row::new("new, single, while 100 threads sleep", track("new_beside_sleepers/single"), "no other threads", track("new/single")).at_most(1.5),
+
+    Row::new("memory for a live key", track("bytes_250000/tollgate"), FASTBLOOM, track("bytes_250000/fastbloom")).in_unit("bytes"),
+    Row::new("memory for a key under a key limit", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
+
+    Row::new("windowed rate, sliding, one event", Criterion("windowed_record/sliding"), SENSOR, SENSOR_TIME).at_most(0.2),
     Row::new("windowed rate, grid, one event", Criterion("windowed_record/grid"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
     Row::new("windowed rate, overlap, one event", Criterion("windowed_record/overlap"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
     Row::new("sliding rate of the statistics, one event", Criterion("sliding_record/tollgate"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
-    Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine", Jmh("KnownNewest.caffeine", Some(1_000))).at_most(1.0).off_page(),
-    Row::new("known, two threads over one, 4 x 1,000", contention("known_1000_tollgate_ratio"), FASTBLOOM_XXH3, contention("known_1000_fastbloom_ratio")).in_unit("x").at_least(0.95).off_page(),
-    Row::new("known, 10,000 old keys under 100 an hour", track("long_lived/quota"), "no quota", track("long_lived/no_quota")).at_most(1.5).off_page(),
+    Row::new("token bucket, one charge", Criterion("bucket_charge/tollgate"), "governor", Criterion("bucket_charge/governor")).at_most(1.0),
 ];
