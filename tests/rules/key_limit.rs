@@ -207,7 +207,7 @@ impl ExactModel {
 }
 
 /// Keys come and go for three days. The demand swings between half of the limit and three times
-/// as much. docs/engine.md states the bounds that this checks.
+/// as much.
 #[test]
 fn the_count_stays_between_the_keys_of_three_periods_and_those_of_four() {
     const STEP: u64 = 5 * 60_000;

@@ -1,4 +1,4 @@
-//! What the engine promises, one test or more for each rule. docs/architecture.md lists the rules.
+//! What the engine promises, one test or more for each rule.
 
 mod bounds;
 mod clock;
