@@ -1,10 +1,10 @@
 //! Compares the throughput of two threads on one principal with that of one thread. What the two
 //! share must not cost them the second processor.
 //!
-//! A machine's own speed-up changes from moment to moment: its processors may share a core with each
-//! other or with a neighbour, and two threads that have just started may share a processor. So the
-//! same two threads run all rounds and never sleep, a round takes only milliseconds, and each ratio
-//! is taken within one round. The yardstick is the same code with an engine for each thread.
+//! A machine's own speed-up changes from moment to moment: its processors may share a core with
+//! each other or with a neighbour, and two threads that have just started may share a processor. So
+//! the same two threads run all rounds and never sleep, a round takes only milliseconds, and each
+//! ratio is taken within one round. The yardstick is the same code with an engine for each thread.
 //! fastbloom, whose lookups write nothing, is measured too.
 
 mod common;

@@ -61,8 +61,8 @@ impl SharedBucket {
         (self.reserve + self.bucket.overflow(now)).min(self.refill().full)
     }
 
-    /// The balance after one more token is taken, or the milliseconds until there is one. `count` is
-    /// what the source of the call brought, if the call names one.
+    /// The balance after one more token is taken, or the milliseconds until there is one. `count`
+    /// is what the source of the call brought, if the call names one.
     #[inline(always)]
     pub(crate) fn charge(&self, count: Option<f64>, now_ms: u64) -> Result<Balance, u64> {
         let now = self.ticks(now_ms);
