@@ -274,7 +274,7 @@ header: ## include/tollgate.h, THIRD-PARTY.txt, and the texts of the statistics
 	TOLLGATE_BLESS=1 $(CARGO) test --locked --workspace --test header --test third_party
 
 # One after the other even with -j: at the same time, they would slow each other down.
-bench: ## docs/measurements.md: Tollgate and other libraries, in ten minutes; QUICK=1 only tries them
+bench: ## docs/measurements.md: Tollgate and other libraries, in about six minutes; QUICK=1 only tries them
 	$(CARGO) bench --locked -p tollgate-benches
 	$(MAKE) bench-java
 	$(CARGO) run --locked --release -q -p tollgate-reports -- benchmarks

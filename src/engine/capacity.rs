@@ -14,7 +14,7 @@ impl Config {
     /// under a key limit of `keys` and a `max_principals` of `principals`.
     ///
     /// It holds for names of up to 64 bytes. Limits of single names, and the counts of sources,
-    /// take more: see docs/sizing.md.
+    /// take more.
     ///
     /// # Examples
     /// ```

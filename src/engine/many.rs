@@ -17,7 +17,7 @@ impl Engine {
     /// Decides about many keys of one principal, and writes a decision for each.
     ///
     /// The decisions are those of one [`track`](Self::track) for each key, in their order. That is
-    /// several times faster than such calls. Calls of other threads may come in between.
+    /// faster than such calls. Calls of other threads may come in between.
     ///
     /// # Panics
     /// Panics if `keys` and `decisions` differ in length.

@@ -31,7 +31,7 @@ impl Config {
     /// The keys are expected to come evenly over a window. The size is not limited to
     /// `max_memory_bytes`.
     ///
-    /// src/filter/shape.rs has the formula. docs/sizing.md compares calculated and measured sizes.
+    /// src/filter/shape.rs has the formula. docs/measurements.md has the bytes for each key.
     ///
     /// # Examples
     /// ```

@@ -211,7 +211,6 @@ fn returning(window_min: u64, layers: u32, every_min: u64) -> (u64, u64) {
     (stats.ghost_hits, stats.admitted - PIDS)
 }
 
-/// docs/sizing.md shows these numbers.
 #[test]
 fn ghosts_tell_that_a_longer_window_or_more_layers_would_help() {
     let (short, short_again) = returning(45, 4, 50);
