@@ -13,7 +13,7 @@ const LEAST_WINDOW_MS: u64 = 1_000;
 const WORKING_BYTES: u64 = 48 << 20;
 /// From this heap on, the JVM has no compressed pointers.
 pub const WIDE_POINTERS_FROM: u64 = 32 << 30;
-/// An upper figure for a producer that sent one batch. The agent counts the real bytes.
+/// Enough for most producers that sent one batch. The agent counts the real bytes.
 const PACKED_ENTRY_BYTES: u64 = 16;
 /// A smaller budget does not make Kafka's snapshots smaller.
 const LEAST_SHARE_FOR_SNAPSHOTS: f64 = 0.25;
@@ -320,7 +320,7 @@ impl Outlook {
             self.report_step(report, step);
         }
         report.paragraph(format!(
-            "{PACKED_ENTRY_BYTES} bytes is an upper figure for a packed entry of a producer that sent one batch. One \
+            "{PACKED_ENTRY_BYTES} bytes are enough for most packed entries of producers that sent one batch. One \
              that keeps writing can take more than twice as much."
         ));
         let Settings { heap_share, cleaner_bytes, min_idle_ms } = budget.settings;

@@ -212,7 +212,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>Unpacked:'
     name: tollgate_unpacked_entries_total
     type: COUNTER
-    help: "Times that Kafka looked up a packed entry. Each takes some microseconds."
+    help: "Times that Kafka looked up a packed entry."
   - pattern: '^kafka.server<type=ProducerIds><>HeapStep:'
     name: tollgate_heap_step
     type: GAUGE
