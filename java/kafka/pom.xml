@@ -134,13 +134,13 @@
                   <shadedPattern>io.tollgate.kafka.shaded.bytebuddy</shadedPattern>
                 </relocation>
               </relocations>
+              <!-- META-INF/maven stays, because scanners recognise the components by it. -->
               <filters>
                 <filter>
                   <artifact>*:*</artifact>
                   <excludes>
                     <exclude>module-info.class</exclude>
                     <exclude>META-INF/versions/**</exclude>
-                    <exclude>META-INF/maven/**</exclude>
                   </excludes>
                 </filter>
               </filters>
