@@ -43,7 +43,8 @@ class Jar(unittest.TestCase):
         for cpu in ("x86_64", "aarch64"):
             library = self.jar.read(f"io/tollgate/native/linux-{cpu}/libtollgate.so").decode("latin-1")
             # Panic messages contain the paths of source files.
-            crates = {f"{name}@{version}" for name, version in re.findall(r"/crates/([\w-]+)-(\d+\.\d+\.\d+)/", library)}
+            folders = re.findall(r"/crates/([\w-]+)-(\d+\.\d+\.\d+)/", library)
+            crates = {f"{name}@{version}" for name, version in folders}
             self.assertTrue(crates)
             self.assertLessEqual(crates, self.listed("cargo"))
 
