@@ -49,7 +49,8 @@ class Deploy(unittest.TestCase):
         self.work = Path(temporary.name)
 
     def test_the_page_shows_the_files(self):
-        page = (ROOT / "docs/install.md").read_text() + (ROOT / "docs/kubernetes.md").read_text()
+        pages = [file.read_text() for file in (ROOT / "docs").glob("*.md")]
+        page = "".join(text for text in pages if re.search(r"\]\(\.\./examples/deploy/\w", text))
         files = [file.read_text() for file in FILES.iterdir()]
         shown = re.findall(r"```(?:yaml|ini)\n(.*?)```", page, re.DOTALL)
         self.assertEqual(len(shown), 4)
