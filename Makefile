@@ -223,7 +223,10 @@ test-release: release
 	diff dist/SHA256SUMS target/clone/dist/SHA256SUMS
 	rm -rf target/clone
 
-test-platforms: release
+# The tools come first, because the release takes minutes.
+test-platforms:
+	@scripts/check-tools platforms
+	$(MAKE) release
 	scripts/test-platforms
 
 test-demo: build reports
