@@ -45,6 +45,9 @@ import org.junit.jupiter.api.io.TempDir;
 class TransactionalIdHeapIT {
     private static final int HEAP_MB = 96;
     private static final int FLOOD_IDS = 250_000;
+    /** The array that holds the 43 characters of a flooded ID. */
+    private static final int NAME_ARRAY_BYTES = 64;
+
     private static final long MB = 1 << 20;
     private static final long HOUR_MS = 3_600_000;
     private static final String TOPIC = "orders";
@@ -146,7 +149,7 @@ class TransactionalIdHeapIT {
         builder.heapMb(heapMb).agent(null);
         broker.start();
         awaitLoaded(realIds + FLOOD_IDS);
-        double realMb = liveMb() - emptyMb;
+        double realMb = liveMb() - emptyMb + (double) FLOOD_IDS * NAME_ARRAY_BYTES / MB;
         double advisedMb = ids.get("heap_bytes").asDouble() / MB;
         tell("%,d IDs take %.0f MiB; the tool said %.0f MiB and -Xmx%dm", FLOOD_IDS, realMb, advisedMb, heapMb);
         assertTrue(realMb <= advisedMb && advisedMb < 1.5 * realMb, realMb + " MiB, but the tool said " + advisedMb);
@@ -219,9 +222,10 @@ class TransactionalIdHeapIT {
         assertTrue(broker.log().contains("Finished loading " + ids + " transaction metadata"));
     }
 
+    /** Without byte arrays, because KRaft takes further buffers of 8 MiB when the machine is busy. */
     private double liveMb() throws Exception {
         try (Jmx jmx = broker.openJmx()) {
-            return jmx.live().mb();
+            return jmx.live().withoutBytesMb();
         }
     }
 
