@@ -65,6 +65,7 @@ public final class BudgetMember implements AutoCloseable {
         if (broker != null) {
             budget.join(broker);
             budget.configure(settings);
+            warnIfUnbounded(budget.current.policy());
         }
         return broker != null;
     }
@@ -83,6 +84,15 @@ public final class BudgetMember implements AutoCloseable {
                                     + StepMessages.megabytes(after.limits().budget())
                                     + ", and producers are idle after " + StepMessages.time(after.minIdleMs())
                             : "Tollgate's heap budget is now off, so producer state can fill the heap");
+            warnIfUnbounded(after);
+        }
+    }
+
+    private void warnIfUnbounded(Policy policy) {
+        if (policy.limits().forgetActiveAbove() >= budget.jvm.heapBytes()) {
+            AgentLog.warn("Tollgate's heap budget is too large: the heap would be full before the last step begins,"
+                    + " so a flood can still run this broker out of memory. Lower " + Setting.HEAP_SHARE.key
+                    + ", or remove it");
         }
     }
 

@@ -14,6 +14,7 @@ import java.util.function.Function;
  */
 public final class HeapBudget {
     // For BudgetMember and for tests:
+    final Jvm jvm;
     final Faults faults = new Faults();
     final CurrentThresholds current = new CurrentThresholds();
     final Usage usage = new Usage();
@@ -27,7 +28,6 @@ public final class HeapBudget {
     final Sensors sensors;
     final Tick tick;
 
-    private final Jvm jvm;
     private final Brokers brokers = new Brokers();
     private final LogEvents events;
     private final Snapshots snapshots;

@@ -264,4 +264,12 @@ class ForgettingTest extends Simulation {
         idle(2 * MINUTE);
         assertTrue(held() <= BUDGET / 2 && held() > 0.45 * BUDGET, "held " + held());
     }
+
+    @Test
+    void a_share_that_leaves_no_room_for_the_last_step_gets_a_warning() {
+        change(settings(Map.of(Setting.HEAP_SHARE.key, "0.5")));
+        assertEquals(List.of(), lines("Tollgate's heap budget is too large"));
+        change(settings(Map.of(Setting.HEAP_SHARE.key, "0.75")));
+        assertEquals(1, lines("Tollgate's heap budget is too large").size());
+    }
 }
