@@ -345,8 +345,13 @@ class EachVersionIT {
         broker.createTopic("side", 1);
         // These wait when they write, and the others when they start.
         TransactionalIds.createUnseen(broker, "side", producers / 2);
+        QuotaAdmin quotas = new QuotaAdmin(broker);
         try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
             spend(raw, "side-spent", 9_000_000);
+            // On a slow machine, the usual quota would refill as fast as the producers start.
+            quotas.set(QuotaAdmin.DEFAULT_USER, 60);
+            Eventually.assertEquals(60.0, EachVersionIT::quotaInForce);
+            spend(raw, "side-spent", 9_001_000);
         }
         long throttled = Guarded.total(broker, "Throttled");
         ExecutorService threads = Executors.newFixedThreadPool(producers);
@@ -357,12 +362,21 @@ class EachVersionIT {
                 }))
                 .toList();
         threads.shutdown();
+        try {
+            Eventually.assertEquals(true, () -> Guarded.total(broker, "Throttled") > throttled);
+        } finally {
+            quotas.remove(QuotaAdmin.DEFAULT_USER);
+        }
         for (Future<?> run : runs) {
             run.get();
         }
+        Eventually.assertEquals(3_600.0 * QUOTA.perSecond(), EachVersionIT::quotaInForce);
         Log.assertExactlyOnceInOrder(Log.read(broker, "side", 1), producers, messages);
-        assertTrue(Guarded.total(broker, "Throttled") > throttled, "some were over the quota");
         assertEquals(0, Guarded.total(broker, "Faults"));
+    }
+
+    private static Object quotaInForce() throws Exception {
+        return broker.attribute(Guarded.TOTALS + ",user=ANONYMOUS", "QuotaPerHour");
     }
 
     private static void abortThenCommit(int n, int messages) throws ExecutionException, InterruptedException {
@@ -443,7 +457,7 @@ class EachVersionIT {
             Callable<Object> inForce = () -> {
                 // A user that is idle for a window has no bean.
                 raw.send("live", 0, 1, 7_000_000, (short) 0, 0, (short) 1);
-                return broker.attribute(Guarded.TOTALS + ",user=ANONYMOUS", "QuotaPerHour");
+                return quotaInForce();
             };
             quotas.set(QuotaAdmin.DEFAULT_USER, 80_000);
             Eventually.assertEquals(80_000.0, inForce);
