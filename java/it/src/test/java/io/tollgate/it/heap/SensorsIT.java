@@ -97,7 +97,8 @@ class SensorsIT {
                 }
             }
             awaitShare();
-            assertTrue(heap.get("ExpiredClientSensors") > expired);
+            // The bytes fall with each sensor, and the count follows at the end of the round.
+            Eventually.assertEquals(true, () -> heap.get("ExpiredClientSensors") > expired);
             assertTrue(clientsWithSensors().size() < PRODUCERS, clientsWithSensors()::toString);
             heap.assertLine("Tollgate expires idle sensors of client quotas: ", "WARN", "client.id");
             if (!closes) {
