@@ -8,10 +8,11 @@
 
 mod common;
 
-use common::{fastbloom, median, publish, quick, roomy, xxh3, Gate};
+use common::{fastbloom, median, publish, published, quick, roomy, xxh3, Gate};
 use common::{Random, LAYERS, PERIOD, RATE, STRANGERS};
 use foldhash::fast::RandomState as FastHash;
 use std::hint::black_box;
+use std::process::{Command, Stdio};
 use std::sync::{Arc, Barrier};
 use std::time::Instant;
 use tollgate::{Config, Decision, Quota};
@@ -319,7 +320,7 @@ fn key_limit() -> Results {
     let active = (tenants * KEYS) as f64;
     results.push(("bytes_key_limit/tollgate".to_owned(), engine.totals(PERIOD).memory_bytes as f64 / active));
     results.push(("bytes_key_limit/papaya".to_owned(), bytes_of_peer / active));
-    // To free it takes seconds, and would scatter what later comparisons allocate.
+    // To free it takes seconds.
     std::mem::forget(exact);
     results
 }
@@ -366,25 +367,31 @@ fn long_lived() -> Results {
     results
 }
 
+/// Runs one comparison in a new process. What an earlier one has freed would scatter the entries of
+/// a map, and make papaya three times as slow.
+fn in_own_process(comparison: &str) -> Results {
+    let mut program = Command::new(std::env::current_exe().unwrap());
+    let status = program.arg(comparison).stdout(Stdio::null()).status().unwrap();
+    assert!(status.success(), "the comparison {comparison} failed");
+    published("track")
+}
+
 fn main() {
     type Comparison = fn() -> Results;
     let comparisons: [(&str, Comparison); 7] = [
-        // First, while no freed memory can hide what the peer takes.
         ("key_limit", key_limit),
         ("known", known),
         ("refused", refused),
         ("principals", principals),
         ("small", small),
         ("long_lived", long_lived),
-        // Last, because its sleeping threads stay.
         ("new", new_keys),
     ];
-    let chosen = std::env::args().skip(1).find(|argument| !argument.starts_with('-'));
-    let mut results = Results::new();
-    for (name, compare) in comparisons {
-        if chosen.as_ref().is_none_or(|chosen| chosen == name) {
-            results.extend(compare());
+    let results = match std::env::args().skip(1).find(|argument| !argument.starts_with('-')) {
+        Some(chosen) => {
+            comparisons.iter().filter(|(name, _)| *name == chosen).flat_map(|(_, run)| run()).collect()
         }
-    }
+        None => comparisons.iter().flat_map(|(name, _)| in_own_process(name)).collect::<Results>(),
+    };
     publish("track", &results);
 }

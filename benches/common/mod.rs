@@ -203,6 +203,13 @@ pub fn publish(name: &str, values: &[(String, f64)]) {
     }
 }
 
+/// The results that [`publish`] wrote last under this name.
+pub fn published(name: &str) -> Vec<(String, f64)> {
+    let text = std::fs::read_to_string(target_dir().join(format!("bench/{name}.json"))).unwrap();
+    let values: std::collections::BTreeMap<String, f64> = serde_json::from_str(&text).unwrap();
+    values.into_iter().collect()
+}
+
 pub fn median(values: &mut [f64]) -> f64 {
     values.sort_by(f64::total_cmp);
     values[values.len() / 2]
