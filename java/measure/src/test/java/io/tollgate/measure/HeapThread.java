@@ -22,10 +22,11 @@ class HeapThread {
     private static final long ROUND_MS = 900_000 / 16;
 
     private static final long SETTLE_MS = 15_000;
-    private static final double AIM_PER_CENT = 0.1;
+    /** Of what the rest of the broker takes in the same time, because the machine's speed varies. */
+    private static final double LARGEST_SHARE = 0.05;
 
     @Test
-    void below_the_budget_the_thread_takes_a_thousandth_of_a_core() throws Exception {
+    void below_the_budget_the_thread_takes_little_beside_an_idle_broker() throws Exception {
         try (BrokerProcess broker = Guarded.broker("heap-thread")
                         .asInProduction()
                         .heapMb(1_024)
@@ -49,11 +50,12 @@ class HeapThread {
             assertEquals(TOPICS * PARTITIONS * PRODUCERS * 440L, Guarded.total(broker, "HeapUsedBytes"));
             assertEquals(0, Guarded.total(broker, "HeapStep"));
             double perCent = 100.0 * threadNanos / elapsedNanos;
+            double restPerCent = 100.0 * (brokerNanos - threadNanos) / elapsedNanos;
             PART.writeParagraph(DocsPart.format(
                     "The thread `tollgate-heap` takes %.3f %% of a core. The rest of the broker takes %.1f %%"
                             + " without requests.",
-                    perCent, 100.0 * (brokerNanos - threadNanos) / elapsedNanos));
-            assertTrue(perCent < AIM_PER_CENT, perCent + " % of a core");
+                    perCent, restPerCent));
+            assertTrue(perCent < LARGEST_SHARE * restPerCent, perCent + " % of a core, beside " + restPerCent);
         }
     }
 
