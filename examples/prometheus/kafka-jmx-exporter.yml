@@ -216,7 +216,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapStep:'
     name: tollgate_heap_step
     type: GAUGE
-    help: "The highest step under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. In mode observe: the step that would be."
+    help: "The highest step under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. Mode observe never shows steps 1 and 3."
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER
@@ -232,7 +232,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapRefusals:'
     name: tollgate_heap_refused_requests_total
     type: COUNTER
-    help: "Requests refused because the heap was in danger. In mode observe: those that would have been. Throttled does not count them."
+    help: "Requests refused because the heap was in danger. Mode observe counts those that would have been refused for transactions, transactional IDs or sensors. Throttled does not count them."
   - pattern: '^kafka.server<type=ProducerIds><>HeapSharedAccounts:'
     name: tollgate_heap_shared_accounts_total
     type: COUNTER
