@@ -33,7 +33,8 @@
  * the same for one object, such as {@code System.nanoTime() / 1_000_000} since the program's start.
  * A late time counts as the latest one, and a negative time as 0. A time that is more than a year
  * ahead is ignored. If the clock is set back, the engine goes on with the new time after at most
- * fifteen minutes of calls. {@link io.tollgate.TollgateTotals#timeJumps} counts the last two.
+ * fifteen minutes, or after six calls on a host that calls seldom. {@link
+ * io.tollgate.TollgateTotals#timeJumps} counts such jumps.
  *
  * <p>The engine is native code, from this jar or from a given file; see
  * {@link io.tollgate.TollgateConfig}. The library stays mapped (0.8 MB) until the threads that
