@@ -216,7 +216,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapStep:'
     name: tollgate_heap_step
     type: GAUGE
-    help: "The highest step under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. Mode observe never shows steps 1 and 3."
+    help: "The highest step under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. Mode observe never begins steps 1 and 3."
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER
