@@ -174,7 +174,8 @@ tsan:
 broker-jars:
 	scripts/broker-jars
 
-# The last Kafka with ZooKeeper and for old Javas. These classes run it, whatever KAFKA says.
+# Kafka 3.9 is the last version that has ZooKeeper and that runs on Java 11. These classes always
+# start it, also if KAFKA names another version.
 NEED_OLD_KAFKA := MigrationIT UnguardedIT
 old-broker-jars:
 	scripts/broker-jars 3.9.2

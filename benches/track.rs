@@ -320,7 +320,7 @@ fn key_limit() -> Results {
     let active = (tenants * KEYS) as f64;
     results.push(("bytes_key_limit/tollgate".to_owned(), engine.totals(PERIOD).memory_bytes as f64 / active));
     results.push(("bytes_key_limit/papaya".to_owned(), bytes_of_peer / active));
-    // To free it takes seconds.
+    // Freeing the map would take seconds, and the process ends soon.
     std::mem::forget(exact);
     results
 }
@@ -367,8 +367,8 @@ fn long_lived() -> Results {
     results
 }
 
-/// Runs one comparison in a new process. What an earlier one has freed would scatter the entries of
-/// a map, and make papaya three times as slow.
+/// Runs one comparison in a new process. In a shared process, papaya would put its entries into the
+/// gaps that earlier comparisons have freed. They would lie far apart, and look-ups would be slow.
 fn in_own_process(comparison: &str) -> Results {
     let mut program = Command::new(std::env::current_exe().unwrap());
     let status = program.arg(comparison).stdout(Stdio::null()).status().unwrap();

@@ -22,7 +22,10 @@ class HeapThread {
     private static final long ROUND_MS = 900_000 / 16;
 
     private static final long SETTLE_MS = 15_000;
-    /** Of what the rest of the broker takes in the same time, because the machine's speed varies. */
+    /**
+     * The thread may take this share of the processor time that the rest of the broker takes. The
+     * limit is relative, because the machine's speed varies.
+     */
     private static final double LARGEST_SHARE = 0.05;
 
     @Test
