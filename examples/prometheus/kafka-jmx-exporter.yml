@@ -232,7 +232,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapRefusals:'
     name: tollgate_heap_refused_requests_total
     type: COUNTER
-    help: "Requests refused because the heap was in danger. Mode observe counts those that would have been refused for transactions, transactional IDs or sensors. Throttled does not count them."
+    help: "Requests refused because the heap was in danger. Throttled does not count them. In mode observe: the requests that would have been refused for transactions, transactional IDs or sensors."
   - pattern: '^kafka.server<type=ProducerIds><>HeapSharedAccounts:'
     name: tollgate_heap_shared_accounts_total
     type: COUNTER
