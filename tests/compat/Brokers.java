@@ -2,8 +2,10 @@ import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -151,10 +153,53 @@ public final class Brokers {
         return true;
     }
 
+    /** The files of a topic's first partition, oldest first. */
+    static List<Path> files(Path data, String topic, String suffix) throws Exception {
+        try (Stream<Path> files = Files.list(data.resolve(topic + "-0"))) {
+            return files.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
+        }
+    }
+
+    /**
+     * Sends each batch of the topic's log again. A broker that knows the producer answers with the
+     * old offset. It tries only once, because a second try would find the producers of the first.
+     */
+    static void retries(Path data, String topic, int producers) throws Exception {
+        int sent = 0;
+        int recognised = 0;
+        List<ByteBuffer> segments = new ArrayList<>();
+        for (Path file : files(data, topic, ".log")) {
+            segments.add(ByteBuffer.wrap(Files.readAllBytes(file)));
+        }
+        try (Connection connection = new Connection(port)) {
+            for (ByteBuffer segment : segments) {
+                while (segment.hasRemaining()) {
+                    // A batch begins with its offset, which clients send as 0, and the size of the rest.
+                    long offset = segment.getLong();
+                    byte[] rest = new byte[segment.getInt()];
+                    segment.get(rest);
+                    ByteBuffer batch = ByteBuffer.allocate(Long.BYTES + Integer.BYTES + rest.length);
+                    batch.putLong(0).putInt(rest.length).put(rest).flip();
+                    sent++;
+                    recognised += connection.produce(topic, batch) == offset ? 1 : 0;
+                }
+            }
+        }
+        REPORT.println((sent == producers && recognised == producers ? "+ " : "- ") + "retries of the " + producers
+                + " producers of " + topic + " are duplicates // " + (sent - recognised) + " of " + sent + " were stored twice");
+    }
+
     public static void main(String[] arguments) {
+        haltAfter(() -> {
+            run(arguments);
+            return null;
+        });
+    }
+
+    static void haltAfter(Callable<?> task) {
         int status = 1;
         try {
-            run(arguments);
+            task.call();
             status = 0;
         } catch (Throwable e) {
             e.printStackTrace();
@@ -164,11 +209,23 @@ public final class Brokers {
         }
     }
 
-    static void run(String[] arguments) throws Exception {
-        work = Path.of(arguments[0]);
+    static void logInto(Path folder) throws Exception {
+        work = folder;
         log = work.resolve("log");
         System.setOut(new PrintStream(Files.newOutputStream(log), true));
+    }
+
+    static void run(String[] arguments) throws Exception {
+        logInto(Path.of(arguments[0]));
         List<String[]> promised = Files.readAllLines(Path.of(arguments[1])).stream().map(line -> line.split(" ")).toList();
+        // Without a new setting, these four brokers would only repeat the checks of the first release.
+        if (promised.stream().anyMatch(line -> line[0].equals("setting"))) {
+            settings(promised);
+        }
+        defaults(promised, arguments.length > 2 ? Path.of(arguments[2]) : null);
+    }
+
+    static void settings(List<String[]> promised) throws Exception {
         for (int value : new int[] {3, 4}) {
             Map<String, String> settings = new HashMap<>();
             settings.put("producer.id.quota.mode", value == 3 ? "OBSERVE" : "enforce");
@@ -193,7 +250,6 @@ public final class Brokers {
         KafkaRaftServer wrong = start("wrong", null, Map.of("producer.id.quota.burst", "2", "producer.id.quota.mod", "off"));
         logs("Tollgate is disabled, so producer ID quotas are not enforced on this broker: producer.id.quota.burst = 2: must be 0 to 1");
         stop(wrong);
-        defaults(promised, arguments.length > 2 ? Path.of(arguments[2]) : null);
     }
 
     static void defaults(List<String[]> promised, Path data) throws Exception {
@@ -226,6 +282,14 @@ public final class Brokers {
             use("kafka-configs sets producer_ids_rate", () -> kafkaConfigs("--entity-default", "--alter", "--add-config", "producer_ids_rate=1000000000"));
             logs("Tollgate default quota changed: users without a quota of their own may use 1000000000 new producer IDs per hour");
             use("a producer passes after its quota was raised", () -> arrives(refused));
+            // No quota holds now, so a forgotten producer is stored twice, and not refused.
+            for (String[] line : promised) {
+                if (line[0].equals("packed") && data != null) {
+                    // If Kafka had read the producers from the log again, they would be unpacked.
+                    use("a start loads packed producers", () -> (Long) read(sums, "PackedEntries") > 0 && read(sums, "Forgotten").equals(0L));
+                    retries(data, line[1], Integer.parseInt(line[2]));
+                }
+            }
             use("kafka-configs removes producer_ids_rate", () -> kafkaConfigs("--entity-default", "--alter", "--delete-config", "producer_ids_rate"));
             alter(admin, "user", "alice", 200.0);
             for (String[] line : promised) {
