@@ -4,8 +4,8 @@ import io.tollgate.kafka.pack.ProducerMap;
 import java.util.function.LongPredicate;
 
 /**
- * What one log keeps about its producers, without a Kafka type. Only the last three methods need
- * the log's lock.
+ * What one log keeps about its producers, without a Kafka type. Only {@link #endOffset} and
+ * {@link #removeVerifications} need the log's lock.
  */
 public interface ProducerState {
     String topic();

@@ -18,6 +18,9 @@ import java.util.stream.Collectors;
  * on what is idle. So a quiet topic loses nothing, until its idle entries are all that stands
  * between the flood and a greater harm.
  *
+ * <p>What has expired by Kafka's rule goes before all that. Kafka itself checks only every ten
+ * minutes, and never while it replays a log.
+ *
  * <p>Several threads may call it at once. Each stops at the level.
  */
 final class Forgetter {
@@ -70,9 +73,21 @@ final class Forgetter {
      * they may be wrong.
      */
     void tick(Policy policy) {
+        if (policy.enforces() && usage.firm() > policy.limits().budget()) {
+            expire();
+        }
         forgetHarmless(policy);
         makeRequestedRoom(policy);
         takeLastResort(policy);
+    }
+
+    /** In all logs. It takes no log's lock, so any thread may call it. */
+    private void expire() {
+        long wallMs = jvm.wallMs();
+        for (TrackedLog log : logs.all()) {
+            // The producers of an open log are known already.
+            log.expire(wallMs, log.isLoading() ? id -> gone.accept(log, id) : id -> {});
+        }
     }
 
     /** Idle entries without transactions, of the fullest topics. */
@@ -92,6 +107,7 @@ final class Forgetter {
             if (mayForget(policy) && usage.packed() >= room) {
                 long usedBytes = usage.all();
                 packer.packAll();
+                expire();
                 reportIdle(policy, usedBytes, counted(cutIdle(logs.open(), (long) (room * AFTER_IDLE), policy)));
             }
             isOutOfIdleEntries = usage.firm() >= refuseAbove;
@@ -105,7 +121,10 @@ final class Forgetter {
         if (mayForget(policy) && usage.packed() > room) {
             long usedBytes = usage.all();
             packer.packAll();
-            reportLastResort(policy, usedBytes, lastResort(policy, room, logs.open()));
+            expire();
+            if (usage.packed() > room) {
+                reportLastResort(policy, usedBytes, lastResort(policy, room, logs.open()));
+            }
         }
     }
 
@@ -123,6 +142,10 @@ final class Forgetter {
         long room = roomBelow(policy, policy.limits().forgetActiveAbove());
         long helpAbove = own.isLoading() ? room : room + policy.limits().budget() / HELP_DIVISOR;
         if (policy.enforces() && usage.packed() > helpAbove && own.tryBeginHelp()) {
+            expire();
+            if (usage.packed() <= helpAbove) {
+                return;
+            }
             long usedBytes = usage.all();
             Forgotten forgotten = own.isLoading()
                     ? lastResortWhileLoading(policy, room, own)

@@ -14,6 +14,7 @@ import io.tollgate.kafka.seen.OldProducers;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
@@ -78,8 +79,7 @@ final class TrackedLog implements OldProducers.Log {
     /** As {@link #size}. */
     private volatile boolean isReleased;
 
-    /** Guarded by the lock. */
-    private long packedBytesAtHelp;
+    private final AtomicLong packedBytesAtHelp = new AtomicLong();
     /** Only for the thread that adds entries. */
     private long uncounted;
 
@@ -123,7 +123,7 @@ final class TrackedLog implements OldProducers.Log {
         return isLoading() ? Thread.currentThread() == loader : Thread.holdsLock(lock) || isReleased;
     }
 
-    /** Each change of the state goes through here. */
+    /** Each change of the state goes through here, except {@link #expire}. */
     private ProducerState stateToChange() {
         assert mayChange() : "needs the log's lock, or the thread that loads it";
         return state;
@@ -238,17 +238,22 @@ final class TrackedLog implements OldProducers.Log {
         }
     }
 
+    /** See {@link ProducerMap#expirePacked}. Any thread may call it, also while the log loads. */
+    void expire(long wallMs, LongConsumer gone) {
+        if (size.packedEntries() > 0 && state.producers().expirePacked(wallMs, state.expirationMs(), gone)) {
+            state.publishCount();
+            packedBytesAtHelp.accumulateAndGet(count().packedBytes(), Math::min);
+        }
+    }
+
     /**
      * Whether this log's writer should try to forget. A try looks at all logs, and may find that
      * this one is not to blame. So the next try is due only when the log has grown by a sixteenth.
      */
     boolean tryBeginHelp() {
-        synchronized (lock) {
-            long bytes = size.packedBytes();
-            boolean isDue = bytes > packedBytesAtHelp + packedBytesAtHelp / 16;
-            packedBytesAtHelp = isDue ? bytes : packedBytesAtHelp;
-            return isDue;
-        }
+        long before = packedBytesAtHelp.get();
+        long bytes = size.packedBytes();
+        return bytes > before + before / 16 && packedBytesAtHelp.compareAndSet(before, bytes);
     }
 
     void removeIdleVerifications(long minIdleMs, long wallMs) {
@@ -348,7 +353,7 @@ final class TrackedLog implements OldProducers.Log {
                     return goes;
                 });
                 stateToChange().publishCount();
-                packedBytesAtHelp = Math.min(packedBytesAtHelp, count().packedBytes());
+                packedBytesAtHelp.accumulateAndGet(count().packedBytes(), Math::min);
             }
         }
 

@@ -19,6 +19,7 @@
  * {@link HeapBudget} puts all this together, and {@link BudgetMember} joins a broker to it.
  *
  * <p>Locks: a thread that holds a log's lock takes no other log's. No thread waits for a log's lock
- * while it holds a lock of this package. Assertions check that each change of a log has its lock.
+ * while it holds a lock of this package. Assertions check that each change of a log has its lock,
+ * except the expiry of packed entries, which needs none.
  */
 package io.tollgate.kafka.heap;

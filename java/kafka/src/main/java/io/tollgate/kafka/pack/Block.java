@@ -10,6 +10,9 @@ public final class Block {
     /** This object, its array's header and its place in a page, without compressed pointers. */
     private static final int OVERHEAD_BYTES = 88 + 16 + 8;
 
+    /** Kafka's rule overflows for a time before about this one, so its entry may never expire. */
+    private static final long FAR_PAST_MS = Long.MIN_VALUE + (1L << 45);
+
     private final byte[] bytes;
     private final long firstId;
     private final long lastId;
@@ -34,8 +37,8 @@ public final class Block {
         long highestPlain = Long.MIN_VALUE;
         long lowestTransactional = Long.MAX_VALUE;
         for (PackedEntry entry : entries) {
-            oldestMs = Math.min(oldestMs, entry.lastTimeMs());
-            newestMs = Math.max(newestMs, entry.lastTimeMs());
+            oldestMs = Math.min(oldestMs, forExpiry(entry.lastTimeMs()));
+            newestMs = Math.max(newestMs, forExpiry(entry.lastTimeMs()));
             if (entry.isTransactional()) {
                 transactional++;
                 lowestTransactional = Math.min(lowestTransactional, entry.rank());
@@ -62,7 +65,7 @@ public final class Block {
         long lowestOffset = Long.MAX_VALUE;
         long highestOffset = Long.MIN_VALUE;
         for (int row = 0; row < rows.count(); row++) {
-            long timeMs = rows.timeMs(row);
+            long timeMs = forExpiry(rows.timeMs(row));
             long offset = rows.lastOffset(row);
             oldestMs = Math.min(oldestMs, timeMs);
             newestMs = Math.max(newestMs, timeMs);
@@ -97,14 +100,26 @@ public final class Block {
         return hasChanged ? new Block(entries) : new Block(entries, bytes);
     }
 
-    /** If not, none of its entries has expired. */
-    public boolean mayHaveExpired(long nowMs, long expirationMs) {
-        return oldestTimeMs <= nowMs - expirationMs;
+    private static long forExpiry(long timeMs) {
+        return timeMs < FAR_PAST_MS ? Long.MAX_VALUE : timeMs;
     }
 
-    /** Asks the oldest entry, too, because Kafka's rule overflows for a time far in the past. */
+    /** If not, none of its entries has expired. */
+    public boolean mayHaveExpired(long nowMs, long expirationMs) {
+        return oldestTimeMs <= nowMs - expirationMs || newestTimeMs == Long.MAX_VALUE;
+    }
+
     boolean hasWhollyExpired(long nowMs, long expirationMs) {
-        return newestTimeMs <= nowMs - expirationMs && nowMs - oldestTimeMs >= expirationMs;
+        return newestTimeMs <= nowMs - expirationMs;
+    }
+
+    /** A time in the far past counts as the end of time, here and in {@link #newestTimeMs}. */
+    long oldestTimeMs() {
+        return oldestTimeMs;
+    }
+
+    long newestTimeMs() {
+        return newestTimeMs;
     }
 
     /** A new list, sorted by the IDs. */

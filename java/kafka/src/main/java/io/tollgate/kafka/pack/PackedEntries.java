@@ -146,9 +146,22 @@ public final class PackedEntries {
 
     /** Short ranges that together cover the matching blocks, so that a removal can pause. */
     public List<Range> ranges(Predicate<Block> matches) {
+        return ranges(page -> true, matches);
+    }
+
+    /** The same for the blocks with an entry of this time or older. It is quick if there is none. */
+    List<Range> rangesUpTo(long timeMs) {
+        return ranges(page -> page.oldestTimeMs() <= timeMs, block -> block.oldestTimeMs() <= timeMs);
+    }
+
+    private List<Range> ranges(Predicate<Page> mayMatch, Predicate<Block> matches) {
         List<Range> ranges = new ArrayList<>();
         int blocksInLast = BLOCKS_IN_RANGE;
         for (Page page : pages) {
+            if (!mayMatch.test(page)) {
+                blocksInLast = BLOCKS_IN_RANGE;
+                continue;
+            }
             for (Block block : page.blocks()) {
                 if (!matches.test(block)) {
                     blocksInLast = BLOCKS_IN_RANGE;

@@ -5,19 +5,21 @@ import java.util.List;
 /**
  * Neighbouring blocks. It never changes. Pages keep a change from copying the list of all blocks.
  */
-record Page(List<Block> blocks, long firstId, long count, long heapBytes) {
+record Page(List<Block> blocks, long firstId, long count, long heapBytes, long oldestTimeMs) {
     static final int MOST_BLOCKS = 128;
 
     /** This object, its list and its place in the run, without compressed pointers. */
-    private static final int OVERHEAD_BYTES = 48 + 32 + 16 + 8;
+    private static final int OVERHEAD_BYTES = 56 + 32 + 16 + 8;
 
     static Page of(List<Block> blocks) {
         long count = 0;
         long heapBytes = OVERHEAD_BYTES;
+        long oldestTimeMs = Long.MAX_VALUE;
         for (Block block : blocks) {
             count += block.count();
             heapBytes += block.heapBytes();
+            oldestTimeMs = Math.min(oldestTimeMs, block.oldestTimeMs());
         }
-        return new Page(List.copyOf(blocks), blocks.get(0).firstId(), count, heapBytes);
+        return new Page(List.copyOf(blocks), blocks.get(0).firstId(), count, heapBytes, oldestTimeMs);
     }
 }

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
@@ -206,6 +207,27 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     /** @param goes is asked once for each packed entry in the range */
     public synchronized void removePacked(Range range, Predicate<PackedEntry> goes) {
         packed = packed.without(range, goes);
+    }
+
+    /**
+     * Removes packed entries that have expired, before Kafka's next check. It needs no lock of the
+     * log: Kafka holds on to no packed entry, and its check could have come just before its look-up.
+     *
+     * @param gone gets each producer ID just before it goes
+     * @return whether it found any
+     */
+    public boolean expirePacked(long nowMs, long expirationMs, LongConsumer gone) {
+        List<Range> ranges = packed.rangesUpTo(nowMs - expirationMs);
+        for (Range range : ranges) {
+            removePacked(range, entry -> {
+                boolean goes = entry.isExpired(nowMs, expirationMs);
+                if (goes) {
+                    gone.accept(entry.producerId());
+                }
+                return goes;
+            });
+        }
+        return !ranges.isEmpty();
     }
 
     /**

@@ -33,6 +33,7 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     boolean isCompacted;
     long endOffset;
+    long expirationMs = Long.MAX_VALUE;
     Consumer<FakeLog> beforeUnpacking = log -> {};
     /** Gets each producer ID that was forgotten, unless it is null. */
     LongConsumer afterRemoval;
@@ -135,7 +136,7 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     @Override
     public long expirationMs() {
-        return Long.MAX_VALUE;
+        return expirationMs;
     }
 
     @Override
