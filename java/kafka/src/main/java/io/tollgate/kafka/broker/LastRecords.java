@@ -1,14 +1,12 @@
 package io.tollgate.kafka.broker;
 
-import io.tollgate.kafka.pack.Frozen;
-import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.LastBatches;
+import io.tollgate.kafka.pack.LastBatches.LastBatch;
 import java.util.AbstractMap;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.LongFunction;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.storage.internals.log.LastRecord;
 import org.apache.kafka.storage.internals.log.LogConfig;
 import scala.jdk.javaapi.CollectionConverters;
@@ -18,18 +16,16 @@ import scala.jdk.javaapi.CollectionConverters;
  * producer at a time, without the log's lock. Kafka's own copy would unpack all entries.
  */
 public final class LastRecords extends AbstractMap<Long, LastRecord> {
-    private final Frozen entries;
-    private final LongFunction<PackedEntry> index;
+    private final LastBatches entries;
 
-    private LastRecords(Frozen entries) {
+    private LastRecords(LastBatches entries) {
         this.entries = entries;
-        this.index = entries.index();
     }
 
     /**
      * @param log Kafka's UnifiedLog. Up to version 4.0 it is a Scala class, and returns a Scala map
      */
-    public static Object of(Frozen entries, Object log) {
+    public static Object of(LastBatches entries, Object log) {
         Map<Long, LastRecord> map = new LastRecords(entries);
         return log.getClass().getName().startsWith("org.apache.") ? map : CollectionConverters.asScala(map);
     }
@@ -45,13 +41,12 @@ public final class LastRecords extends AbstractMap<Long, LastRecord> {
 
     @Override
     public LastRecord get(Object producerId) {
-        PackedEntry entry = producerId instanceof Long id ? index.apply(id) : null;
-        return entry == null ? null : lastRecordOf(entry);
-    }
-
-    private static LastRecord lastRecordOf(PackedEntry entry) {
-        long offset = entry.lastOffset();
-        return new LastRecord(offset < 0 ? OptionalLong.empty() : OptionalLong.of(offset), entry.epoch());
+        LastBatch batch = producerId instanceof Long id ? entries.find(id) : null;
+        if (batch == null) {
+            return null;
+        }
+        long offset = batch.lastOffset();
+        return new LastRecord(offset < 0 ? OptionalLong.empty() : OptionalLong.of(offset), batch.epoch());
     }
 
     @Override
@@ -67,9 +62,9 @@ public final class LastRecords extends AbstractMap<Long, LastRecord> {
     /** A whole copy. No supported Kafka asks for it, and one that does gets the right answer. */
     @Override
     public Set<Entry<Long, LastRecord>> entrySet() {
-        Stream<PackedEntry> packed = entries.packed().blocks().stream().flatMap(block -> block.entries().stream());
-        return Stream.concat(entries.unpacked().stream(), packed)
-                .collect(Collectors.toMap(PackedEntry::producerId, LastRecords::lastRecordOf))
+        return entries.producerIds()
+                .boxed()
+                .collect(Collectors.toMap(id -> id, this::get))
                 .entrySet();
     }
 }

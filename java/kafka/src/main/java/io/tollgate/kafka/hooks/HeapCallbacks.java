@@ -11,7 +11,7 @@ import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.Jvm;
-import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.LastBatches;
 import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.seen.OldProducers;
 import java.nio.ByteBuffer;
@@ -194,9 +194,9 @@ public final class HeapCallbacks {
         if (!BUDGET.snapshots().hasEnforced()) {
             return null;
         }
-        Frozen entries;
+        LastBatches entries;
         synchronized (lock) {
-            entries = BUDGET.events().stateOf(manager).producers().freeze();
+            entries = BUDGET.events().stateOf(manager).producers().lastBatches();
         }
         return LastRecords.of(entries, log);
     }

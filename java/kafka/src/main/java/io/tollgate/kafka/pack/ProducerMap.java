@@ -255,6 +255,13 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return new Frozen(copies, packed);
     }
 
+    /** Needs the log's lock. It takes far less heap than {@link #freeze}. */
+    public synchronized LastBatches lastBatches() {
+        LastBatches batches = new LastBatches(unpacked.size(), packed);
+        unpacked.values().forEach(entry -> batches.add(codec.toPacked(entry)));
+        return batches;
+    }
+
     /** All unpacked entries, and the packed ones with the highest IDs. Needs the log's lock. */
     @Override
     public Set<Entry<Long, E>> entrySet() {

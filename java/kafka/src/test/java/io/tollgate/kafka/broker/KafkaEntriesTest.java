@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tollgate.kafka.pack.Entries;
-import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.LastBatches;
 import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
@@ -30,7 +30,7 @@ class KafkaEntriesTest {
     @Test
     void the_cleaner_sees_the_last_record_of_packed_and_unpacked_entries() {
         PackedEntries packed = PackedEntries.EMPTY.with(List.of(Entries.plain(2, 0), Entries.committed(4, 9)));
-        Frozen entries = new Frozen(List.of(Entries.open(3, 30), Entries.plain(1, 10)), packed);
+        LastBatches entries = Entries.lastBatches(List.of(Entries.open(3, 30), Entries.plain(1, 10)), packed);
         // Any object of a Java class of Kafka stands for a log that wants a Java map.
         Map<?, ?> view = (Map<?, ?>) LastRecords.of(entries, Time.SYSTEM);
 

@@ -78,4 +78,10 @@ public final class Entries {
         entries.sort(PackedEntry.BY_ID);
         return entries;
     }
+
+    public static LastBatches lastBatches(List<PackedEntry> unpacked, PackedEntries packed) {
+        LastBatches batches = new LastBatches(unpacked.size(), packed);
+        unpacked.forEach(batches::add);
+        return batches;
+    }
 }

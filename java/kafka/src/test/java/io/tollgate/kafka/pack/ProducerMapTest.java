@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.pack.LastBatches.LastBatch;
 import io.tollgate.kafka.pack.PackedEntries.Range;
 import java.util.List;
 import java.util.Random;
@@ -69,7 +70,10 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
             assertEquals(model.size(), map.size());
             if (step % 250 == 0) {
                 assertEquals(List.copyOf(model.values()), Entries.of(map.freeze()));
-                assertEquals(model.get(id), map.freeze().index().apply(id));
+                LastBatches batches = map.lastBatches();
+                model.forEach(
+                        (key, its) -> assertEquals(new LastBatch(its.epoch(), its.lastOffset()), batches.find(key)));
+                assertEquals(model.containsKey(id), batches.contains(id));
             }
         }
         assertTrue(map.packed().count() > 128 && map.unpackedCount() > 0);

@@ -1,0 +1,83 @@
+package io.tollgate.kafka.pack;
+
+import java.util.Arrays;
+import java.util.stream.LongStream;
+
+/**
+ * The epoch and the last offset of all entries of a log at one moment. It takes 18 bytes for an
+ * unpacked entry, and shares the packed ones. For one thread.
+ */
+public final class LastBatches {
+    /** @param lastOffset {@link PackedEntry#NONE} if the entry has no batch */
+    public record LastBatch(short epoch, long lastOffset) {}
+
+    private final PackedEntries packed;
+    private long[] ids;
+    private short[] epochs;
+    private long[] offsets;
+    private int size;
+    /** The first look-up sorts, because the log's lock is free by then. */
+    private boolean isSorted;
+
+    LastBatches(int unpackedCount, PackedEntries packed) {
+        this.packed = packed;
+        ids = new long[unpackedCount];
+        epochs = new short[unpackedCount];
+        offsets = new long[unpackedCount];
+    }
+
+    void add(PackedEntry unpacked) {
+        ids[size] = unpacked.producerId();
+        epochs[size] = unpacked.epoch();
+        offsets[size] = unpacked.lastOffset();
+        size++;
+    }
+
+    public long count() {
+        return size + packed.count();
+    }
+
+    public boolean contains(long producerId) {
+        return indexOf(producerId) >= 0 || packed.contains(producerId);
+    }
+
+    /** @return null if the log has no such entry */
+    public LastBatch find(long producerId) {
+        int index = indexOf(producerId);
+        if (index >= 0) {
+            return new LastBatch(epochs[index], offsets[index]);
+        }
+        PackedEntry entry = packed.find(producerId);
+        return entry == null ? null : new LastBatch(entry.epoch(), entry.lastOffset());
+    }
+
+    public LongStream producerIds() {
+        LongStream ofPacked = packed.blocks().stream()
+                .flatMap(block -> block.entries().stream())
+                .mapToLong(PackedEntry::producerId);
+        return LongStream.concat(Arrays.stream(ids), ofPacked);
+    }
+
+    private int indexOf(long producerId) {
+        if (!isSorted) {
+            sort();
+        }
+        return Arrays.binarySearch(ids, producerId);
+    }
+
+    private void sort() {
+        long[] sortedIds = ids.clone();
+        Arrays.sort(sortedIds);
+        short[] sortedEpochs = new short[size];
+        long[] sortedOffsets = new long[size];
+        for (int i = 0; i < size; i++) {
+            int index = Arrays.binarySearch(sortedIds, ids[i]);
+            sortedEpochs[index] = epochs[i];
+            sortedOffsets[index] = offsets[i];
+        }
+        ids = sortedIds;
+        epochs = sortedEpochs;
+        offsets = sortedOffsets;
+        isSorted = true;
+    }
+}
