@@ -53,8 +53,8 @@ public final class KafkaEntries implements ProducerMap.Codec<ProducerStateEntry>
     }
 
     /** Kafka deletes a snapshot after this exception, and loads an older one. */
-    public static RuntimeException corruptSnapshot(String why) {
-        return new CorruptSnapshotException("Snapshot is corrupt: " + why);
+    public static RuntimeException unusableSnapshot(String why) {
+        return new CorruptSnapshotException(why);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.tollgate.kafka.broker;
 import io.tollgate.kafka.pack.ProducerMap;
 import java.io.File;
 import java.lang.reflect.Field;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.LongPredicate;
 import org.apache.kafka.common.TopicPartition;
@@ -22,11 +23,14 @@ public final class KafkaProducerState implements ProducerState {
     /** Kafka's copy of the map's size, which the metric ProducerIdCount reads. */
     private final Field count;
 
+    private final Field directory;
+
     /** {@code ProducerStateHook} has checked that the fields are there. */
     public KafkaProducerState(Object manager) throws ReflectiveOperationException {
         this.manager = (ProducerStateManager) manager;
         this.partition = (TopicPartition) field("topicPartition").get(manager);
-        this.disk = ((File) field("logDir").get(manager)).getParent();
+        this.directory = field("logDir");
+        this.disk = ((File) directory.get(manager)).getParent();
         this.config =
                 (ProducerStateManagerConfig) field("producerStateManagerConfig").get(manager);
         this.producers = (ProducerMap<?>) field("producers").get(manager);
@@ -68,6 +72,15 @@ public final class KafkaProducerState implements ProducerState {
     @Override
     public String disk() {
         return disk;
+    }
+
+    @Override
+    public Path directory() {
+        try {
+            return ((File) directory.get(manager)).toPath();
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     @Override

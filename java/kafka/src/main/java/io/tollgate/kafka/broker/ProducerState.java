@@ -1,6 +1,7 @@
 package io.tollgate.kafka.broker;
 
 import io.tollgate.kafka.pack.ProducerMap;
+import java.nio.file.Path;
 import java.util.function.LongPredicate;
 
 /**
@@ -17,6 +18,9 @@ public interface ProducerState {
 
     /** The one of the broker's log directories that has this log. */
     String disk();
+
+    /** The log's own. Kafka renames it when the partition moves or is deleted. */
+    Path directory();
 
     ProducerMap<?> producers();
 

@@ -26,6 +26,7 @@ public enum Part {
     EXPIRED_PRODUCERS,
     CLIENT_SENSORS,
     CLEANER_BUFFER,
+    BACKGROUND_SYNC,
     METADATA,
     /** Off if the native library does not load. */
     ENGINE;

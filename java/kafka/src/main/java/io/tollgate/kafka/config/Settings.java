@@ -25,6 +25,9 @@ public final class Settings {
         }
     }
 
+    /** Those of a broker that has none. */
+    public static final Settings DEFAULTS = defaults();
+
     private final Map<Setting, Object> values;
     private final List<String> warnings;
     private final KafkaLimits kafka;
@@ -57,6 +60,14 @@ public final class Settings {
             throw new Refused(String.join("; ", refused));
         }
         return new Settings(values, unknown(properties), KafkaLimits.read(properties));
+    }
+
+    private static Settings defaults() {
+        try {
+            return read(Map.of());
+        } catch (Refused e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     /** @return null if the setting is unset and has no default */

@@ -4,6 +4,19 @@ package io.tollgate.kafka.heap;
 final class CurrentThresholds {
     private volatile Thresholds thresholds = Thresholds.OFF;
 
+    private volatile Thresholds ofLoads = Thresholds.OFF;
+
+    /** See {@link Policy#forLoads}. */
+    void useForLoads(Policy policy) {
+        ofLoads = Thresholds.OFF.with(policy);
+    }
+
+    /** @param hasPacked whether the broker has packed before */
+    Thresholds forLoad(boolean hasPacked) {
+        Thresholds inForce = thresholds;
+        return hasPacked && !inForce.policy().enforces() ? ofLoads : inForce;
+    }
+
     Thresholds get() {
         return thresholds;
     }

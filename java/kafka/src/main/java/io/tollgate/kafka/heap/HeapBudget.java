@@ -5,6 +5,7 @@ import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.Brokers.GuardedBroker;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.seen.OldProducers;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -30,7 +31,9 @@ public final class HeapBudget {
 
     private final Brokers brokers = new Brokers();
     private final LogEvents events;
+    private final Disks disks;
     private final Snapshots snapshots;
+    private final SnapshotLoads loads;
     private final CleanerBuffer cleanerBuffer;
 
     private volatile Ticker ticker;
@@ -39,8 +42,10 @@ public final class HeapBudget {
     /**
      * @param states reads the state of a log from Kafka's object that manages it
      * @param oldProducers is shown the logs, and each entry that is added or forgotten
+     * @param canPack whether all hooks that packing needs fit this Kafka
      */
-    public HeapBudget(Jvm jvm, Function<Object, ProducerState> states, OldProducers oldProducers) {
+    public HeapBudget(
+            Jvm jvm, Function<Object, ProducerState> states, OldProducers oldProducers, BooleanSupplier canPack) {
         this.jvm = jvm;
         TrackedLogs logs = new TrackedLogs(states, usage);
         Situation situation = new Situation(jvm, current, brokers, logs, usage, accounts);
@@ -51,16 +56,29 @@ public final class HeapBudget {
         forgetter = new Forgetter(jvm, current, logs, usage, packer, steps, oldProducers::record, wake);
         refuser = new Refuser(jvm, current, brokers, usage, accounts, forgetter, steps);
         sensors = new Sensors(usage, jvm, steps, wake);
-        events = new LogEvents(jvm, current, logs, usage, packer, forgetter, refuser, shares, oldProducers, wake);
-        snapshots = new Snapshots(current, logs, usage, shares, events, forgetter);
-        cleanerBuffer = new CleanerBuffer(jvm, current::policy);
+        disks = new Disks(jvm, logs, canPack, faults::add);
+        events =
+                new LogEvents(jvm, current, logs, usage, packer, forgetter, refuser, shares, disks, oldProducers, wake);
+        snapshots = new Snapshots(jvm, logs, usage, shares, disks);
+        loads = new SnapshotLoads(logs, usage, shares, disks, events, forgetter);
+        cleanerBuffer =
+                new CleanerBuffer(jvm, () -> current.forLoad(disks.hasPacked()).policy());
         tick = new Tick(jvm, current, counter, packer, forgetter, refuser, sensors, snapshots, steps, oldProducers);
+        prepareLoads(Settings.DEFAULTS);
+    }
+
+    /** Also for a broker without a guard. Its logs may have packed entries. */
+    public void prepareLoads(Settings settings) {
+        Policy policy = Policy.forLoads(settings, jvm.heapBytes(), jvm.workingBytes());
+        current.useForLoads(policy);
+        shares.configure(policy.limits());
     }
 
     /** If a JVM has several brokers, the settings that came last hold for all. */
     public synchronized void configure(Settings settings) {
         isInUse = true;
         Policy policy = Policy.of(settings, jvm.heapBytes(), jvm.workingBytes());
+        prepareLoads(settings);
         snapshots.configure(policy);
         use(policy);
     }
@@ -85,6 +103,9 @@ public final class HeapBudget {
     /** A broker runs without a guard, although it may have configured this budget for its start. */
     public synchronized void stopIfUnused() {
         if (brokers.isEmpty()) {
+            if (isInUse) {
+                snapshots.stop();
+            }
             isInUse = false;
             use(Policy.OFF);
             if (ticker != null) {
@@ -108,9 +129,9 @@ public final class HeapBudget {
 
     // What the hooks call:
 
-    /** Whether a broker has configured it, in any mode. Only then does it hear of entries. */
+    /** Whether a broker has configured it, in any mode, or has packed. Only then does it hear of entries. */
     public boolean isInUse() {
-        return isInUse;
+        return isInUse || disks.hasPacked();
     }
 
     public LogEvents events() {
@@ -119,6 +140,14 @@ public final class HeapBudget {
 
     public Snapshots snapshots() {
         return snapshots;
+    }
+
+    public SnapshotLoads loads() {
+        return loads;
+    }
+
+    public Disks disks() {
+        return disks;
     }
 
     public CleanerBuffer cleanerBuffer() {

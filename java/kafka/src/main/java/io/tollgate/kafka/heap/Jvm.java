@@ -5,9 +5,13 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
-/** The heap and the clocks. Tests bring their own. */
+/** The heap, the clocks and a thread. Tests bring their own. */
 public interface Jvm {
     /**
      * The old generation.
@@ -40,8 +44,22 @@ public interface Jvm {
         return 0;
     }
 
+    /** Runs work on the disks, one task after the other. */
+    Executor background();
+
     static Jvm real() {
+        // Its thread ends when it has no work, so a broker that has never packed has none.
+        Executor background = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+            Thread thread = new Thread(task, "tollgate-files");
+            thread.setDaemon(true);
+            return thread;
+        });
         return new Jvm() {
+            @Override
+            public Executor background() {
+                return background;
+            }
+
             @Override
             public long heapBytes() {
                 return Runtime.getRuntime().maxMemory();

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.BooleanSupplier;
 
@@ -20,6 +21,7 @@ public final class LogEvents {
     private final Forgetter forgetter;
     private final Refuser refuser;
     private final SnapshotShares shares;
+    private final Disks disks;
     private final OldProducers oldProducers;
     private final Runnable wakeBudget;
 
@@ -32,6 +34,7 @@ public final class LogEvents {
             Forgetter forgetter,
             Refuser refuser,
             SnapshotShares shares,
+            Disks disks,
             OldProducers oldProducers,
             Runnable wakeBudget) {
         this.jvm = jvm;
@@ -42,18 +45,35 @@ public final class LogEvents {
         this.forgetter = forgetter;
         this.refuser = refuser;
         this.shares = shares;
+        this.disks = disks;
         this.oldProducers = oldProducers;
         this.wakeBudget = wakeBudget;
     }
 
     /** Kafka has loaded a log's state, and guards it with this lock from now on. */
     public void opened(Object manager, Object lock, BooleanSupplier isCompacted) {
+        // A constructor that calls another constructor gets here twice.
+        boolean isNew = logs.ifOpen(manager) == null;
         TrackedLog log = logs.opened(manager, lock, isCompacted);
         oldProducers.opened(manager, log);
-        packer.helpAfterLoad(current.get(), log);
+        packer.helpAfterLoad(current.forLoad(disks.hasPacked()), log);
+        disks.opened(log);
+        if (isNew && log.size().packedEntries() > 0) {
+            AgentLog.info("Tollgate has loaded " + log.size().packedEntries() + " packed entries of "
+                    + log.state().topic() + "-" + log.state().partition() + ". The broker now has "
+                    + usage.packedEntries() + ", in " + StepMessages.megabytes(usage.packed()));
+        }
         if (log.size().entries() > 0) {
             wakeBudget.run();
         }
+    }
+
+    /** Those for what Kafka adds to this log now. */
+    private Thresholds thresholdsFor(Object manager) {
+        Thresholds inForce = current.get();
+        return inForce.policy().enforces() || logs.ifOpen(manager) != null
+                ? inForce
+                : current.forLoad(disks.hasPacked());
     }
 
     public void closed(Object manager) {
@@ -72,7 +92,7 @@ public final class LogEvents {
     /** Kafka has added an entry. It holds the log's lock, unless it is still loading the log. */
     public void added(Object manager, long producerId) {
         assert holdsLock(manager);
-        Thresholds thresholds = current.get();
+        Thresholds thresholds = thresholdsFor(manager);
         Policy policy = thresholds.policy();
         if (!oldProducers.isOn() && !policy.isOn()) {
             return;
@@ -92,7 +112,7 @@ public final class LogEvents {
     /** Kafka looks up a packed entry, with the same lock as in {@link #added}. */
     public void willUnpack(Object manager) {
         assert holdsLock(manager);
-        Thresholds thresholds = current.get();
+        Thresholds thresholds = thresholdsFor(manager);
         packer.willUnpack(thresholds.limits());
         if (thresholds.policy().isOn()) {
             TrackedLog log = logs.of(manager);
@@ -101,19 +121,19 @@ public final class LogEvents {
         }
     }
 
-    /** A snapshot has brought so many packed entries. */
+    /** A part of a snapshot has brought so many packed entries. */
     void loadedPacked(TrackedLog log, long entries) {
-        Policy policy = current.policy();
         usage.addEntries(entries);
-        if (policy.enforces()) {
-            packer.report(policy, usage.all(), entries);
-            forgetter.help(policy, log);
-        }
+        forgetter.help(current.forLoad(disks.hasPacked()).policy(), log);
     }
 
-    /** An open log has loaded a snapshot. */
-    void reloaded(TrackedLog log) {
-        oldProducers.loaded(log);
+    /** @param newlyPacked the entries that were not packed on the disk, and are now */
+    void loadedSnapshot(TrackedLog log, long newlyPacked) {
+        Policy policy = current.forLoad(disks.hasPacked()).policy();
+        packer.report(policy, usage.all() + newlyPacked * Limits.ENTRY_BYTES, newlyPacked);
+        if (!log.isLoading()) {
+            oldProducers.loaded(log);
+        }
     }
 
     /**
@@ -147,9 +167,10 @@ public final class LogEvents {
         }
         long entries = log.count().entries();
         // An entry that was forgotten is still in its snapshot.
-        if (forgetter.entries() == 0) {
+        if (!log.state().producers().hasForgotten()) {
             shares.expired(log.state(), entries);
         }
+        disks.tidy(log);
     }
 
     /**
@@ -199,8 +220,8 @@ public final class LogEvents {
     }
 
     /** Whether Kafka must not hold so many further entries at once. */
-    public boolean isTooMuchAtOnce(long entries) {
-        return packer.isTooMuchAtOnce(current.get(), entries);
+    public boolean isTooMuchAtOnce(Object manager, long entries) {
+        return packer.isTooMuchAtOnce(thresholdsFor(manager), entries);
     }
 
     /** Also of a log that is being loaded or closed. */

@@ -166,7 +166,8 @@ final class Packer {
 
     /** @param usedBytes the producer state before these entries were packed */
     void report(Policy policy, long usedBytes, long entries) {
-        if (entries > 0) {
+        // The line for each loaded log speaks for the others.
+        if (entries > 0 && !policy.isOnlyForLoads()) {
             steps.needed(Step.PACK, policy, usedBytes, entries, StepReporter.NO_IDLE_TIME, jvm.nowMs());
         }
     }

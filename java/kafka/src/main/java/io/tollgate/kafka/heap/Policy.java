@@ -8,30 +8,44 @@ import io.tollgate.kafka.config.Settings;
 /**
  * The settings in force, for one heap.
  *
- * @param ofSnapshots the limits for Kafka's snapshots. A small share does not lower them, because
- *     it does not change what a broker without the agent can load
  * @param enforces false in mode observe, which changes nothing in Kafka
+ * @param isOnlyForLoads see {@link #forLoads}
  */
-record Policy(Limits limits, Limits ofSnapshots, boolean enforces, long minIdleMs, KafkaLimits kafka) {
-    static final Policy OFF = new Policy(Limits.NONE, Limits.NONE, false, 0, KafkaLimits.DEFAULTS);
+record Policy(Limits limits, boolean enforces, boolean isOnlyForLoads, long minIdleMs, KafkaLimits kafka) {
+    static final Policy OFF = new Policy(Limits.NONE, false, false, 0, KafkaLimits.DEFAULTS);
 
-    private static final double LEAST_SHARE_FOR_SNAPSHOTS = 0.25;
+    private static final double LEAST_SHARE_FOR_LOADS = 0.25;
     private static final int MARKS_IN_MIN_IDLE = 16;
     private static final long LEAST_WINDOW_MS = 1_000;
 
     static Policy of(Settings settings, long heapBytes, long workingBytes) {
-        long reservedBytes = settings.kafka().cleanerBytes() + workingBytes;
-        double share = settings.decimal(Setting.HEAP_SHARE);
-        Limits limits = Limits.of(heapBytes, share, reservedBytes);
+        Limits limits = limitsOf(settings.decimal(Setting.HEAP_SHARE), settings, heapBytes, workingBytes);
         if (settings.mode() == Mode.OFF || limits.budget() == 0) {
             return OFF;
         }
         return new Policy(
-                limits,
-                Limits.of(heapBytes, Math.max(share, LEAST_SHARE_FOR_SNAPSHOTS), reservedBytes),
-                settings.mode() == Mode.ENFORCE,
+                limits, settings.mode() == Mode.ENFORCE, false, settings.whole(Setting.MIN_IDLE), settings.kafka());
+    }
+
+    /**
+     * For the loads of a broker that has packed before, while these settings do not protect it. Its
+     * disks may hold more than its heap can, and a stored mode arrives only after the loads.
+     *
+     * <p>Kafka's snapshots keep within these limits, too. A small share does not lower them, because
+     * it does not change what a broker without the agent can load.
+     */
+    static Policy forLoads(Settings settings, long heapBytes, long workingBytes) {
+        double share = Math.max(settings.decimal(Setting.HEAP_SHARE), LEAST_SHARE_FOR_LOADS);
+        return new Policy(
+                limitsOf(share, settings, heapBytes, workingBytes),
+                true,
+                true,
                 settings.whole(Setting.MIN_IDLE),
                 settings.kafka());
+    }
+
+    private static Limits limitsOf(double share, Settings settings, long heapBytes, long workingBytes) {
+        return Limits.of(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
     }
 
     boolean isOn() {

@@ -30,12 +30,18 @@ final class SnapshotShares {
         }
     }
 
+    /** A log's latest snapshot. Kafka would load so many entries from it. */
+    private record Latest(long offset, long entries) {
+        static final Latest NONE = new Latest(-1, 0);
+    }
+
     // Guarded by this:
-    private final Map<Partition, Long> held = new HashMap<>();
+    private final Map<Partition, Latest> held = new HashMap<>();
     private long heldByAll;
     private long capacity = Long.MAX_VALUE;
     private long toShare = Long.MAX_VALUE;
 
+    private volatile Limits limits;
     /** The logs with most entries each get so many. */
     private volatile long level = Long.MAX_VALUE;
 
@@ -44,9 +50,14 @@ final class SnapshotShares {
      * difference is what Kafka takes while it reads the file.
      */
     synchronized void configure(Limits limits) {
+        this.limits = limits;
         capacity = limits.refuseAbove() / Limits.ENTRY_BYTES;
         toShare = limits.budget() / Limits.ENTRY_BYTES;
         level = Math.min(level, toShare);
+    }
+
+    Limits limits() {
+        return limits;
     }
 
     void update(Collection<TrackedLog> logs) {
@@ -69,7 +80,7 @@ final class SnapshotShares {
                 logs.stream().map(log -> Partition.of(log.state())).collect(Collectors.toSet());
         synchronized (this) {
             held.keySet().retainAll(present);
-            heldByAll = held.values().stream().mapToLong(Long::longValue).sum();
+            heldByAll = held.values().stream().mapToLong(Latest::entries).sum();
         }
     }
 
@@ -88,7 +99,7 @@ final class SnapshotShares {
      */
     synchronized long grant(ProducerState state, boolean isLoading) {
         Size size = Size.of(state);
-        long before = held.getOrDefault(Partition.of(state), 0L);
+        long before = latestOf(state).entries;
         long ofOthers = heldByAll - before;
         long free = Math.max(0, capacity - ofOthers);
         long granted = size.entries();
@@ -99,18 +110,23 @@ final class SnapshotShares {
             }
             granted = Math.min(granted, Math.max(most, size.openTransactions()));
         }
-        set(state, granted);
+        set(state, state.endOffset(), granted);
         return granted;
     }
 
-    /** Kafka would load so many entries from the log's latest snapshot. */
-    synchronized void set(ProducerState state, long entries) {
-        Long before = held.put(Partition.of(state), entries);
-        heldByAll += entries - (before == null ? 0 : before);
+    private Latest latestOf(ProducerState state) {
+        return held.getOrDefault(Partition.of(state), Latest.NONE);
+    }
+
+    /** Kafka would load so many entries from the log's latest snapshot, which has this offset. */
+    synchronized void set(ProducerState state, long offset, long entries) {
+        heldByAll += entries - latestOf(state).entries;
+        held.put(Partition.of(state), new Latest(offset, entries));
     }
 
     /** Kafka skips what has expired, so the snapshot now counts for no more than the log has. */
     synchronized void expired(ProducerState state, long entriesLeft) {
-        set(state, Math.min(entriesLeft, held.getOrDefault(Partition.of(state), 0L)));
+        Latest latest = latestOf(state);
+        set(state, latest.offset, Math.min(entriesLeft, latest.entries));
     }
 }

@@ -1,90 +1,93 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
-import io.tollgate.kafka.log.AgentLog;
-import io.tollgate.kafka.pack.Block;
-import io.tollgate.kafka.pack.DamagedException;
-import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.pack.Selection;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import java.io.IOException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Saves and loads the entries of logs that are too large for Kafka's own code. Kafka calls it with
- * the log's lock, unless it is still loading the log.
+ * Saves the entries of logs that are too large for Kafka's own code. Kafka calls it with the log's
+ * lock, unless it is still loading the log. {@link SnapshotLoads} reads them again.
  */
 public final class Snapshots {
-    /**
-     * So many entries are packed at once. More would change too many blocks if their IDs scatter.
-     */
-    private static final int ENTRIES_IN_PART = 4_096;
-
-    private static final int BLOCKS_IN_PART = 32;
     /** DescribeProducers shows no more packed entries of a partition. */
     private static final int MOST_LISTED = 10_000;
     /** All partitions together show this part of what their snapshots may hold. */
     private static final int LISTED_DIVISOR = 4;
 
-    /** A load may always take this part of the budget to sort a snapshot. */
-    private static final int LEAST_BUFFER_DIVISOR = 16;
-
-    private final CurrentThresholds current;
+    private final Jvm jvm;
     private final TrackedLogs logs;
     private final Usage usage;
     private final SnapshotShares shares;
-    private final LogEvents events;
-    private final Forgetter forgetter;
-    /** The bytes that loads have reserved to sort their snapshots. */
-    private final AtomicLong buffers = new AtomicLong();
-    /**
-     * A later change of the mode leaves packed entries in the heap, and a reload must keep them.
-     */
-    private volatile boolean hasEnforced;
-    /**
-     * By the latest settings. Kafka writes its last snapshots after the broker's guard has stopped.
-     */
-    private volatile boolean enforces;
+    private final Disks disks;
 
-    Snapshots(
-            CurrentThresholds current,
-            TrackedLogs logs,
-            Usage usage,
-            SnapshotShares shares,
-            LogEvents events,
-            Forgetter forgetter) {
-        this.current = current;
+    /** By the latest settings. Kafka writes its last snapshots after the broker's guard has stopped. */
+    private volatile Policy settings = Policy.OFF;
+
+    private volatile boolean hasEnforced;
+    /** Null while a broker runs. Then the logs close one by one, so the usage no longer tells. */
+    private volatile Boolean hadRoomAtStop;
+    /** Only for the thread that ticks. */
+    private boolean isMarked;
+
+    Snapshots(Jvm jvm, TrackedLogs logs, Usage usage, SnapshotShares shares, Disks disks) {
+        this.jvm = jvm;
         this.logs = logs;
         this.usage = usage;
         this.shares = shares;
-        this.events = events;
-        this.forgetter = forgetter;
+        this.disks = disks;
     }
 
     void configure(Policy policy) {
-        enforces = policy.enforces();
-        if (policy.enforces()) {
-            shares.configure(policy.ofSnapshots());
-            hasEnforced = true;
-        }
+        settings = policy;
+        hadRoomAtStop = null;
+        hasEnforced |= policy.enforces();
     }
 
-    /** If not, no log has packed entries. */
-    public boolean hasEnforced() {
-        return hasEnforced;
+    /** The last broker's guard has stopped. */
+    void stop() {
+        hadRoomAtStop = hasRoom();
+    }
+
+    /** If not, no log has packed entries, or can get some before the settings change. */
+    public boolean mayPack() {
+        return hasEnforced || disks.hasPacked();
+    }
+
+    /** Whether nothing is packed, and a broker without the agent could load all state. */
+    boolean hasRoom() {
+        Boolean atStop = hadRoomAtStop;
+        return atStop != null ? atStop : usage.isBelowBudget(shares.limits());
+    }
+
+    /** Whether a log without packed entries may get a split snapshot. */
+    boolean sharesRoom() {
+        return settings.enforces() && !hasRoom();
     }
 
     void tick(Policy policy) {
         // Below the budget each snapshot is whole, so there is nothing to share.
         shares.update(usage.isBelowBudget(policy.limits()) ? List.of() : logs.all());
+        if (!isMarked) {
+            markDisks();
+        }
     }
 
     void sweep() {
         shares.sweep(logs.all());
+        markDisks();
+    }
+
+    private void markDisks() {
+        if (usage.packedEntries() > 0) {
+            isMarked = true;
+            disks.mark();
+        }
     }
 
     /** How many packed entries of a partition DescribeProducers shows. */
@@ -92,148 +95,89 @@ public final class Snapshots {
         return (int) Math.min(MOST_LISTED, shares.level() / LISTED_DIVISOR);
     }
 
-    /** @return false if Kafka is to write the snapshot */
+    /**
+     * @param sync if false, {@link Disks#flush} has to follow
+     * @return false if Kafka is to write the snapshot
+     * @throws IOException only if not even Kafka's part of a split snapshot can be written. Kafka
+     *     takes it for its own: it fails the log's directory, or in a recovery it empties a segment
+     */
     public boolean write(Object manager, Path file, boolean sync) throws IOException {
         ProducerState state = logs.stateOf(manager);
         ProducerMap<?> producers = state.producers();
-        boolean hasPacked = !producers.packed().isEmpty();
-        if (!hasPacked && !enforces) {
-            shares.set(state, producers.size());
+        long most = grant(state, logs.isLoading(manager));
+        if (producers.packed().isEmpty() && most >= producers.size()) {
             return false;
         }
-        long most = shares.grant(state, logs.isLoading(manager) && usage.packedEntries() > 0);
-        if (!hasPacked && most >= producers.size()) {
-            return false;
+        TrackedLog log = logs.ifOpen(manager);
+        PackedFolder folder = log != null ? log.folder() : new PackedFolder(state::directory);
+        Frozen entries = producers.freeze();
+        Selection selection = new Selection(entries, most);
+        try {
+            // Nobody will flush a log that is not open.
+            folder.write(file, selection, (int) jvm.secret(), sync || log == null);
+        } catch (IOException | RuntimeException failure) {
+            writeWithoutFile(state, folder, file, entries, selection, sync, failure);
         }
-        SplitSnapshot.write(file, producers.freeze(), most, sync);
+        if (log != null && sync) {
+            disks.tidy(log);
+        }
         return true;
     }
 
-    /**
-     * Loads a snapshot into the log's empty map, as packed entries.
-     *
-     * @param nowMs entries that have expired by then are left out
-     * @return the entries with an open transaction, which Kafka has to add. Null if Kafka is to
-     *     read the snapshot
-     * @throws DamagedException if Kafka's own file is corrupt. Nothing was loaded then
-     */
-    public List<PackedEntry> read(Object manager, Path file, long nowMs) throws IOException {
-        SplitSnapshot snapshot = SplitSnapshot.open(file);
-        if (snapshot == null) {
-            return null;
+    private long grant(ProducerState state, boolean isLoading) {
+        if (state.producers().packed().isEmpty() && !sharesRoom()) {
+            shares.set(state, state.endOffset(), state.producers().size());
+            return Long.MAX_VALUE;
         }
-        shares.set(logs.stateOf(manager), snapshot.entriesInSnapshot());
-        if (snapshot.isSplit() && !hasEnforced) {
-            reportLoss(logs.stateOf(manager), snapshot, "the heap's budget is not enforced");
-            return null;
-        }
-        if (!snapshot.isSplit() && !events.isTooMuchAtOnce(snapshot.entriesInSnapshot())) {
-            return null;
-        }
-        snapshot.checkSnapshot();
-        Load load = new Load(logs.of(manager), nowMs);
-        if (snapshot.isSplit()) {
-            readPacked(snapshot, load);
-        }
-        long bufferBytes = reserveBuffer();
+        return shares.grant(state, isLoading && usage.packedEntries() > 0);
+    }
+
+    private void writeWithoutFile(
+            ProducerState state,
+            PackedFolder folder,
+            Path file,
+            Frozen entries,
+            Selection selection,
+            boolean sync,
+            Exception failure)
+            throws IOException {
         try {
-            snapshot.readSnapshot(bufferBytes, load::addBlock, load::add);
-        } finally {
-            buffers.addAndGet(-bufferBytes);
+            folder.writeWhole(file, entries, sync);
+            shares.set(state, state.endOffset(), entries.count());
+            disks.reportWhole(file, failure);
+        } catch (IOException noRoom) {
+            folder.writeWithoutFile(file, selection, (int) jvm.secret(), sync);
+            disks.reportUnsaved(file, failure);
         }
-        load.flush();
-        if (!load.log.isLoading()) {
-            events.reloaded(load.log);
-        }
-        return load.open;
     }
 
     /**
-     * Half of what the state and other loads leave of the budget. Several threads may load at once.
+     * Kafka is about to close a log, and takes no further snapshot unless it has had a write. Its
+     * latest one may have been split at a time of need, and a start without the agent would lose
+     * entries that are not packed.
      */
-    private long reserveBuffer() {
-        long budgetBytes = current.policy().ofSnapshots().budget();
-        long free = budgetBytes - usage.all() - buffers.get();
-        long bytes = Math.max(budgetBytes / LEAST_BUFFER_DIVISOR, free / 2);
-        buffers.addAndGet(bytes);
-        return bytes;
-    }
-
-    /** Kafka has loaded a snapshot, or found none. */
-    public void loaded(Object manager) {
-        ProducerState state = logs.stateOf(manager);
-        shares.expired(state, state.producers().size());
-    }
-
-    private void readPacked(SplitSnapshot snapshot, Load load) {
-        try {
-            snapshot.readPacked(load::addBlock);
-            load.flush();
-        } catch (NoSuchFileException e) {
-            reportLoss(load.log.state(), snapshot, "it is missing");
-        } catch (DamagedException | IOException e) {
-            load.discard();
-            reportLoss(load.log.state(), snapshot, e instanceof IOException ? e.toString() : e.getMessage());
+    public void closing(Object manager) {
+        TrackedLog log = logs.ifOpen(manager);
+        if (log == null
+                || !log.folder().mayHaveFiles()
+                || !log.state().producers().packed().isEmpty()) {
+            return;
         }
-    }
-
-    private void reportLoss(ProducerState state, SplitSnapshot snapshot, String why) {
-        forgetter.addLost(snapshot.entriesOnlyPacked());
-        AgentLog.warn("Tollgate has lost packed producers of " + state.topic() + "-" + state.partition()
-                + ": it cannot use " + snapshot.packedFile() + ", because " + why + ". Kafka's own snapshot has the"
-                + " open transactions and the newest producers, and " + snapshot.entriesOnlyPacked() + " other"
-                + " entries are forgotten. If one of those producers sends a batch again, it may be stored twice");
-    }
-
-    private final class Load {
-        private final TrackedLog log;
-        private final long nowMs;
-        private final long expirationMs;
-        private final List<PackedEntry> open = new ArrayList<>();
-        private final List<PackedEntry> part = new ArrayList<>();
-        private final List<Block> blocks = new ArrayList<>();
-
-        Load(TrackedLog log, long nowMs) {
-            this.log = log;
-            this.nowMs = nowMs;
-            this.expirationMs = log.state().expirationMs();
-        }
-
-        void addBlock(Block block) {
-            if (block.mayHaveExpired(nowMs, expirationMs)) {
-                block.entries().forEach(this::add);
-            } else {
-                blocks.add(block);
-                if (blocks.size() == BLOCKS_IN_PART) {
-                    flush();
-                }
+        log.withLock(() -> {
+            try {
+                makeWhole(log);
+            } catch (IOException e) {
+                disks.reportStillSplit(log.state(), e);
             }
-        }
+        });
+    }
 
-        void add(PackedEntry entry) {
-            if (entry.hasOpenTransaction()) {
-                open.add(entry);
-            } else if (entry.isExpired(nowMs, expirationMs)) {
-                events.expiredAtLoad(log, entry.producerId());
-            } else {
-                part.add(entry);
-                if (part.size() == ENTRIES_IN_PART) {
-                    flush();
-                }
-            }
-        }
-
-        void flush() {
-            long entries = log.addLoaded(blocks, part);
-            blocks.clear();
-            part.clear();
-            events.loadedPacked(log, entries);
-        }
-
-        void discard() {
-            blocks.clear();
-            part.clear();
-            log.discardLoaded();
+    private void makeWhole(TrackedLog log) throws IOException {
+        ProducerState state = log.state();
+        SplitSnapshot latest = log.folder().snapshotAt(state.endOffset());
+        if (latest != null && latest.needsFile(jvm.wallMs(), state.expirationMs()) && !sharesRoom()) {
+            log.folder().makeWhole(latest, state.producers().freeze());
+            shares.set(state, state.endOffset(), state.producers().size());
         }
     }
 }

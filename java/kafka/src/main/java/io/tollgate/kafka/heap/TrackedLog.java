@@ -8,8 +8,10 @@ import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntries.Range;
 import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.pack.Ranks;
+import io.tollgate.kafka.pack.Tidying;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.HashMap;
 import java.util.List;
@@ -18,13 +20,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
  * One log, and the only code that packs or removes something in it. The log's writers need the same
  * lock, so this class holds it for one slice of the entries at a time.
  */
-final class TrackedLog implements OldProducers.Log {
+final class TrackedLog implements OldProducers.Log, Tidying.Log {
     static final int SLICE = 1_024;
 
     /** Java's locks are not fair. This lets a waiting writer get the lock between two slices. */
@@ -59,6 +62,7 @@ final class TrackedLog implements OldProducers.Log {
 
     private final ProducerState state;
     private final Usage usage;
+    private final PackedFolder folder;
     /** Null while the log is being loaded. */
     private final BooleanSupplier isCompacted;
 
@@ -86,6 +90,7 @@ final class TrackedLog implements OldProducers.Log {
     private TrackedLog(ProducerState state, Usage usage, Object lock, BooleanSupplier isCompacted) {
         this.state = state;
         this.usage = usage;
+        this.folder = new PackedFolder(state::directory);
         this.lock = lock;
         this.isCompacted = isCompacted;
     }
@@ -113,6 +118,27 @@ final class TrackedLog implements OldProducers.Log {
     @Override
     public long entries() {
         return size.entries();
+    }
+
+    PackedFolder folder() {
+        return folder;
+    }
+
+    /** The caller must hold no other log's lock. */
+    @Override
+    public LongPredicate survivors() {
+        if (!state.producers().hasForgotten()) {
+            return null;
+        }
+        synchronized (lock) {
+            return state.producers().lastBatches()::contains;
+        }
+    }
+
+    void withLock(Runnable action) {
+        synchronized (lock) {
+            action.run();
+        }
     }
 
     /**
@@ -159,10 +185,13 @@ final class TrackedLog implements OldProducers.Log {
         return counted;
     }
 
-    /** The log no longer counts. */
-    synchronized void release() {
-        isReleased = true;
-        count();
+    /** The log no longer counts, and its files stay as they are. */
+    void release() {
+        folder.close();
+        synchronized (this) {
+            isReleased = true;
+            count();
+        }
     }
 
     /** See {@link IdleClock#observe}. */
@@ -186,20 +215,24 @@ final class TrackedLog implements OldProducers.Log {
     /**
      * Adds entries of a snapshot. Kafka holds the lock, unless it is still loading the log.
      *
+     * @param hidden IDs whose entries go again
      * @return by how many the packed entries have grown
      */
-    long addLoaded(List<Block> blocks, List<PackedEntry> entries) {
+    long addLoaded(List<Block> blocks, List<PackedEntry> entries, List<Long> hidden) {
         ProducerMap<?> producers = stateToChange().producers();
         long before = producers.packed().count();
         producers.addBlocks(blocks);
         producers.addPacked(entries);
+        producers.removePacked(hidden);
         state.publishCount();
-        return count().packedEntries() - before;
+        return Math.max(0, count().packedEntries() - before);
     }
 
     /** Removes what {@link #addLoaded} has added, with the same lock. */
     void discardLoaded() {
         stateToChange().producers().clear();
+        state.publishCount();
+        count();
     }
 
     /** Kafka truncates the log, and may load an older state. */
@@ -347,6 +380,7 @@ final class TrackedLog implements OldProducers.Log {
                 stateToChange().producers().removePacked(range, entry -> {
                     boolean goes = cut.takes(entry) && mayGo(entry);
                     if (goes) {
+                        state.producers().noteForgetting();
                         gone.accept(entry.producerId());
                         forgotten = forgotten.and(new Forgotten(1, isIdle(entry) ? 0 : 1, clock.idleMs(entry)));
                     }

@@ -10,7 +10,8 @@
  *   <li>{@link Packer} packs.
  *   <li>{@link Forgetter} forgets.
  *   <li>{@link Refuser} refuses. What each client added is in {@link Accounts}.
- *   <li>{@link Snapshots} saves and loads, and {@link Sensors} expires the sensors of quotas.
+ *   <li>{@link Snapshots} saves, {@link SnapshotLoads} loads, and {@link Disks} keeps the files.
+ *   <li>{@link Sensors} expires the sensors of quotas.
  * </ul>
  *
  * <p>They decide by the {@link Thresholds}, which each tick publishes, and change a log only

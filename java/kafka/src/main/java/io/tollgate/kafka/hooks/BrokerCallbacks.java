@@ -82,6 +82,7 @@ public final class BrokerCallbacks {
             settings.warnings().forEach(AgentLog::warn);
             Broker broker = new Broker(apis, quotaManagers, adapter, node);
             if (settings.mode() == Mode.OFF) {
+                HeapCallbacks.prepareLoads(apis.getClass().getClassLoader(), adapter.properties(), settings);
                 AgentLog.notice("Tollgate is off: " + Setting.MODE.key + " = off" + node);
             } else {
                 guard(broker, settings);

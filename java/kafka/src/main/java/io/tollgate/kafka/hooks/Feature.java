@@ -142,6 +142,15 @@ enum Feature {
                     why,
                     "Producers whose records have old times are charged again")),
 
+    BACKGROUND_SYNC(
+            Group.LOGS,
+            HEAP_BUDGET,
+            List.of(new FlushHook()),
+            List.of(Part.BACKGROUND_SYNC),
+            why -> logError(
+                    "Tollgate does not sync its files in the background: unsupported Kafka version",
+                    why,
+                    "While entries are packed, a write that rolls a segment waits for the disk")),
     CLEANER_BUFFER(
             Group.LOGS,
             HEAP_BUDGET,

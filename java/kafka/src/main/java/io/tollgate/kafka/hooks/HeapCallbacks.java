@@ -14,6 +14,7 @@ import io.tollgate.kafka.heap.Jvm;
 import io.tollgate.kafka.pack.LastBatches;
 import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.seen.OldProducers;
+import java.io.File;
 import java.nio.ByteBuffer;
 import java.util.Map;
 
@@ -28,7 +29,7 @@ public final class HeapCallbacks {
 
     private static final Jvm JVM = Jvm.real();
     static final OldProducers OLD_PRODUCERS = new OldProducers(JVM.heapBytes(), JVM::nowMs);
-    static final HeapBudget BUDGET = new HeapBudget(JVM, HeapCallbacks::stateOf, OLD_PRODUCERS);
+    static final HeapBudget BUDGET = new HeapBudget(JVM, HeapCallbacks::stateOf, OLD_PRODUCERS, HeapCallbacks::canPack);
 
     /** Ties a map to the manager that has it. */
     record MapOwner(Object manager) implements ProducerMap.Owner {
@@ -57,6 +58,11 @@ public final class HeapCallbacks {
         }
     }
 
+    /** It also holds on a broker that the agent does not guard. The mode of its metadata does not matter. */
+    private static boolean canPack() {
+        return Feature.HEAP_BUDGET.fits(HeapCallbacks.class.getClassLoader(), Map.of("process.roles", "broker"));
+    }
+
     /** With ZooKeeper, a broker loads its logs before it has a guard. */
     public static void logsWillLoad(Object config) {
         try {
@@ -80,18 +86,25 @@ public final class HeapCallbacks {
             EngineLoader.load(properties);
         }
         OLD_PRODUCERS.configure(settings);
-        if (Feature.CLEANER_BUFFER.fits(kafka, properties)) {
-            BUDGET.cleanerBuffer().expectCleaner();
-        }
+        prepareLoads(kafka, properties, settings);
         if (Feature.HEAP_BUDGET.fits(kafka, properties)) {
             BUDGET.configure(settings);
             BUDGET.startThread();
         }
     }
 
+    /** In any mode, because the broker may have packed before. */
+    static void prepareLoads(ClassLoader kafka, Map<String, ?> properties, Settings settings) {
+        BUDGET.prepareLoads(settings);
+        if (Feature.CLEANER_BUFFER.fits(kafka, properties)) {
+            BUDGET.cleanerBuffer().expectCleaner();
+        }
+    }
+
     /** @return the map in which a new manager is to keep its entries */
-    public static Map<?, ?> created(Object manager) {
+    public static Map<?, ?> created(Object manager, File directory) {
         try {
+            BUDGET.disks().willLoad(directory.toPath());
             BUDGET.cleanerBuffer().hold();
         } catch (Throwable e) {
             BUDGET.addFault(e);
@@ -191,7 +204,7 @@ public final class HeapCallbacks {
      * @return null if Kafka is to copy the entries
      */
     public static Object lastRecords(Object log, Object manager, Object lock) {
-        if (!BUDGET.snapshots().hasEnforced()) {
+        if (!BUDGET.snapshots().mayPack()) {
             return null;
         }
         LastBatches entries;
@@ -205,10 +218,10 @@ public final class HeapCallbacks {
      * @param type Kafka's interface Records
      * @return the records that Kafka is to replay: the same, or their first slice
      */
-    public static Object willReplay(Object records, Class<?> type) {
+    public static Object willReplay(Object manager, Object records, Class<?> type) {
         try {
             int bytes = (Integer) type.getMethod("sizeInBytes").invoke(records);
-            return BUDGET.events().isTooMuchAtOnce(bytes / SMALLEST_BATCH_BYTES)
+            return BUDGET.events().isTooMuchAtOnce(manager, bytes / SMALLEST_BATCH_BYTES)
                     ? SlicedRecords.of(type, records)
                     : records;
         } catch (Throwable e) {

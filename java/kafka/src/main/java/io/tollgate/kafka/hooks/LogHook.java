@@ -15,7 +15,7 @@ import net.bytebuddy.implementation.bytecode.assign.Assigner;
  */
 final class LogHook implements Hook {
     static final String SINCE_4_1 = "org.apache.kafka.storage.internals.log.UnifiedLog";
-    private static final String STATE = "producerStateManager";
+    static final String STATE = "producerStateManager";
 
     @Override
     public List<String> owners() {
@@ -36,9 +36,9 @@ final class LogHook implements Hook {
                 Advice.to(OpenedAdvice.class).on(isConstructor()),
                 Advice.to(CleanerAdvice.class)
                         .on(log.method("lastRecordsOfActiveProducers", "()" + CompatibilityCheck.descriptor(map))),
+                Advice.to(CloseAdvice.class).on(log.method("close", "()V")),
                 Advice.to(ClosedAdvice.class)
-                        .on(log.method("close", "()V")
-                                .or(log.method("delete", "()V"))
+                        .on(log.method("delete", "()V")
                                 // For a directory that fails. The name depends on the version.
                                 .or(namedOneOf("closeHandlers", "closeQuietly"))));
     }
@@ -78,6 +78,14 @@ final class LogHook implements Hook {
             if (view != null) {
                 lastRecords = view;
             }
+        }
+    }
+
+    private static final class CloseAdvice {
+        @Advice.OnMethodEnter(suppress = Throwable.class)
+        static void enter(@Advice.FieldValue(STATE) Object manager) {
+            SnapshotCallbacks.willClose(manager);
+            HeapCallbacks.closed(manager);
         }
     }
 

@@ -9,6 +9,7 @@ import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.KafkaHeap;
 import io.tollgate.kafka.broker.KafkaProducerState;
 import io.tollgate.kafka.broker.KafkaVerifications;
+import java.io.File;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -94,9 +95,10 @@ final class ProducerStateHook implements Hook {
         @Advice.OnMethodExit(suppress = Throwable.class)
         static void exit(
                 @Advice.This Object manager,
+                @Advice.FieldValue(SnapshotAdvice.DIRECTORY) File directory,
                 @Advice.FieldValue(value = PRODUCERS, readOnly = false) Map<?, ?> producers) {
             if (producers.isEmpty()) {
-                producers = HeapCallbacks.created(manager);
+                producers = HeapCallbacks.created(manager, directory);
             }
         }
     }

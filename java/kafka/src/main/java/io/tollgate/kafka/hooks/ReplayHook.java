@@ -55,9 +55,10 @@ final class ReplayHook implements Hook {
     private static final class ReplayAdvice {
         @Advice.OnMethodEnter(suppress = Throwable.class)
         static void enter(
+                @Advice.Argument(0) Object manager,
                 @Advice.Argument(value = 1, readOnly = false, typing = Assigner.Typing.DYNAMIC) Object records,
                 @RecordsType Class<?> type) {
-            records = HeapCallbacks.willReplay(records, type);
+            records = HeapCallbacks.willReplay(manager, records, type);
         }
 
         @Advice.OnMethodExit(repeatOn = Advice.OnNonDefaultValue.class)

@@ -11,11 +11,11 @@ import net.bytebuddy.matcher.ElementMatcher;
 import net.bytebuddy.matcher.ElementMatchers;
 
 /**
- * The part of {@link ProducerStateHook} that writes, reads and deletes snapshots. An error of the
- * disk has to reach Kafka, so the advice that writes and reads suppresses nothing.
+ * The part of {@link ProducerStateHook} that writes, reads and deletes snapshots. An error of
+ * Kafka's own file has to reach Kafka, so the advice that writes and reads suppresses nothing.
  */
 final class SnapshotAdvice {
-    private static final String DIRECTORY = "logDir";
+    static final String DIRECTORY = "logDir";
 
     private SnapshotAdvice() {}
 
@@ -28,8 +28,7 @@ final class SnapshotAdvice {
                         .on(manager.staticMethod("readSnapshot", "(Ljava/io/File;)Ljava/util/List;")),
                 Advice.to(DeleteAdvice.class)
                         .on(manager.method("removeAndDeleteSnapshot", "(J)V")
-                                .or(manager.method("removeAndMarkSnapshotForDeletion", "(J)Ljava/util/Optional;"))),
-                Advice.to(StrayAdvice.class).on(manager.method("removeStraySnapshots", "(Ljava/util/Collection;)V")));
+                                .or(manager.method("removeAndMarkSnapshotForDeletion", "(J)Ljava/util/Optional;"))));
     }
 
     /** Older versions always sync the file, and have no third parameter for that. */
@@ -55,13 +54,14 @@ final class SnapshotAdvice {
 
     private static final class LoadAdvice {
         @Advice.OnMethodEnter(suppress = Throwable.class)
-        static void enter(@Advice.This Object manager, @Advice.Argument(1) long nowMs) {
-            SnapshotCallbacks.willLoad(manager, nowMs);
+        static void enter(
+                @Advice.This Object manager, @Advice.Argument(0) long logStartOffset, @Advice.Argument(1) long nowMs) {
+            SnapshotCallbacks.willLoad(manager, logStartOffset, nowMs);
         }
 
         @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
-        static void exit(@Advice.This Object manager) {
-            SnapshotCallbacks.hasLoaded(manager);
+        static void exit() {
+            SnapshotCallbacks.hasLoaded();
         }
     }
 
@@ -82,15 +82,8 @@ final class SnapshotAdvice {
 
     private static final class DeleteAdvice {
         @Advice.OnMethodExit(suppress = Throwable.class)
-        static void exit(@Advice.FieldValue(DIRECTORY) File directory, @Advice.Argument(0) long offset) {
-            SnapshotCallbacks.deleted(directory, offset);
-        }
-    }
-
-    private static final class StrayAdvice {
-        @Advice.OnMethodExit(suppress = Throwable.class)
-        static void exit(@Advice.FieldValue(DIRECTORY) File directory) {
-            SnapshotCallbacks.deletedStrays(directory);
+        static void exit(@Advice.This Object manager) {
+            SnapshotCallbacks.deleted(manager);
         }
     }
 }

@@ -3,12 +3,12 @@ package io.tollgate.kafka.hooks;
 import static io.tollgate.kafka.hooks.HeapCallbacks.BUDGET;
 
 import io.tollgate.kafka.broker.KafkaEntries;
+import io.tollgate.kafka.heap.SnapshotLoads;
 import io.tollgate.kafka.hooks.HeapCallbacks.MapOwner;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.DamagedException;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
-import io.tollgate.kafka.pack.SplitSnapshot;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,14 +17,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Called when Kafka writes, reads or deletes a producer snapshot. Public only because Kafka's
- * package calls it. The methods throw only what Kafka's own code would.
+ * Called when Kafka writes, reads, syncs or deletes a producer snapshot. Public only because Kafka's
+ * package calls it. The methods throw only what Kafka's own code would, for Kafka's own file.
  */
 public final class SnapshotCallbacks {
-    private record Load(Object manager, long nowMs) {}
-
     /** Kafka's reader is static, and tools call it, too. This says for which log it reads. */
-    private static final ThreadLocal<Load> LOAD = new ThreadLocal<>();
+    private static final ThreadLocal<SnapshotLoads.Search> SEARCH = new ThreadLocal<>();
 
     private SnapshotCallbacks() {}
 
@@ -34,7 +32,8 @@ public final class SnapshotCallbacks {
             return entries;
         }
         try {
-            return BUDGET.snapshots().write(owner.manager(), file.toPath(), sync) ? null : entries;
+            boolean syncsNow = sync || !Feature.BACKGROUND_SYNC.isApplied(FlushHook.class);
+            return BUDGET.snapshots().write(owner.manager(), file.toPath(), syncsNow) ? null : entries;
         } catch (RuntimeException | LinkageError e) {
             BUDGET.addFault(e);
             // This snapshot misses most packed entries, but the log can go on.
@@ -50,50 +49,58 @@ public final class SnapshotCallbacks {
         }
     }
 
-    public static void willLoad(Object manager, long nowMs) {
-        LOAD.set(new Load(manager, nowMs));
+    public static void willLoad(Object manager, long logStartOffset, long nowMs) {
+        SEARCH.set(BUDGET.loads().begin(manager, logStartOffset, nowMs));
     }
 
-    public static void hasLoaded(Object manager) {
-        LOAD.remove();
+    public static void hasLoaded() {
+        SnapshotLoads.Search search = SEARCH.get();
+        SEARCH.remove();
+        guarded(search::end);
+    }
+
+    /** @return the entries that Kafka still has to add; null if Kafka is to read the snapshot */
+    public static List<?> read(File file) throws IOException {
+        SnapshotLoads.Search search = SEARCH.get();
+        if (search == null) {
+            return null;
+        }
         try {
-            BUDGET.snapshots().loaded(manager);
+            List<PackedEntry> open = search.read(file.toPath());
+            return open == null ? null : KafkaEntries.fromPacked(open);
+        } catch (DamagedException e) {
+            throw KafkaEntries.unusableSnapshot("Snapshot is corrupt: " + e.getMessage());
+        } catch (SnapshotLoads.PassedOverException e) {
+            throw KafkaEntries.unusableSnapshot(e.getMessage());
+        } catch (RuntimeException | LinkageError e) {
+            BUDGET.addFault(e);
+            AgentLog.warn("Tollgate has lost packed producers in " + file + ", if it had any: it could not read them ("
+                    + e + "). Please report this error");
+            return null;
+        }
+    }
+
+    public static void willFlush(Object manager) {
+        try {
+            BUDGET.disks().flush(manager);
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }
     }
 
-    /** @return the entries that Kafka still has to add; null if Kafka is to read the snapshot */
-    public static List<?> read(File file) throws IOException {
-        Load load = LOAD.get();
-        if (load == null) {
-            return null;
-        }
+    public static void deleted(Object manager) {
+        guarded(() -> BUDGET.disks().tidy(manager));
+    }
+
+    public static void willClose(Object manager) {
+        guarded(() -> BUDGET.snapshots().closing(manager));
+    }
+
+    private static void guarded(Runnable call) {
         try {
-            List<PackedEntry> open = BUDGET.snapshots().read(load.manager, file.toPath(), load.nowMs);
-            return open == null ? null : KafkaEntries.fromPacked(open);
-        } catch (DamagedException e) {
-            throw KafkaEntries.corruptSnapshot(e.getMessage());
-        } catch (RuntimeException | LinkageError e) {
-            // What was loaded so far is right, and Kafka's entries replace it.
+            call.run();
+        } catch (Throwable e) {
             BUDGET.addFault(e);
-            return null;
-        }
-    }
-
-    public static void deleted(File directory, long offset) {
-        try {
-            SplitSnapshot.deletePacked(directory.toPath(), offset);
-        } catch (IOException e) {
-            // The file does no harm without its snapshot, and the next start tries again.
-        }
-    }
-
-    public static void deletedStrays(File directory) {
-        try {
-            SplitSnapshot.deleteOrphans(directory.toPath());
-        } catch (IOException e) {
-            // As above.
         }
     }
 }

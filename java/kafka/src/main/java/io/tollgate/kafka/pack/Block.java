@@ -100,7 +100,7 @@ public final class Block {
         return hasChanged ? new Block(entries) : new Block(entries, bytes);
     }
 
-    private static long forExpiry(long timeMs) {
+    static long forExpiry(long timeMs) {
         return timeMs < FAR_PAST_MS ? Long.MAX_VALUE : timeMs;
     }
 

@@ -25,6 +25,9 @@ final class BlockFormat {
 
     // The first byte of an entry: its number of batches, and which unusual fields follow.
     private static final int BATCH_COUNT = 0x07;
+    /** In place of the number of batches: it follows. */
+    private static final int MANY_BATCHES = 7;
+
     private static final int HAS_EPOCH = 0x08;
     private static final int HAS_COORDINATOR = 0x10;
     private static final int HAS_OWN_TIME = 0x20;
@@ -109,6 +112,9 @@ final class BlockFormat {
         void entry(PackedEntry entry) {
             int head = headOf(entry);
             put(head);
+            if ((head & BATCH_COUNT) == MANY_BATCHES) {
+                unsigned(entry.batchCount());
+            }
             if ((head & HAS_EPOCH) != 0) {
                 signed(entry.epoch());
             }
@@ -152,7 +158,7 @@ final class BlockFormat {
         }
 
         private int headOf(PackedEntry entry) {
-            int head = entry.batchCount();
+            int head = Math.min(entry.batchCount(), MANY_BATCHES);
             head |= entry.epoch() != 0 ? HAS_EPOCH : 0;
             head |= entry.coordinatorEpoch() != NONE ? HAS_COORDINATOR : 0;
             head |= entry.lastTimeMs() != entry.ofLastBatch(TIME, timeMs) ? HAS_OWN_TIME : 0;
@@ -215,7 +221,11 @@ final class BlockFormat {
 
         PackedEntry entry(long producerId) {
             int head = next();
-            int batchCount = (int) within(head & BATCH_COUNT, 0, PackedEntry.MOST_BATCHES, "number of batches");
+            int batchCount = head & BATCH_COUNT;
+            if (batchCount == MANY_BATCHES) {
+                // A batch takes at least two bytes.
+                batchCount = (int) within(unsigned(), 0, (bytes.length - position) / 2, "number of batches");
+            }
             long epoch = (head & HAS_EPOCH) != 0 ? within(signed(), Short.MIN_VALUE, Short.MAX_VALUE, "epoch") : 0;
             int coordinatorEpoch = (head & HAS_COORDINATOR) != 0 ? asInt(signed(), "coordinator epoch") : NONE;
             long[] batches = new long[batchCount * FIELDS];

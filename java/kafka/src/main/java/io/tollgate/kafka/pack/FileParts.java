@@ -3,9 +3,10 @@ package io.tollgate.kafka.pack;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
-/** Reads parts of a file, with little memory. */
+/** Reads and writes parts of a file, with little memory. */
 final class FileParts {
     static final int BUFFER_BYTES = 1 << 16;
 
@@ -33,5 +34,18 @@ final class FileParts {
             }
         }
         return buffer.flip();
+    }
+
+    static void write(ByteBuffer buffer, FileChannel file, long position) throws IOException {
+        while (buffer.hasRemaining()) {
+            file.write(buffer, position + buffer.position());
+        }
+    }
+
+    /** @param path a file or a directory */
+    static void sync(Path path) throws IOException {
+        try (FileChannel file = FileChannel.open(path)) {
+            file.force(true);
+        }
     }
 }

@@ -1,6 +1,10 @@
 package io.tollgate.kafka.pack;
 
+import java.util.AbstractCollection;
+import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * All entries of a log at one moment. No ID is in both parts.
@@ -10,5 +14,21 @@ import java.util.List;
 public record Frozen(List<PackedEntry> unpacked, PackedEntries packed) {
     public long count() {
         return unpacked.size() + packed.count();
+    }
+
+    /** A view, which decodes one block at a time. */
+    Collection<PackedEntry> all() {
+        return new AbstractCollection<>() {
+            @Override
+            public Iterator<PackedEntry> iterator() {
+                Stream<PackedEntry> ofPacked = packed.blocks().stream().flatMap(block -> block.entries().stream());
+                return Stream.concat(unpacked.stream(), ofPacked).iterator();
+            }
+
+            @Override
+            public int size() {
+                return Math.toIntExact(count());
+            }
+        };
     }
 }

@@ -1,13 +1,15 @@
 package io.tollgate.kafka.pack;
 
 import static io.tollgate.kafka.pack.PackedEntry.NONE;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Collection;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
@@ -31,22 +33,30 @@ record KafkaSnapshot(Path path, int count, Link link) {
      * Says that a {@link PackedFile} has further entries. It is the snapshot's first entry, with
      * the producer ID -1, which no producer has, and the time 0. So Kafka drops it as expired.
      *
-     * @param checksum of that file
+     * @param number that of the file's {@link FileId}
      * @param entries those that only that file has
+     * @param newestMs no entry of the file is newer. {@link PackedEntry#NONE} for version 1
      */
-    record Link(int checksum, int entries) {
-        private static final int CHECKSUM_IN_ENTRY = 10;
+    record Link(int number, int entries, long newestMs) {
+        private static final int NUMBER_IN_ENTRY = 10;
+        private static final int NEWEST_IN_ENTRY = 14;
         private static final int ENTRIES_IN_ENTRY = 22;
 
+        boolean mayHaveLiving(long nowMs, long expirationMs) {
+            return newestMs < 0 || newestMs > nowMs - expirationMs;
+        }
+
         private PackedEntry asEntry() {
-            return new PackedEntry(NONE, (short) NONE, NONE, 0, NONE, new long[] {checksum, NONE, entries, 0});
+            return new PackedEntry(NONE, (short) NONE, NONE, 0, NONE, new long[] {number, newestMs, entries, 0});
         }
 
         /** @return null if it is an ordinary entry */
         private static Link of(ByteBuffer entry) {
-            return entry.getLong(0) == NONE
-                    ? new Link(entry.getInt(CHECKSUM_IN_ENTRY), entry.getInt(ENTRIES_IN_ENTRY))
-                    : null;
+            if (entry.getLong(0) != NONE) {
+                return null;
+            }
+            return new Link(
+                    entry.getInt(NUMBER_IN_ENTRY), entry.getInt(ENTRIES_IN_ENTRY), entry.getLong(NEWEST_IN_ENTRY));
         }
     }
 
@@ -119,10 +129,9 @@ record KafkaSnapshot(Path path, int count, Link link) {
     }
 
     /** @param link null if these are all entries of the log */
-    static void write(Path path, Link link, List<PackedEntry> entries, boolean sync) throws IOException {
-        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
-            file.setLength(0);
-            file.write(ByteBuffer.allocate(COUNT_AT).putShort(VERSION).array());
+    static void write(Path path, Link link, Collection<PackedEntry> entries, boolean sync) throws IOException {
+        try (FileChannel file = FileChannel.open(path, CREATE, WRITE, TRUNCATE_EXISTING)) {
+            file.position(COUNT_AT);
             CRC32C checksum = new CRC32C();
             ByteBuffer buffer = ByteBuffer.allocate(FileParts.BUFFER_BYTES);
             buffer.putInt(entries.size() + (link == null ? 0 : 1));
@@ -136,10 +145,10 @@ record KafkaSnapshot(Path path, int count, Link link) {
                 put(entry, buffer);
             }
             flush(buffer, checksum, file);
-            file.seek(CHECKSUM_AT);
-            file.writeInt((int) checksum.getValue());
+            FileParts.write(
+                    buffer.putShort(VERSION).putInt((int) checksum.getValue()).flip(), file, 0);
             if (sync) {
-                file.getFD().sync();
+                file.force(true);
             }
         }
     }
@@ -155,9 +164,12 @@ record KafkaSnapshot(Path path, int count, Link link) {
         buffer.putLong(entry.transactionOffset());
     }
 
-    private static void flush(ByteBuffer buffer, CRC32C checksum, RandomAccessFile file) throws IOException {
+    private static void flush(ByteBuffer buffer, CRC32C checksum, FileChannel file) throws IOException {
         checksum.update(buffer.array(), 0, buffer.position());
-        file.write(buffer.array(), 0, buffer.position());
+        buffer.flip();
+        while (buffer.hasRemaining()) {
+            file.write(buffer);
+        }
         buffer.clear();
     }
 }

@@ -1,7 +1,10 @@
 package io.tollgate.kafka.pack;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
@@ -144,6 +147,11 @@ public final class PackedEntries {
         return edit(new Removal(range, goes));
     }
 
+    /** @param producerIds in any order */
+    PackedEntries without(Collection<Long> producerIds) {
+        return producerIds.isEmpty() ? this : edit(new RemovalOfIds(new TreeSet<>(producerIds)));
+    }
+
     /** Short ranges that together cover the matching blocks, so that a removal can pause. */
     public List<Range> ranges(Predicate<Block> matches) {
         return ranges(page -> true, matches);
@@ -261,6 +269,18 @@ public final class PackedEntries {
                     result.add(entry);
                 }
             }
+        }
+    }
+
+    private record RemovalOfIds(NavigableSet<Long> ids) implements Edit {
+        @Override
+        public boolean touches(long firstId, long lastId) {
+            return !ids.subSet(firstId, true, lastId, true).isEmpty();
+        }
+
+        @Override
+        public void apply(List<PackedEntry> entries, long lastId, RunBuilder result) {
+            entries.stream().filter(entry -> !ids.contains(entry.producerId())).forEach(result::add);
         }
     }
 }

@@ -24,6 +24,20 @@ public record PackedEntry(
 
     static final Comparator<PackedEntry> BY_ID = (one, other) -> Long.compare(one.producerId, other.producerId);
 
+    /** In a packed file, it hides the entry of the file's base. By Kafka's rule it has long expired. */
+    static PackedEntry tombstone(long producerId) {
+        return new PackedEntry(producerId, (short) 0, NONE, 0, NONE, new long[0]);
+    }
+
+    public boolean isTombstone() {
+        return batches.length == 0 && lastTimeMs == 0 && !hasOpenTransaction();
+    }
+
+    /** False if the entry cannot have been like this when its log ended at the offset. */
+    boolean existedAt(long endOffset) {
+        return !isTombstone() && lastOffset() < endOffset;
+    }
+
     public int batchCount() {
         return batches.length / FIELDS;
     }

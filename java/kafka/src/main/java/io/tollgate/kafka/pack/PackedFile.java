@@ -1,105 +1,120 @@
 package io.tollgate.kafka.pack;
 
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.function.Consumer;
 import java.util.zip.CRC32C;
-import java.util.zip.CheckedOutputStream;
 
 /**
- * The agent's file beside a snapshot of Kafka. docs/design.md specifies it. Each later
- * release must read this version.
+ * The header of the agent's file beside a snapshot of Kafka. docs/design.md specifies it. Each
+ * later release must read these versions.
+ *
+ * @param base null if the file is whole. Otherwise it has only what differs from that newer file
+ * @param entries in its own blocks; unknown in version 1
+ * @param oldestMs of those entries; unknown in version 1
+ * @param checksum of the blocks. In version 1 it covers the header, too
  */
-final class PackedFile {
+record PackedFile(
+        Path path, int version, FileId id, FileId base, long entries, long oldestMs, long bodyBytes, int checksum) {
+    static final int VERSION = 2;
+    static final int HEADER_BYTES = 62;
+
     /** "TGPK" */
     private static final int MAGIC = 0x5447_504b;
 
-    private static final int VERSION = 1;
-    private static final int HEADER_BYTES = Integer.BYTES + Short.BYTES + Long.BYTES;
-    private static final int MOST_BLOCK_BYTES = 1 << 16;
-
-    private PackedFile() {}
+    private static final int HEADER_BYTES_1 = 14;
+    private static final FileId NO_BASE = new FileId(-1, 0);
 
     /**
-     * Always waits for the disk. Kafka syncs its snapshot later, but it does not know this file.
+     * Reads only the header.
      *
-     * @return the file's checksum
+     * @throws DamagedException if it is none
      */
-    static int write(Path path, long offset, List<Block> blocks) throws IOException {
-        CRC32C checksum = new CRC32C();
-        try (FileOutputStream file = new FileOutputStream(path.toFile())) {
-            DataOutputStream out = new DataOutputStream(
-                    new BufferedOutputStream(new CheckedOutputStream(file, checksum), FileParts.BUFFER_BYTES));
-            out.writeInt(MAGIC);
-            out.writeShort(VERSION);
-            out.writeLong(offset);
-            for (Block block : blocks) {
-                out.writeInt(block.bytes().length);
-                out.write(block.bytes());
-            }
-            out.flush();
-            int value = (int) checksum.getValue();
-            out.writeInt(value);
-            out.flush();
-            file.getFD().sync();
-            return value;
-        }
-    }
-
-    /**
-     * Checks the whole file, and then hands over its blocks, as {@link Block#load} makes them.
-     *
-     * @param offset that of the snapshot
-     * @param checksum the one that the snapshot expects
-     * @throws DamagedException also if the file belongs to another snapshot
-     */
-    static void read(Path path, long offset, int checksum, Consumer<Block> blocks) throws IOException {
+    static PackedFile open(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
-            long end = file.size() - Integer.BYTES;
-            check(file, end, offset, checksum);
-            DataInputStream in = new DataInputStream(new BufferedInputStream(
-                    Channels.newInputStream(file.position(HEADER_BYTES)), FileParts.BUFFER_BYTES));
-            long position = HEADER_BYTES;
-            while (position < end) {
-                int length = in.readInt();
-                position += (long) Integer.BYTES + length;
-                if (length < 1 || length > MOST_BLOCK_BYTES || position > end) {
-                    throw new DamagedException("a block cannot have " + length + " bytes");
-                }
-                byte[] bytes = new byte[length];
-                in.readFully(bytes);
-                blocks.accept(Block.load(bytes));
+            long size = file.size();
+            if (size < HEADER_BYTES_1 + Integer.BYTES) {
+                throw new DamagedException("it has only " + size + " bytes");
+            }
+            ByteBuffer header = FileParts.read(file, 0, (int) Math.min(size, HEADER_BYTES));
+            if (header.getInt() != MAGIC) {
+                throw new DamagedException("it is no file of Tollgate");
+            }
+            int version = Short.toUnsignedInt(header.getShort());
+            return switch (version) {
+                case 0 -> throw new DamagedException("it has version 0");
+                case 1 -> ofVersion1(path, header.getLong(), file);
+                case VERSION -> ofVersion2(path, header, size);
+                default -> throw new TooNewException(version, VERSION);
+            };
+        }
+    }
+
+    private static PackedFile ofVersion1(Path path, long offset, FileChannel file) throws IOException {
+        long end = file.size() - Integer.BYTES;
+        int checksum = FileParts.read(file, end, Integer.BYTES).getInt();
+        return new PackedFile(path, 1, new FileId(offset, checksum), null, 0, 0, end - HEADER_BYTES_1, checksum);
+    }
+
+    private static PackedFile ofVersion2(Path path, ByteBuffer header, long size) {
+        if (size < HEADER_BYTES || header.getInt(HEADER_BYTES - Integer.BYTES) != checksumOf(header)) {
+            throw new DamagedException("the checksum of its header is wrong");
+        }
+        FileId id = new FileId(header.getLong(), header.getInt());
+        FileId base = new FileId(header.getLong(), header.getInt());
+        long entries = header.getLong();
+        long oldestMs = header.getLong();
+        long bodyBytes = header.getLong();
+        boolean isWhole = base.equals(NO_BASE);
+        // So no chain of bases is a circle.
+        if (!isWhole && base.offset() <= id.offset()) {
+            throw new DamagedException("its base is not newer than itself");
+        }
+        if (bodyBytes != size - HEADER_BYTES) {
+            throw new DamagedException("it has " + size + " bytes, and not " + (HEADER_BYTES + bodyBytes));
+        }
+        return new PackedFile(path, VERSION, id, isWhole ? null : base, entries, oldestMs, bodyBytes, header.getInt());
+    }
+
+    ByteBuffer header() {
+        FileId baseId = isWhole() ? NO_BASE : base;
+        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES).putInt(MAGIC).putShort((short) VERSION);
+        header.putLong(id.offset()).putInt(id.number());
+        header.putLong(baseId.offset()).putInt(baseId.number());
+        header.putLong(entries).putLong(oldestMs).putLong(bodyBytes).putInt(checksum);
+        return header.putInt(checksumOf(header)).flip();
+    }
+
+    private static int checksumOf(ByteBuffer header) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(header.array(), 0, HEADER_BYTES - Integer.BYTES);
+        return (int) checksum.getValue();
+    }
+
+    boolean isWhole() {
+        return base == null;
+    }
+
+    /** Whether its producer IDs rise from each block to the next. */
+    boolean isSorted() {
+        return version > 1;
+    }
+
+    long bodyAt() {
+        return version == 1 ? HEADER_BYTES_1 : HEADER_BYTES;
+    }
+
+    /** @throws DamagedException if the blocks are not those that were written */
+    void check() throws IOException {
+        try (FileChannel file = FileChannel.open(path)) {
+            if (checksum != FileParts.checksum(file, version == 1 ? 0 : bodyAt(), bodyAt() + bodyBytes)) {
+                throw new DamagedException("its checksum is wrong");
             }
         }
     }
 
-    private static void check(FileChannel file, long end, long offset, int checksum) throws IOException {
-        if (end < HEADER_BYTES) {
-            throw new DamagedException("it has only " + file.size() + " bytes");
-        }
-        ByteBuffer header = FileParts.read(file, 0, HEADER_BYTES);
-        if (header.getInt() != MAGIC) {
-            throw new DamagedException("it is no file of Tollgate");
-        }
-        int version = Short.toUnsignedInt(header.getShort());
-        if (version != VERSION) {
-            throw new DamagedException("it has version " + version + ", and this release reads version " + VERSION);
-        }
-        int stored = FileParts.read(file, end, Integer.BYTES).getInt();
-        if (stored != FileParts.checksum(file, 0, end)) {
-            throw new DamagedException("its checksum is wrong");
-        }
-        if (header.getLong() != offset || stored != checksum) {
-            throw new DamagedException("it belongs to another snapshot");
-        }
+    PackedFile at(Path other) {
+        return new PackedFile(other, version, id, base, entries, oldestMs, bodyBytes, checksum);
     }
 }

@@ -57,6 +57,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     /** Guarded by the log's lock. */
     private boolean isExpiring;
 
+    private volatile boolean hasForgotten;
+
     public ProducerMap(Codec<E> codec, Owner owner) {
         this.codec = codec;
         this.owner = owner;
@@ -144,6 +146,16 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return unpacked.size();
     }
 
+    /** Call it before entries are removed that have not expired. */
+    public void noteForgetting() {
+        hasForgotten = true;
+    }
+
+    /** Whether the log's snapshots may have living entries that this map no longer has. */
+    public boolean hasForgotten() {
+        return hasForgotten;
+    }
+
     /** Takes no lock. */
     public PackedEntries packed() {
         return packed;
@@ -202,6 +214,11 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     /** As {@link #addPacked}. */
     public synchronized void addBlocks(List<Block> blocks) {
         packed = packed.withBlocks(blocks);
+    }
+
+    /** For a load. */
+    public synchronized void removePacked(List<Long> producerIds) {
+        packed = packed.without(producerIds);
     }
 
     /** @param goes is asked once for each packed entry in the range */

@@ -1,14 +1,18 @@
 package io.tollgate.kafka.pack;
 
+import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.List;
+import java.util.stream.LongStream;
 
 /**
  * Chooses the entries for Kafka's own snapshot, which is all that a broker without the agent
  * loads: first open transactions, then entries of transactional producers, then the newest.
  */
-final class Selection {
+public final class Selection {
     /**
      * A sample may show too few entries above a rank. This margin keeps the newest within the
      * limit.
@@ -45,14 +49,17 @@ final class Selection {
 
     private final List<PackedEntry> chosen = new ArrayList<>();
     private final List<PackedEntry> otherUnpacked = new ArrayList<>();
+    private final List<Block> blocks;
+    private final long count;
 
     /** @param most entries that cannot be packed are chosen even if they are more */
-    Selection(Frozen entries, long most) {
+    public Selection(Frozen entries, long most) {
+        count = entries.count();
         List<PackedEntry> packable = new ArrayList<>();
         for (PackedEntry entry : entries.unpacked()) {
             (entry.canBePacked() ? packable : chosen).add(entry);
         }
-        List<Block> blocks = entries.packed().blocks();
+        blocks = entries.packed().blocks();
         long transactionalCount =
                 blocks.stream().mapToLong(Block::transactionalCount).sum()
                         + packable.stream().filter(PackedEntry::isTransactional).count();
@@ -92,5 +99,46 @@ final class Selection {
     /** The unpacked entries that were not chosen. */
     List<PackedEntry> otherUnpacked() {
         return otherUnpacked;
+    }
+
+    /** How many entries were not chosen. */
+    long leftOut() {
+        return count - chosen.size();
+    }
+
+    /** No entry that {@link #writeOthers} writes is newer. */
+    long newestMs() {
+        LongStream ofUnpacked = otherUnpacked.stream().mapToLong(entry -> Block.forExpiry(entry.lastTimeMs()));
+        return LongStream.concat(blocks.stream().mapToLong(Block::newestTimeMs), ofUnpacked)
+                .max()
+                .orElse(0);
+    }
+
+    /**
+     * Writes all that were not chosen. The chosen ones stay in their blocks, so that only a block
+     * between whose IDs an unpacked entry lies is encoded again.
+     */
+    void writeOthers(PackedFileWriter out) throws IOException {
+        List<PackedEntry> sorted = new ArrayList<>(otherUnpacked);
+        sorted.sort(PackedEntry.BY_ID);
+        Deque<PackedEntry> unpacked = new ArrayDeque<>(sorted);
+        for (Block block : blocks) {
+            writeUpTo(block.firstId(), unpacked, out);
+            if (unpacked.isEmpty() || unpacked.getFirst().producerId() > block.lastId()) {
+                out.add(block);
+                continue;
+            }
+            for (PackedEntry entry : block.entries()) {
+                writeUpTo(entry.producerId(), unpacked, out);
+                out.add(entry);
+            }
+        }
+        writeUpTo(Long.MAX_VALUE, unpacked, out);
+    }
+
+    private static void writeUpTo(long producerId, Deque<PackedEntry> sorted, PackedFileWriter out) throws IOException {
+        while (!sorted.isEmpty() && sorted.getFirst().producerId() <= producerId) {
+            out.add(sorted.removeFirst().asInSnapshot());
+        }
     }
 }

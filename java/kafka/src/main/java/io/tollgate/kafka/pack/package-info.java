@@ -5,6 +5,9 @@
  * <p>{@link ProducerMap} takes the place of Kafka's own map. Its packed part is {@link
  * PackedEntries}, a sorted run of {@link Block}s that never changes: each change makes a new run,
  * which shares most blocks with the old one. So a change that fails has changed nothing, and a
- * reader needs no lock. {@link SplitSnapshot} writes and reads the entries on disk.
+ * reader needs no lock.
+ *
+ * <p>On disk, {@link PackedFolder} writes a {@link SplitSnapshot} and its {@link PackedFile}. {@link
+ * Tidying} shrinks the older files, and {@link Chains} reads them.
  */
 package io.tollgate.kafka.pack;

@@ -5,6 +5,7 @@ import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -33,6 +34,9 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     boolean isCompacted;
     long endOffset;
+    /** No such directory exists, unless a test names another. */
+    Path directory = Path.of("no-disk", "log");
+
     long expirationMs = Long.MAX_VALUE;
     Consumer<FakeLog> beforeUnpacking = log -> {};
     /** Gets each producer ID that was forgotten, unless it is null. */
@@ -115,7 +119,12 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     @Override
     public String disk() {
-        return "disk";
+        return directory.getParent().toString();
+    }
+
+    @Override
+    public Path directory() {
+        return directory;
     }
 
     @Override

@@ -5,6 +5,10 @@ import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.QuotaSensors;
 import io.tollgate.kafka.seen.OldProducers;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A JVM and a broker around {@link FakeLog}s. Its heap has a budget of {@value #BUDGET} packed
@@ -13,6 +17,8 @@ import io.tollgate.kafka.seen.OldProducers;
 public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public static final int BUDGET = 10_000;
     static final long HEAP_BYTES = 4L * BUDGET * FakeLog.PACKED_BYTES;
+    /** A restart makes a new machine, which must not repeat them. */
+    private static final AtomicLong SECRETS = new AtomicLong();
 
     volatile long nowMs;
     volatile long wallAheadMs = 1_800_000_000_000L;
@@ -32,8 +38,27 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     final FakeSensors sensors = new FakeSensors();
     public final OldProducers oldProducers = new OldProducers(HEAP_BYTES, this::nowMs);
 
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
     public HeapBudget budget() {
-        return new HeapBudget(this, manager -> (FakeLog) manager, oldProducers);
+        return new HeapBudget(this, manager -> (FakeLog) manager, oldProducers, () -> true);
+    }
+
+    @Override
+    public Executor background() {
+        return tasks::add;
+    }
+
+    /** Does the work that waits for the background thread. */
+    void runBackground() {
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
+        }
+    }
+
+    @Override
+    public long secret() {
+        return SECRETS.incrementAndGet();
     }
 
     @Override

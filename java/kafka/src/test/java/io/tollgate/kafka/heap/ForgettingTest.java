@@ -243,7 +243,7 @@ class ForgettingTest extends Simulation {
         change(settings(Map.of(Setting.MODE.key, "observe")));
         run(HOUR, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
         assertEquals(12 * BUDGET, held());
-        assertFalse(budget.events().isTooMuchAtOnce(100 * BUDGET));
+        assertFalse(budget.events().isTooMuchAtOnce(log, 100 * BUDGET));
         assertEquals(0, budget.usage.packedEntries());
         assertEquals(1, lines("Tollgate in mode observe would pack producers").size());
         assertEquals(1, lines("").size());

@@ -31,6 +31,11 @@ class LimitsVectorsTest {
         assertEquals(new Limits(budgetBytes, refusalBytes, lastResortBytes), policy.limits());
         int entryBytes = (heapBytes < 32L << 30 ? ObjectSizes.COMPRESSED : ObjectSizes.UNCOMPRESSED).entry();
         assertEquals(packingEntries, policy.limits().budget() / entryBytes);
-        assertEquals(snapshotEntries, policy.ofSnapshots().refuseAbove() / entryBytes);
+        assertEquals(
+                snapshotEntries,
+                Policy.forLoads(settings, heapBytes, Jvm.real().workingBytes())
+                                .limits()
+                                .refuseAbove()
+                        / entryBytes);
     }
 }

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,10 +20,11 @@ final class LogOnDisk {
     private HeapBudget budget;
 
     LogOnDisk(Path parent, String topic) throws IOException {
-        Path folder = Files.createDirectory(parent.resolve(topic));
         log = new FakeLog(topic);
-        snapshot = folder.resolve("00000000000000000001.snapshot");
-        packedFile = folder.resolve("00000000000000000001.tollgate");
+        log.directory = Files.createDirectory(parent.resolve(topic));
+        // Each snapshot has this name, and is after all records.
+        snapshot = log.directory.resolve("00000000000001000000.snapshot");
+        packedFile = log.directory.resolve("00000000000001000000.tollgate");
     }
 
     /** A broker starts. Like Kafka, it takes a snapshot if it had to replay something. */
@@ -30,8 +32,10 @@ final class LogOnDisk {
         budget = next;
         log.clear();
         log.beforeUnpacking = budget.events()::willUnpack;
+        budget.disks().willLoad(log.directory);
+        SnapshotLoads.Search search = budget.loads().begin(log, 0, 0);
         if (Files.exists(snapshot)) {
-            List<PackedEntry> forKafka = budget.snapshots().read(log, snapshot, 0);
+            List<PackedEntry> forKafka = search.read(snapshot);
             if (forKafka == null) {
                 forKafka = new ArrayList<>();
                 Consumer<PackedEntry> load = forKafka::add;
@@ -40,7 +44,7 @@ final class LogOnDisk {
             }
             forKafka.forEach(this::add);
         }
-        budget.snapshots().loaded(log);
+        search.end();
         sinceSnapshot.forEach(this::apply);
         roll();
         budget.events().opened(log, log, () -> false);
@@ -72,7 +76,8 @@ final class LogOnDisk {
 
     void roll() throws IOException {
         if (!sinceSnapshot.isEmpty() && !budget.snapshots().write(log, snapshot, false)) {
-            SplitSnapshot.write(snapshot, log.producers().freeze(), Long.MAX_VALUE, false);
+            new PackedFolder(log::directory)
+                    .writeWhole(snapshot, log.producers().freeze(), false);
         }
         sinceSnapshot.clear();
     }

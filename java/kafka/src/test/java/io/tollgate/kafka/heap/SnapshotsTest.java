@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -17,12 +18,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SnapshotsTest {
     private static final int ENTRIES = 5_000;
     private static final long OPEN_ID = 1_000_000;
 
     private final Lines lines = new Lines();
+    private FakeMachine machine;
     private HeapBudget budget;
     private LogOnDisk disk;
 
@@ -42,7 +47,8 @@ class SnapshotsTest {
     }
 
     private void start(String mode) throws IOException {
-        budget = new FakeMachine().budget();
+        machine = new FakeMachine();
+        budget = machine.budget();
         configure(mode);
         disk.load(budget);
     }
@@ -106,7 +112,7 @@ class SnapshotsTest {
         disk.roll();
         disk.log.clear();
         synchronized (disk.log) {
-            budget.snapshots().read(disk.log, disk.snapshot, 0);
+            budget.loads().begin(disk.log, 0, 0).read(disk.snapshot);
         }
         assertEquals(ENTRIES, disk.log.entries());
     }
@@ -122,7 +128,9 @@ class SnapshotsTest {
     @Test
     void so_does_a_damaged_one() throws IOException {
         long inSnapshot = writeSplit();
-        Files.write(disk.packedFile, new byte[] {1}, StandardOpenOption.APPEND);
+        byte[] bytes = Files.readAllBytes(disk.packedFile);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(disk.packedFile, bytes);
         start("enforce");
         assertLost(inSnapshot, "because its checksum is wrong");
     }
@@ -140,13 +148,61 @@ class SnapshotsTest {
         assertLost(inSnapshot, "because it belongs to another snapshot");
     }
 
-    @Test
-    void a_start_in_mode_observe_leaves_the_file_alone() throws IOException {
-        long inSnapshot = writeSplit();
-        start("observe");
-        assertLost(inSnapshot, "because the heap's budget is not enforced");
-        start("enforce");
+    @ParameterizedTest
+    @CsvSource({"mode, observe", "mode, off", "heap.share, 0"})
+    void a_start_reads_the_file_whatever_the_settings(String setting, String value) throws IOException {
+        writeSplit();
+        budget = new FakeMachine().budget();
+        budget.configure(Simulation.settings(Map.of("producer.id.quota." + setting, value)));
+        disk.load(budget);
         assertEquals(ENTRIES, disk.log.entries());
+        assertEquals(List.of(), losses());
+    }
+
+    @Test
+    void so_does_a_broker_without_a_guard_and_the_log_says_how_many() throws IOException {
+        writeSplit();
+        int before = lines.soFar().size();
+        disk.load(new FakeMachine().budget());
+        assertEquals(ENTRIES, disk.log.entries());
+        List<String> said = lines.soFar().subList(before, lines.soFar().size());
+        assertEquals(1, said.size(), said.toString());
+        assertTrue(said.get(0).startsWith("Tollgate has loaded 4999 packed entries of orders-"), said.get(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"observe", "off"})
+    void a_broker_that_has_packed_replays_a_flood_within_its_heap_in_any_mode(String mode) throws IOException {
+        disk.write(0, 2 * Simulation.BUDGET);
+        budget.tick.run();
+        machine.runBackground();
+        start(mode);
+        assertEquals(2 * Simulation.BUDGET, disk.log.entries());
+        assertTrue(disk.log.producers().unpackedCount() <= Simulation.UNPACKED + TrackedLog.SLICE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"observe", "off"})
+    void on_a_broker_that_has_never_packed_those_modes_change_nothing(String mode) throws IOException {
+        start(mode);
+        disk.write(0, ENTRIES);
+        budget.tick.run();
+        machine.runBackground();
+        start(mode);
+        assertEquals(ENTRIES, disk.log.producers().unpackedCount());
+        assertEquals(ENTRIES, disk.entriesInSnapshot());
+        assertArrayEquals(
+                new String[] {"orders"}, disk.log.directory.getParent().toFile().list());
+    }
+
+    @Test
+    void a_large_snapshot_of_kafka_is_reported_at_its_size() throws IOException {
+        start("off");
+        disk.write(0, ENTRIES);
+        disk.roll();
+        start("enforce");
+        String line = lines.soFar().get(0);
+        assertTrue(line.startsWith("Tollgate packs producers: producer state has reached 2.1 MB"), line);
     }
 
     @Test
@@ -158,11 +214,33 @@ class SnapshotsTest {
     }
 
     @Test
-    void an_error_of_the_disk_is_not_wrapped() throws IOException {
+    void an_error_of_the_snapshot_itself_reaches_kafka() throws IOException {
         disk.write(0, ENTRIES);
-        assertThrows(IOException.class, () -> budget.snapshots().read(disk.log, disk.snapshot, 0));
-        Files.createDirectory(disk.packedFile);
+        assertThrows(
+                IOException.class, () -> budget.loads().begin(disk.log, 0, 0).read(disk.snapshot));
+        Files.createDirectory(disk.snapshot);
         assertThrows(IOException.class, disk::roll);
-        assertFalse(Files.exists(disk.snapshot));
+        assertFalse(Files.exists(disk.packedFile));
+    }
+
+    @Test
+    void an_error_of_the_packed_file_loses_nothing_is_said_once_and_is_tried_again() throws IOException {
+        Files.createDirectory(disk.packedFile);
+        disk.write(0, ENTRIES - 1);
+        disk.roll();
+        disk.write(ENTRIES, 1);
+        disk.roll();
+        start("enforce");
+        assertEquals(ENTRIES, disk.log.entries());
+        assertEquals(
+                1,
+                lines.soFar().stream()
+                        .filter(line -> line.contains("cannot write its file"))
+                        .count());
+
+        Files.delete(disk.packedFile);
+        disk.write(0, 1);
+        disk.roll();
+        assertTrue(disk.entriesInSnapshot() < ENTRIES / 2 && Files.isRegularFile(disk.packedFile));
     }
 }

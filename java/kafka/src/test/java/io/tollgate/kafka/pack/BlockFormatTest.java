@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BlockFormatTest {
     private final Random random = new Random(1);
@@ -30,19 +30,16 @@ class BlockFormatTest {
         }
     }
 
-    @Test
-    void the_largest_block_fits_into_a_file() {
-        List<PackedEntry> entries = new ArrayList<>();
-        for (long i = 0; i < BlockFormat.MOST_ENTRIES; i++) {
-            long[] batches =
-                    random.longs(PackedEntry.MOST_BATCHES * PackedEntry.FIELDS).toArray();
-            for (int at = 0; at < batches.length; at += PackedEntry.FIELDS) {
-                batches[at + PackedEntry.LAST_SEQUENCE] = random.nextInt();
-                batches[at + PackedEntry.OFFSET_DELTA] = random.nextInt();
-            }
-            entries.add(new PackedEntry(i << 56, Short.MIN_VALUE, Integer.MIN_VALUE, random.nextLong(), -1, batches));
+    @ParameterizedTest
+    @ValueSource(ints = {5, 6, 7, 8, 128, 5_000})
+    void an_entry_may_have_any_number_of_batches(int count) {
+        long[] batches = random.longs(count * PackedEntry.FIELDS).toArray();
+        for (int at = 0; at < batches.length; at += PackedEntry.FIELDS) {
+            batches[at + PackedEntry.LAST_SEQUENCE] = random.nextInt();
+            batches[at + PackedEntry.OFFSET_DELTA] = random.nextInt();
         }
-        assertTrue(BlockFormat.encode(entries).length <= 1 << 16);
+        List<PackedEntry> entries = List.of(new PackedEntry(1, (short) 2, 3, 4, -1, batches), Entries.plain(2, 0));
+        assertEquals(entries, BlockFormat.decode(BlockFormat.encode(entries)));
     }
 
     @ParameterizedTest
@@ -53,7 +50,7 @@ class BlockFormatTest {
         "0205000000, do not rise",
         "02ffffffffffffffff7f010000, do not rise",
         "0105, ends too early",
-        "010506, number of batches",
+        "010507ffffffff07, number of batches",
         "010508808004, epoch",
         "0105108080808010, coordinator epoch",
         "01058180808080100000, offset delta",

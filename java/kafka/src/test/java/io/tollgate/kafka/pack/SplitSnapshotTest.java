@@ -1,24 +1,21 @@
 package io.tollgate.kafka.pack;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.Consumer;
-import java.util.zip.CRC32C;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,22 +29,19 @@ class SplitSnapshotTest {
         return folder.resolve("%020d.%s".formatted(offset, suffix));
     }
 
-    private SplitSnapshot write(long offset, List<PackedEntry> packed, long most) throws IOException {
-        SplitSnapshot.write(
-                file(offset, "snapshot"), new Frozen(List.of(), PackedEntries.EMPTY.with(packed)), most, false);
-        return SplitSnapshot.open(file(offset, "snapshot"));
+    private Path write(long offset, List<PackedEntry> packed, long most) throws IOException {
+        return write(offset, new Frozen(List.of(), PackedEntries.EMPTY.with(packed)), most);
     }
 
-    private static List<PackedEntry> load(SplitSnapshot snapshot) throws IOException {
-        Map<Long, PackedEntry> entries = new TreeMap<>();
-        snapshot.checkSnapshot();
-        if (snapshot.isSplit()) {
-            snapshot.readPacked(block ->
-                    block.entries().forEach(entry -> assertNull(entries.put(entry.producerId(), entry))));
-        }
-        Consumer<PackedEntry> load = entry -> entries.put(entry.producerId(), entry);
-        snapshot.readSnapshot(0, block -> block.entries().forEach(load), load);
-        return List.copyOf(entries.values());
+    private Path write(long offset, Frozen entries, long most) throws IOException {
+        Path snapshot = file(offset, "snapshot");
+        new PackedFolder(() -> folder).write(snapshot, new Selection(entries, most), random.nextInt(), false);
+        return snapshot;
+    }
+
+    private static String whyUnusable(Path snapshot) {
+        return assertThrows(UnusableFileException.class, () -> Stored.load(snapshot))
+                .getMessage();
     }
 
     private Set<String> files() {
@@ -55,7 +49,7 @@ class SplitSnapshotTest {
     }
 
     @Test
-    void both_files_together_give_what_one_snapshot_would() throws IOException {
+    void both_files_together_give_what_one_snapshot_would() throws Exception {
         for (int round = 0; round < 12; round++) {
             List<PackedEntry> unpacked = new ArrayList<>(List.of(Entries.open(77_777, 5)));
             List<PackedEntry> packed = new ArrayList<>();
@@ -67,11 +61,12 @@ class SplitSnapshotTest {
             }
             Frozen frozen = new Frozen(unpacked, PackedEntries.EMPTY.with(packed));
             long most = round % 3 == 0 ? round / 3 : random.nextLong(frozen.count());
-            SplitSnapshot.write(file(1, "snapshot"), frozen, most, false);
-            KafkaSnapshot.write(file(2, "snapshot"), null, Entries.of(frozen), false);
+            write(1, frozen, most);
+            new PackedFolder(() -> folder).writeWhole(file(2, "snapshot"), frozen, false);
 
             SplitSnapshot split = SplitSnapshot.open(file(1, "snapshot"));
-            assertEquals(load(SplitSnapshot.open(file(2, "snapshot"))), load(split));
+            assertEquals(Stored.load(file(2, "snapshot")), Stored.load(file(1, "snapshot")));
+            assertEquals(frozen.count(), Stored.load(file(1, "snapshot")).size());
             long withoutLink = split.entriesInSnapshot() - 1;
             assertTrue(withoutLink <= Math.max(1, most));
             assertEquals(frozen.count(), withoutLink + split.entriesOnlyPacked());
@@ -79,10 +74,8 @@ class SplitSnapshotTest {
     }
 
     @Test
-    void entries_that_fit_need_no_second_file() throws IOException {
-        SplitSnapshot snapshot = write(7, Entries.plainOnes(0, 300), 300);
-        assertFalse(snapshot.isSplit());
-        assertEquals(Entries.plainOnes(0, 300), load(snapshot));
+    void entries_that_fit_need_no_second_file() throws Exception {
+        assertEquals(Entries.plainOnes(0, 300), Stored.load(write(7, Entries.plainOnes(0, 300), 300)));
         assertEquals(Set.of("00000000000000000007.snapshot"), files());
     }
 
@@ -91,70 +84,78 @@ class SplitSnapshotTest {
         write(7, Entries.plainOnes(0, 300), 10);
         Path stale = Files.copy(file(7, "tollgate"), folder.resolve("stale"));
         // A log was truncated, and has reached the same offset with other records.
-        SplitSnapshot sameOffset = write(7, Entries.plainOnes(1, 300), 10);
-        SplitSnapshot sameEntries = write(8, Entries.plainOnes(0, 300), 10);
-        for (SplitSnapshot snapshot : List.of(sameOffset, sameEntries)) {
-            Files.copy(stale, snapshot.packedFile(), StandardCopyOption.REPLACE_EXISTING);
-            assertEquals(
-                    "it belongs to another snapshot",
-                    assertThrows(DamagedException.class, () -> load(snapshot)).getMessage());
+        write(7, Entries.plainOnes(1, 300), 10);
+        write(8, Entries.plainOnes(0, 300), 10);
+        for (long offset : List.of(7L, 8L)) {
+            Files.copy(stale, file(offset, "tollgate"), StandardCopyOption.REPLACE_EXISTING);
+            assertEquals("it belongs to another snapshot", whyUnusable(file(offset, "snapshot")));
         }
     }
 
     @Test
     void a_damaged_file_gives_no_entry() throws IOException {
-        SplitSnapshot snapshot = write(7, Entries.plainOnes(0, 300), 10);
-        byte[] bytes = Files.readAllBytes(snapshot.packedFile());
-        List<PackedEntry> given = new ArrayList<>();
-        for (int round = 0; round < 200; round++) {
-            Files.write(snapshot.packedFile(), Damage.to(bytes, 0, random));
-            assertTrue(Damage.isFound(1 << 20, () -> snapshot.readPacked(block -> given.addAll(block.entries()))));
+        SplitSnapshot snapshot = SplitSnapshot.open(write(7, Entries.plainOnes(0, 300), 10));
+        byte[] bytes = Files.readAllBytes(file(7, "tollgate"));
+        Stored given = new Stored();
+        for (int round = 0; round < 400; round++) {
+            Files.write(file(7, "tollgate"), Damage.to(bytes, 0, random));
+            assertThrows(UnusableFileException.class, () -> new Chains(folder).read(snapshot, given));
         }
-        assertEquals(List.of(), given);
+        assertEquals(Map.of(), given.entries);
     }
 
     @Test
-    void any_bytes_with_the_right_checksum_are_damaged_or_entries() throws IOException {
-        Path file = write(7, Entries.plainOnes(0, 140), 10).packedFile();
-        byte[] bytes = Files.readAllBytes(file);
+    void any_blocks_with_the_right_checksum_are_damaged_or_entries() throws IOException {
+        write(7, Entries.plainOnes(0, 140), 10);
+        Path path = file(7, "tollgate");
+        byte[] bytes = Files.readAllBytes(path);
         int rounds = 500;
         int found = 0;
         for (int round = 0; round < rounds; round++) {
-            byte[] damaged = Damage.to(bytes, round % 2 == 0 ? 14 : 4, random);
-            CRC32C checksum = new CRC32C();
-            checksum.update(damaged, 0, damaged.length - 4);
-            int value = (int) checksum.getValue();
-            Files.write(
-                    file,
-                    ByteBuffer.wrap(damaged).putInt(damaged.length - 4, value).array());
-            found += Damage.isFound(1 << 20, () -> PackedFile.read(file, 7, value, block -> {})) ? 1 : 0;
+            byte[] damaged = Damage.to(bytes, PackedFile.HEADER_BYTES, random);
+            Files.write(path, damaged);
+            long bodyBytes = damaged.length - PackedFile.HEADER_BYTES;
+            PackedFile file = new PackedFile(path, 2, new FileId(7, 0), null, 0, 0, bodyBytes, 0);
+            found += Damage.isFound(1 << 20, () -> readAll(file)) ? 1 : 0;
         }
         assertTrue(found > rounds / 2 && found < rounds, found + " were damaged");
     }
 
-    @Test
-    void a_later_version_is_named() throws IOException {
-        SplitSnapshot snapshot = write(7, Entries.plainOnes(0, 300), 10);
-        byte[] bytes = Files.readAllBytes(snapshot.packedFile());
-        bytes[5] = 2;
-        Files.write(snapshot.packedFile(), bytes);
-        assertEquals(
-                "it has version 2, and this release reads version 1",
-                assertThrows(DamagedException.class, () -> load(snapshot)).getMessage());
+    private static void readAll(PackedFile file) throws IOException {
+        try (PackedFileReader in = new PackedFileReader(file)) {
+            while (in.takeBlock() != null) {
+                // It only has to get to the end.
+            }
+        }
     }
 
     @Test
-    void only_packed_files_without_a_snapshot_are_orphans() throws IOException {
-        write(7, Entries.plainOnes(0, 20), 10);
-        Set<String> kept = Set.of("00000000000000000007.snapshot", "00000000000000000007.tollgate", "notes.tollgate");
-        Files.createFile(folder.resolve("notes.tollgate"));
-        Files.createFile(file(8, "tollgate"));
-        SplitSnapshot.deleteOrphans(folder);
-        assertEquals(kept, files());
+    void a_later_version_is_not_called_damaged() throws IOException {
+        Path snapshot = write(7, Entries.plainOnes(0, 300), 10);
+        byte[] bytes = Files.readAllBytes(file(7, "tollgate"));
+        bytes[5] = 3;
+        Files.write(file(7, "tollgate"), bytes);
+        assertEquals(
+                "a newer Tollgate has written it: it has version 3, and this release reads versions 1 to 2",
+                whyUnusable(snapshot));
+    }
 
-        Files.createFile(file(9, "tollgate"));
-        SplitSnapshot.deletePacked(folder, 9);
-        SplitSnapshot.deletePacked(folder, 10);
-        assertEquals(kept, files());
+    @Test
+    void a_replay_starts_at_the_newest_snapshot_that_lacks_nothing_if_the_log_reaches_back_to_it() throws IOException {
+        for (long offset : List.of(0L, 400L, 500L, 600L)) {
+            Files.createFile(file(offset, "log"));
+            write(offset, Entries.plainOnes(0, offset / 2), 10);
+        }
+        SplitSnapshot latest = SplitSnapshot.open(file(600, "snapshot"));
+        LongFunction<OptionalLong> start = logStart -> new Chains(folder).replayStart(latest, logStart, 0, 1);
+        assertEquals(OptionalLong.of(500), start.apply(0));
+        Files.delete(file(500, "tollgate"));
+        assertEquals(OptionalLong.of(400), start.apply(0));
+        assertEquals(OptionalLong.empty(), start.apply(400));
+        Files.write(file(400, "snapshot"), new byte[] {1}, StandardOpenOption.APPEND);
+        assertEquals(OptionalLong.of(0), start.apply(0));
+        // Tiered storage has the first segment.
+        Files.delete(file(0, "log"));
+        assertEquals(OptionalLong.empty(), start.apply(0));
     }
 }

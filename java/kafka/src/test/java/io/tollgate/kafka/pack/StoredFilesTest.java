@@ -2,43 +2,34 @@ package io.tollgate.kafka.pack;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.Consumer;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
+import java.util.Set;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Files that an earlier release wrote. They never change, and every later release loads them. */
 class StoredFilesTest {
-    private static final Path FOLDER = Path.of("../../tests/compat/packed-1");
+    private static final Path COMPAT = Path.of("../../tests/compat");
 
-    @Test
-    void version_1_loads_with_exactly_the_promised_entries() throws IOException {
-        SplitSnapshot snapshot = SplitSnapshot.open(snapshotFile());
-        snapshot.checkSnapshot();
-        Map<Long, String> loaded = new TreeMap<>();
-        snapshot.readPacked(block ->
-                block.entries().forEach(entry -> loaded.put(entry.producerId(), line(entry, "packed"))));
-        Consumer<PackedEntry> load = entry -> loaded.put(entry.producerId(), line(entry, "snapshot"));
-        snapshot.readSnapshot(0, block -> block.entries().forEach(load), load);
+    /** In version 2, the oldest snapshot's file has a base, and that one has a base with another name. */
+    @ParameterizedTest
+    @ValueSource(strings = {"packed-1", "packed-2"})
+    void the_oldest_snapshot_loads_with_exactly_the_promised_entries(String version) throws Exception {
+        Path folder = COMPAT.resolve(version);
+        Path file = Listing.snapshot(folder, Listing.of(folder).snapshots().first());
+        SplitSnapshot snapshot = SplitSnapshot.open(file);
+        Set<Long> inSnapshot = Stored.inSnapshot(snapshot).keySet();
+        List<String> loaded = Stored.load(file).stream()
+                .map(entry -> line(entry, inSnapshot.contains(entry.producerId()) ? "snapshot" : "packed"))
+                .toList();
 
-        List<String> promised = Files.readAllLines(FOLDER.resolve("entries.txt")).stream()
+        List<String> promised = Files.readAllLines(folder.resolve("entries.txt")).stream()
                 .filter(line -> !line.startsWith("#"))
                 .toList();
-        assertEquals(promised, List.copyOf(loaded.values()));
+        assertEquals(promised, loaded);
         assertEquals(promised.stream().filter(line -> line.endsWith("packed")).count(), snapshot.entriesOnlyPacked());
-    }
-
-    private static Path snapshotFile() throws IOException {
-        try (Stream<Path> files = Files.list(FOLDER)) {
-            return files.filter(file -> file.toString().endsWith(".snapshot"))
-                    .findAny()
-                    .orElseThrow();
-        }
     }
 
     private static String line(PackedEntry entry, String file) {

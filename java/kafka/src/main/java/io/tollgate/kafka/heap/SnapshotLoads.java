@@ -1,0 +1,247 @@
+package io.tollgate.kafka.heap;
+
+import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.pack.Block;
+import io.tollgate.kafka.pack.Chains;
+import io.tollgate.kafka.pack.DamagedException;
+import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.SplitSnapshot;
+import io.tollgate.kafka.pack.UnusableFileException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Loads the snapshots that are split or too large for Kafka's own code, in each mode. Kafka calls it
+ * with the log's lock, unless it is still loading the log.
+ */
+public final class SnapshotLoads {
+    /** So many entries are packed at once. More would change too many blocks if their IDs scatter. */
+    private static final int ENTRIES_IN_PART = 4_096;
+
+    private static final int BLOCKS_IN_PART = 32;
+    /** A load may always take this part of the budget to sort a snapshot. */
+    private static final int LEAST_BUFFER_DIVISOR = 16;
+
+    /** Kafka is to drop this snapshot, as it does with a corrupt one, and to try the one before. */
+    public static final class PassedOverException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        PassedOverException() {
+            super("Tollgate cannot use its file of packed producers, so the log is replayed");
+        }
+    }
+
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final SnapshotShares shares;
+    private final Disks disks;
+    private final LogEvents events;
+    private final Forgetter forgetter;
+    /** The bytes that loads have reserved to sort their snapshots. */
+    private final AtomicLong buffers = new AtomicLong();
+
+    SnapshotLoads(
+            TrackedLogs logs, Usage usage, SnapshotShares shares, Disks disks, LogEvents events, Forgetter forgetter) {
+        this.logs = logs;
+        this.usage = usage;
+        this.shares = shares;
+        this.disks = disks;
+        this.events = events;
+        this.forgetter = forgetter;
+    }
+
+    /** @param nowMs entries that have expired by then are left out */
+    public Search begin(Object manager, long logStartOffset, long nowMs) {
+        return new Search(manager, logStartOffset, nowMs);
+    }
+
+    /** Kafka tries a log's snapshots, the latest first, until one of them loads. */
+    public final class Search {
+        private final Object manager;
+        private final long logStartOffset;
+        private final long nowMs;
+        /** The snapshots after this offset lack entries that a replay from there finds. */
+        private long replayStart = Long.MAX_VALUE;
+
+        private Search(Object manager, long logStartOffset, long nowMs) {
+            this.manager = manager;
+            this.logStartOffset = logStartOffset;
+            this.nowMs = nowMs;
+        }
+
+        /**
+         * Loads a snapshot into the log's empty map, as packed entries. If it throws, the map is empty.
+         *
+         * @return the entries with an open transaction, which Kafka has to add. Null if Kafka is to
+         *     read the snapshot
+         * @throws DamagedException if Kafka's own file is corrupt
+         * @throws IOException only from Kafka's own file
+         */
+        public List<PackedEntry> read(Path file) throws IOException {
+            SplitSnapshot snapshot = SplitSnapshot.open(file);
+            if (snapshot == null) {
+                return null;
+            }
+            if (snapshot.offset() > replayStart) {
+                throw new PassedOverException();
+            }
+            ProducerState state = logs.stateOf(manager);
+            shares.set(state, snapshot.offset(), snapshot.entriesInSnapshot());
+            boolean needsFile = snapshot.needsFile(nowMs, state.expirationMs());
+            if (needsFile && !disks.foundPacked()) {
+                reportLoss(state, snapshot, "its file", "this Kafka version lacks what packing needs");
+                return null;
+            }
+            if (!needsFile && !events.isTooMuchAtOnce(manager, snapshot.entriesInSnapshot())) {
+                return null;
+            }
+            snapshot.checkSnapshot();
+            Load load = new Load(logs.of(manager), nowMs);
+            try {
+                if (needsFile) {
+                    readPacked(new Chains(file.getParent()), snapshot, load);
+                }
+                readSnapshot(snapshot, load);
+            } catch (IOException | RuntimeException e) {
+                load.discard();
+                throw e;
+            }
+            events.loadedSnapshot(load.log, needsFile ? 0 : load.log.size().packedEntries());
+            return load.open;
+        }
+
+        private void readPacked(Chains chains, SplitSnapshot snapshot, Load load) {
+            ProducerState state = load.log.state();
+            synchronized (load.log.folder()) {
+                try {
+                    chains.read(snapshot, load);
+                } catch (UnusableFileException e) {
+                    load.discard();
+                    OptionalLong start = chains.replayStart(snapshot, logStartOffset, nowMs, state.expirationMs());
+                    if (start.isEmpty()) {
+                        reportLoss(state, snapshot, e.file().toString(), e.getMessage());
+                        return;
+                    }
+                    replayStart = start.getAsLong();
+                    AgentLog.warn("Tollgate rebuilds the packed producers of " + nameOf(state) + ": it cannot use "
+                            + e.file() + ", because " + e.getMessage() + ". Kafka reads them from the log again,"
+                            + " from offset " + replayStart + ". That takes time, and loses nothing");
+                    throw new PassedOverException();
+                }
+            }
+        }
+
+        /** Kafka has loaded a snapshot, or found none. */
+        public void end() {
+            ProducerState state = logs.stateOf(manager);
+            shares.expired(state, state.producers().size());
+        }
+    }
+
+    private void readSnapshot(SplitSnapshot snapshot, Load load) throws IOException {
+        long bufferBytes = reserveBuffer();
+        try {
+            snapshot.readSnapshot(bufferBytes, load::add, load::add);
+        } finally {
+            buffers.addAndGet(-bufferBytes);
+        }
+        load.flush();
+    }
+
+    /** Half of what the state and other loads leave of the budget. Several threads may load at once. */
+    private long reserveBuffer() {
+        long budgetBytes = shares.limits().budget();
+        long free = budgetBytes - usage.all() - buffers.get();
+        long bytes = Math.max(budgetBytes / LEAST_BUFFER_DIVISOR, free / 2);
+        buffers.addAndGet(bytes);
+        return bytes;
+    }
+
+    private static String nameOf(ProducerState state) {
+        return state.topic() + "-" + state.partition();
+    }
+
+    private void reportLoss(ProducerState state, SplitSnapshot snapshot, String file, String why) {
+        forgetter.addLost(snapshot.entriesOnlyPacked());
+        AgentLog.warn("Tollgate has lost packed producers of " + nameOf(state) + ": it cannot use " + file
+                + ", because " + why + ". Kafka's own snapshot has the open transactions and the newest producers,"
+                + " and " + snapshot.entriesOnlyPacked() + " other entries are forgotten. If one of those producers"
+                + " sends a batch again, it may be stored twice");
+    }
+
+    /** Collects entries, and adds them to a log in parts. */
+    private final class Load implements Chains.Sink {
+        private final TrackedLog log;
+        private final long nowMs;
+        private final long expirationMs;
+        private final List<PackedEntry> open = new ArrayList<>();
+        private final List<PackedEntry> part = new ArrayList<>();
+        private final List<Block> blocks = new ArrayList<>();
+        /** A newer file has brought an entry for these IDs, which this snapshot does not have. */
+        private final List<Long> hidden = new ArrayList<>();
+
+        Load(TrackedLog log, long nowMs) {
+            this.log = log;
+            this.nowMs = nowMs;
+            this.expirationMs = log.state().expirationMs();
+        }
+
+        @Override
+        public void add(Block block) {
+            if (block.mayHaveExpired(nowMs, expirationMs)) {
+                block.entries().forEach(this::add);
+            } else {
+                blocks.add(block);
+                if (blocks.size() == BLOCKS_IN_PART) {
+                    flush();
+                }
+            }
+        }
+
+        @Override
+        public void add(PackedEntry entry) {
+            if (entry.hasOpenTransaction()) {
+                open.add(entry);
+            } else if (entry.isTombstone()) {
+                hide(entry.producerId());
+            } else if (entry.isExpired(nowMs, expirationMs)) {
+                events.expiredAtLoad(log, entry.producerId());
+                hide(entry.producerId());
+            } else {
+                part.add(entry);
+            }
+            if (part.size() + hidden.size() == ENTRIES_IN_PART) {
+                flush();
+            }
+        }
+
+        private void hide(long producerId) {
+            if (log.state().producers().packed().contains(producerId)) {
+                hidden.add(producerId);
+            }
+        }
+
+        @Override
+        public void flush() {
+            long entries = log.addLoaded(blocks, part, hidden);
+            clear();
+            events.loadedPacked(log, entries);
+        }
+
+        void discard() {
+            clear();
+            log.discardLoaded();
+        }
+
+        private void clear() {
+            blocks.clear();
+            part.clear();
+            hidden.clear();
+        }
+    }
+}

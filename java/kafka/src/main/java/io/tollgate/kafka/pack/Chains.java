@@ -1,0 +1,151 @@
+package io.tollgate.kafka.pack;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+
+/**
+ * Finds, checks and reads the packed files of a directory's snapshots. A snapshot's chain is its
+ * own file, that file's base, and so on up to a whole file. The caller holds the monitor of the
+ * {@link PackedFolder}, so that no file changes meanwhile.
+ */
+public final class Chains {
+    /** Gets a snapshot's packed entries. A later one replaces an earlier one with the same ID. */
+    public interface Sink {
+        void add(Block block);
+
+        /** It may be a {@linkplain PackedEntry#isTombstone tombstone}. */
+        void add(PackedEntry entry);
+
+        /** Between two calls of this, no ID comes twice. */
+        void flush();
+    }
+
+    private final Path directory;
+    /** Older snapshots share their bases, and one check of each is enough. */
+    private final Map<FileId, UnusableFileException> broken = new HashMap<>();
+
+    public Chains(Path directory) {
+        this.directory = directory;
+    }
+
+    /** Hands over no entry unless all files have the right checksum. */
+    public void read(SplitSnapshot snapshot, Sink sink) throws UnusableFileException {
+        List<PackedFile> chain = chainOf(snapshot.fileId());
+        Collections.reverse(chain);
+        for (PackedFile file : chain) {
+            try (PackedFileReader in = new PackedFileReader(file)) {
+                for (Block block = in.takeBlock(); block != null; block = in.takeBlock()) {
+                    add(block, file, snapshot.fileId().offset(), sink);
+                }
+            } catch (IOException | DamagedException e) {
+                throw unusable(file.path(), e);
+            }
+            sink.flush();
+        }
+    }
+
+    private static void add(Block block, PackedFile file, long offset, Sink sink) {
+        boolean isOwnAndWhole = file.isWhole() && file.id().offset() == offset;
+        if (isOwnAndWhole || block.transactionalCount() == 0 && !block.hasPlainFrom(offset)) {
+            sink.add(block);
+            return;
+        }
+        for (PackedEntry entry : block.entries()) {
+            sink.add(entry.existedAt(offset) ? entry : PackedEntry.tombstone(entry.producerId()));
+        }
+    }
+
+    private List<PackedFile> chainOf(FileId first) throws UnusableFileException {
+        List<PackedFile> chain = new ArrayList<>();
+        FileId next = first;
+        try {
+            while (next != null) {
+                PackedFile file = checked(next);
+                chain.add(file);
+                next = file.base();
+            }
+            return chain;
+        } catch (UnusableFileException e) {
+            broken.put(next, e);
+            chain.forEach(file -> broken.put(file.id(), e));
+            throw e;
+        }
+    }
+
+    private PackedFile checked(FileId id) throws UnusableFileException {
+        if (broken.containsKey(id)) {
+            throw broken.get(id);
+        }
+        Path displaced = Listing.displaced(directory, id);
+        Path path = Files.exists(displaced) ? displaced : Listing.packed(directory, id.offset());
+        try {
+            PackedFile file = PackedFile.open(path);
+            file.check();
+            if (!file.id().equals(id)) {
+                throw new DamagedException("it belongs to another snapshot");
+            }
+            return file;
+        } catch (IOException | DamagedException e) {
+            throw unusable(path, e);
+        }
+    }
+
+    private static UnusableFileException unusable(Path file, Exception cause) {
+        if (cause instanceof NoSuchFileException) {
+            return new UnusableFileException(file, "it is missing");
+        }
+        boolean isOurs = cause instanceof DamagedException || cause instanceof TooNewException;
+        return new UnusableFileException(file, isOurs ? cause.getMessage() : "it cannot be read (" + cause + ")");
+    }
+
+    /**
+     * From where Kafka can replay the log and find all entries of a snapshot again: the newest
+     * older snapshot that lacks none, or else the very beginning.
+     *
+     * @return nothing if the log no longer has those records
+     */
+    public OptionalLong replayStart(SplitSnapshot snapshot, long logStartOffset, long nowMs, long expirationMs) {
+        try {
+            Listing listing = Listing.of(directory);
+            if (listing.segments().isEmpty()) {
+                return OptionalLong.empty();
+            }
+            long first = Math.max(logStartOffset, listing.segments().first());
+            for (long offset : listing.snapshots()
+                    .headSet(snapshot.fileId().offset(), false)
+                    .descendingSet()) {
+                // Kafka has already deleted those up to the log's start, or is about to.
+                if (offset > logStartOffset && offset >= first && isComplete(offset, nowMs, expirationMs)) {
+                    return OptionalLong.of(offset);
+                }
+            }
+            return first == 0 ? OptionalLong.of(0) : OptionalLong.empty();
+        } catch (IOException e) {
+            return OptionalLong.empty();
+        }
+    }
+
+    private boolean isComplete(long offset, long nowMs, long expirationMs) throws IOException {
+        SplitSnapshot snapshot = SplitSnapshot.open(Listing.snapshot(directory, offset));
+        if (snapshot == null) {
+            return false;
+        }
+        try {
+            if (snapshot.needsFile(nowMs, expirationMs)) {
+                chainOf(snapshot.fileId());
+            }
+            snapshot.checkSnapshot();
+            return true;
+        } catch (UnusableFileException | DamagedException e) {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.tollgate.kafka.pack;
+
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The names in a log's directory at one moment, and how Kafka and the agent name their files.
+ *
+ * @param segments the offsets at which they begin
+ * @param snapshots their offsets
+ * @param packed the agent's files
+ */
+record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> snapshots, List<Path> packed) {
+    /** Kafka deletes or renames files by their suffixes, and knows none of the agent's. */
+    private static final String TEMPORARY = "tollgate.tmp";
+
+    private static final int OFFSET_DIGITS = 20;
+    private static final Pattern NAME =
+            Pattern.compile("(0[0-8]\\d{18})(\\.log|\\.snapshot|(-\\p{XDigit}{8})?\\.tollgate)");
+
+    static Listing of(Path directory) throws IOException {
+        Listing listing = new Listing(directory, new TreeSet<>(), new TreeSet<>(), new ArrayList<>());
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+            files.forEach(listing::add);
+        } catch (DirectoryIteratorException e) {
+            throw e.getCause();
+        }
+        return listing;
+    }
+
+    private void add(Path file) {
+        Matcher name = NAME.matcher(file.getFileName().toString());
+        if (name.matches()) {
+            switch (name.group(2)) {
+                case ".log" -> segments.add(offsetOf(file));
+                case ".snapshot" -> snapshots.add(offsetOf(file));
+                default -> packed.add(file);
+            }
+        }
+    }
+
+    static long offsetOf(Path file) {
+        return Long.parseLong(file.getFileName().toString().substring(0, OFFSET_DIGITS));
+    }
+
+    static Path snapshot(Path directory, long offset) {
+        return directory.resolve(String.format(Locale.ROOT, "%020d.snapshot", offset));
+    }
+
+    static Path packed(Path directory, long offset) {
+        return directory.resolve(String.format(Locale.ROOT, "%020d.tollgate", offset));
+    }
+
+    /** Where a file goes when a later one takes its name. */
+    static Path displaced(Path directory, FileId id) {
+        return directory.resolve(String.format(Locale.ROOT, "%020d-%08x.tollgate", id.offset(), id.number()));
+    }
+
+    static Path temporary(Path directory) {
+        return directory.resolve(TEMPORARY);
+    }
+}

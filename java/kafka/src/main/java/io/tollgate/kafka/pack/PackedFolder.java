@@ -1,0 +1,218 @@
+package io.tollgate.kafka.pack;
+
+import io.tollgate.kafka.pack.KafkaSnapshot.Link;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/**
+ * The agent's files in one log's directory. Kafka's threads write and load snapshots there, and
+ * {@link Tidying} shrinks and deletes files in the background.
+ *
+ * <p>Kafka's threads hold this object's monitor while they write or load. The tidying holds it only
+ * to list, create, rename or delete a file, and never while it waits for a sync.
+ */
+public final class PackedFolder {
+    /** What a tidying has found, and for how long that holds. */
+    record View(Listing listing, long version) {}
+
+    /** A short change of the directory. */
+    interface Change<T> {
+        T make() throws IOException;
+    }
+
+    /** The directory is no longer as a tidying has found it. */
+    static final class OutdatedException extends IOException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    /** Kafka renames a directory when its partition moves or is deleted. */
+    private final Supplier<Path> directory;
+    /** The files that Kafka's next flush has to sync. Bounded by the rolls between two flushes. */
+    private final Set<FileId> unsynced = ConcurrentHashMap.newKeySet();
+    /** Their sync has failed, so no other file may rely on them. Bounded by the files. */
+    private final Set<FileId> unsafe = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean mayHaveFiles;
+    // Guarded by this:
+    /** Grows when a name gets another meaning. */
+    private long version;
+
+    private boolean isClosed;
+
+    public PackedFolder(Supplier<Path> directory) {
+        this.directory = directory;
+    }
+
+    /** Looks for the files of earlier runs. */
+    public boolean findFiles() throws IOException {
+        return !view().listing().packed().isEmpty();
+    }
+
+    /** As far as this object has written or found any. */
+    public boolean mayHaveFiles() {
+        return mayHaveFiles;
+    }
+
+    /**
+     * Writes a snapshot, and a packed file if it does not have all entries. If this fails, no part
+     * of that file stays.
+     *
+     * @param number a random one, which ties the two together
+     * @param sync if false, the caller has to {@link #sync} before the log's recovery point moves
+     */
+    public synchronized void write(Path snapshot, Selection selection, int number, boolean sync) throws IOException {
+        if (selection.leftOut() == 0) {
+            KafkaSnapshot.write(snapshot, null, selection.chosen(), sync);
+            return;
+        }
+        FileId id = new FileId(Listing.offsetOf(snapshot), number);
+        Path file = Listing.packed(snapshot.getParent(), id.offset());
+        mayHaveFiles = true;
+        freeName(file);
+        PackedFileWriter out = new PackedFileWriter(file);
+        try {
+            try (out) {
+                selection.writeOthers(out);
+                out.finish(id, null, sync);
+            }
+            KafkaSnapshot.write(snapshot, linkOf(selection, number), selection.chosen(), sync);
+        } catch (IOException | RuntimeException e) {
+            deleteQuietly(file, e);
+            throw e;
+        }
+        if (!sync) {
+            unsynced.add(id);
+        }
+    }
+
+    /** After a truncation or a crash, the file with this name may be the base of an older one. */
+    private void freeName(Path file) throws IOException {
+        if (Files.isRegularFile(file)) {
+            version++;
+            try {
+                Files.move(
+                        file,
+                        Listing.displaced(
+                                file.getParent(), PackedFile.open(file).id()));
+            } catch (DamagedException | TooNewException e) {
+                Files.delete(file);
+            }
+        }
+    }
+
+    private static Link linkOf(Selection selection, int number) {
+        return new Link(
+                number, (int) Math.min(Integer.MAX_VALUE, selection.leftOut()), Math.max(0, selection.newestMs()));
+    }
+
+    private static void deleteQuietly(Path file, Exception cause) {
+        try {
+            Files.deleteIfExists(file);
+        } catch (IOException e) {
+            cause.addSuppressed(e);
+        }
+    }
+
+    /** Writes the snapshot that Kafka would have written without the agent. */
+    public synchronized void writeWhole(Path snapshot, Frozen entries, boolean sync) throws IOException {
+        // A try would fill the disk for a moment, and other logs would fail.
+        if (snapshot.getParent().toFile().getUsableSpace() < entries.count() * KafkaSnapshot.ENTRY_BYTES) {
+            throw new IOException("the disk has no room for " + entries.count() + " entries");
+        }
+        KafkaSnapshot.write(snapshot, null, entries.all(), sync);
+    }
+
+    /** Writes only Kafka's part. A load then finds that the packed file is missing. */
+    public synchronized void writeWithoutFile(Path snapshot, Selection selection, int number, boolean sync)
+            throws IOException {
+        KafkaSnapshot.write(
+                snapshot, selection.leftOut() == 0 ? null : linkOf(selection, number), selection.chosen(), sync);
+    }
+
+    /** @return null if the log has no snapshot at this offset that the agent can read */
+    public SplitSnapshot snapshotAt(long offset) throws IOException {
+        Path snapshot = Listing.snapshot(directory.get(), offset);
+        return Files.exists(snapshot) ? SplitSnapshot.open(snapshot) : null;
+    }
+
+    /** Replaces a snapshot by one that has all entries. After a crash, one of the two is there. */
+    public synchronized void makeWhole(SplitSnapshot snapshot, Frozen entries) throws IOException {
+        Path temporary = Listing.temporary(snapshot.path().getParent());
+        // A tidying may still have the old one open.
+        version++;
+        Files.deleteIfExists(temporary);
+        try {
+            writeWhole(temporary, entries, true);
+            Files.move(temporary, snapshot.path(), StandardCopyOption.ATOMIC_MOVE);
+        } catch (IOException e) {
+            deleteQuietly(temporary, e);
+            throw e;
+        }
+    }
+
+    /**
+     * Syncs the files that were written without a sync. A second thread that calls it meanwhile
+     * syncs them, too, so neither returns early.
+     *
+     * @return whether there were any
+     */
+    public boolean sync() throws IOException {
+        boolean hadAny = false;
+        IOException failure = null;
+        for (FileId id : unsynced) {
+            hadAny = true;
+            try {
+                FileParts.sync(Listing.packed(directory.get(), id.offset()));
+            } catch (NoSuchFileException e) {
+                // It has gone with its snapshot.
+            } catch (IOException e) {
+                unsafe.add(id);
+                failure = e;
+            }
+            unsynced.remove(id);
+        }
+        if (failure != null) {
+            throw failure;
+        }
+        return hadAny;
+    }
+
+    /** Whether the file is on the disk, as far as this object knows. */
+    boolean isSafe(FileId id) {
+        // In this order, because a failed sync adds to the second set before it leaves the first.
+        return !unsynced.contains(id) && !unsafe.contains(id);
+    }
+
+    void deleted(FileId id) {
+        unsafe.remove(id);
+    }
+
+    /** Kafka may now delete the directory, and fails if another thread changes it meanwhile. */
+    public synchronized void close() {
+        isClosed = true;
+    }
+
+    synchronized View view() throws IOException {
+        Listing listing = Listing.of(directory.get());
+        mayHaveFiles = !listing.packed().isEmpty() || Files.exists(Listing.temporary(listing.directory()));
+        return new View(listing, version);
+    }
+
+    synchronized boolean isCurrent(View view) {
+        return !isClosed && view.version == version && view.listing.directory().equals(directory.get());
+    }
+
+    /** @throws OutdatedException if the view no longer holds. Nothing was changed then */
+    synchronized <T> T change(View view, Change<T> change) throws IOException {
+        if (!isCurrent(view)) {
+            throw new OutdatedException();
+        }
+        return change.make();
+    }
+}

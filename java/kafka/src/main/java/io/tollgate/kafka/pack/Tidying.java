@@ -1,0 +1,246 @@
+package io.tollgate.kafka.pack;
+
+import io.tollgate.kafka.pack.PackedFolder.View;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongPredicate;
+
+/**
+ * One round of keeping a log's packed files small. Each snapshot begins with a whole file. This
+ * class shrinks all but the newest to their differences from the next one, and deletes those that
+ * no snapshot needs.
+ *
+ * <p>Each step replaces one file by a rename, after the new file and its base are on the disk. So
+ * after a crash or an error, each snapshot still has all its entries. It keeps nothing between two
+ * rounds, so it also mends what a run without the agent has left.
+ */
+public final class Tidying {
+    /** The log as it is now. */
+    public interface Log {
+        long entries();
+
+        /** Null if it has forgotten none. Otherwise, whether it has the producer ID now. */
+        LongPredicate survivors();
+    }
+
+    /** The newest file is written anew when it has this many times the entries of its log. */
+    private static final int TRIM_FACTOR = 2;
+
+    private final PackedFolder folder;
+    private final View view;
+    private final Log log;
+    private final long nowMs;
+    private final long expirationMs;
+    private final Map<FileId, PackedFile> files = new HashMap<>();
+    /** Those that a snapshot links to, the oldest first. */
+    private final List<FileId> linked = new ArrayList<>();
+    /** Their headers say nothing, and they have no snapshot. */
+    private final List<Path> junk = new ArrayList<>();
+    /** Null until a rewrite needs it. */
+    private LongPredicate isPresent;
+
+    private Tidying(PackedFolder folder, View view, Log log, long nowMs, long expirationMs) {
+        this.folder = folder;
+        this.view = view;
+        this.log = log;
+        this.nowMs = nowMs;
+        this.expirationMs = expirationMs;
+    }
+
+    /**
+     * The caller must hold no lock, and run only one round at a time.
+     *
+     * @throws IOException if the disk has failed. Nothing is lost, but files stay larger
+     */
+    public static void run(PackedFolder folder, Log log, long nowMs, long expirationMs) throws IOException {
+        View view = null;
+        try {
+            view = folder.view();
+            new Tidying(folder, view, log, nowMs, expirationMs).run();
+        } catch (NoSuchFileException e) {
+            // Kafka has renamed the directory.
+        } catch (IOException | DamagedException e) {
+            // Otherwise the write that has outdated this round asks for the next one.
+            if (view == null || folder.isCurrent(view)) {
+                throw e instanceof IOException ofDisk ? ofDisk : new IOException(e.getMessage(), e);
+            }
+        }
+    }
+
+    private void run() throws IOException {
+        for (Path path : view.listing().packed()) {
+            examine(path);
+        }
+        linked.sort(Comparator.comparingLong(FileId::offset));
+        // First, because on a full disk the rest needs that room.
+        deleteUnneeded();
+        absorbOrphans();
+        shrink();
+        deleteUnneeded();
+    }
+
+    private void examine(Path path) throws IOException {
+        if (!Files.isRegularFile(path)) {
+            return;
+        }
+        boolean hasSnapshot = view.listing().snapshots().contains(Listing.offsetOf(path));
+        try {
+            PackedFile file = PackedFile.open(path);
+            files.put(file.id(), file);
+            if (hasSnapshot && isLinked(file.id())) {
+                linked.add(file.id());
+            }
+        } catch (DamagedException | TooNewException e) {
+            if (!hasSnapshot) {
+                junk.add(path);
+            }
+        }
+    }
+
+    private boolean isLinked(FileId id) throws IOException {
+        try {
+            SplitSnapshot snapshot =
+                    SplitSnapshot.open(Listing.snapshot(view.listing().directory(), id.offset()));
+            return snapshot != null
+                    && snapshot.needsFile(nowMs, expirationMs)
+                    && snapshot.fileId().equals(id);
+        } catch (NoSuchFileException deletedMeanwhile) {
+            return false;
+        }
+    }
+
+    private void deleteUnneeded() throws IOException {
+        Set<FileId> needed = new HashSet<>();
+        for (FileId id : linked) {
+            for (PackedFile file = files.get(id); file != null && needed.add(file.id()); ) {
+                file = files.get(file.base());
+            }
+        }
+        for (PackedFile file : List.copyOf(files.values())) {
+            if (!needed.contains(file.id())) {
+                delete(file.path());
+                files.remove(file.id());
+                folder.deleted(file.id());
+            }
+        }
+        for (Path path : junk) {
+            delete(path);
+        }
+        junk.clear();
+        delete(Listing.temporary(view.listing().directory()));
+    }
+
+    private void delete(Path path) throws IOException {
+        folder.change(view, () -> Files.deleteIfExists(path));
+    }
+
+    /** A base loses its snapshot in a truncation, a recovery or a compaction. */
+    private void absorbOrphans() throws IOException {
+        Set<FileId> withSnapshot = new HashSet<>(linked);
+        for (FileId id : linked) {
+            PackedFile file = files.get(id);
+            PackedFile base = files.get(file.base());
+            while (base != null && !withSnapshot.contains(base.id()) && isIntact(file) && isIntact(base)) {
+                file = replace(file, base.base(), Rewrite.withBase(file, base, this::stays));
+                base = files.get(file.base());
+            }
+        }
+    }
+
+    private void shrink() throws IOException {
+        List<PackedFile> whole = new ArrayList<>();
+        for (FileId id : linked) {
+            PackedFile file = files.get(id);
+            if (!file.isSorted()) {
+                emptyIfExpired(file);
+            } else if (file.isWhole() && file.entries() > 0 && folder.isSafe(id)) {
+                whole.add(file);
+            }
+        }
+        if (whole.size() == 1 && !isMostlyGone(whole.get(0))) {
+            return;
+        }
+        PackedFile older = null;
+        for (PackedFile file : whole) {
+            if (isIntact(file)) {
+                if (older != null) {
+                    // An earlier run may have ended before it synced this one.
+                    FileParts.sync(file.path());
+                    replace(older, file.id(), Rewrite.difference(older, file, this::stays));
+                }
+                older = file;
+            }
+        }
+        if (older != null && isMostlyGone(older)) {
+            replace(older, null, Rewrite.trimmed(older, this::stays));
+        }
+    }
+
+    private boolean isMostlyGone(PackedFile file) {
+        return file.entries() > TRIM_FACTOR * log.entries()
+                && (file.oldestMs() <= nowMs - expirationMs || log.survivors() != null);
+    }
+
+    /** Its snapshot does not say when it expires, and would miss it if it were deleted. */
+    private void emptyIfExpired(PackedFile ofVersion1) throws IOException {
+        boolean isOld = Files.getLastModifiedTime(ofVersion1.path()).toMillis() <= nowMs - expirationMs;
+        if (!isOld || !isIntact(ofVersion1)) {
+            return;
+        }
+        try (PackedFileReader in = new PackedFileReader(ofVersion1)) {
+            for (Block block = in.takeBlock(); block != null; block = in.takeBlock()) {
+                if (!block.hasWhollyExpired(nowMs, expirationMs)) {
+                    return;
+                }
+            }
+        }
+        replace(ofVersion1, null, out -> {});
+    }
+
+    /** A damaged file stays as it is, so that a load finds the damage. */
+    private static boolean isIntact(PackedFile file) throws IOException {
+        try {
+            file.check();
+            return true;
+        } catch (DamagedException e) {
+            return false;
+        }
+    }
+
+    private boolean stays(PackedEntry entry) {
+        if (isPresent == null) {
+            // After the listing, so the log has had each entry of these files.
+            LongPredicate survivors = log.survivors();
+            isPresent = survivors != null ? survivors : id -> true;
+        }
+        return !entry.isExpired(nowMs, expirationMs) && isPresent.test(entry.producerId());
+    }
+
+    private PackedFile replace(PackedFile file, FileId base, Rewrite.Body body) throws IOException {
+        Path temporary = Listing.temporary(view.listing().directory());
+        try {
+            PackedFile written;
+            try (PackedFileWriter out = folder.change(view, () -> new PackedFileWriter(temporary))) {
+                body.writeTo(out);
+                written = out.finish(file.id(), base, true).at(file.path());
+            }
+            folder.change(view, () -> Files.move(temporary, file.path(), StandardCopyOption.ATOMIC_MOVE));
+            files.put(file.id(), written);
+            // Before its old base is deleted.
+            FileParts.sync(view.listing().directory());
+            return written;
+        } finally {
+            delete(temporary);
+        }
+    }
+}

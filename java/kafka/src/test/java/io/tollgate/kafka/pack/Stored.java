@@ -1,0 +1,59 @@
+package io.tollgate.kafka.pack;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Reads what a snapshot holds together with its packed files, before anything expires. */
+final class Stored implements Chains.Sink {
+    final Map<Long, PackedEntry> entries = new TreeMap<>();
+
+    private final Set<Long> sinceFlush = new HashSet<>();
+
+    /** Sorted by their IDs. */
+    static List<PackedEntry> load(Path file) throws IOException, UnusableFileException {
+        SplitSnapshot snapshot = SplitSnapshot.open(file);
+        Stored stored = new Stored();
+        if (snapshot.isSplit()) {
+            new Chains(file.getParent()).read(snapshot, stored);
+        }
+        stored.entries.putAll(inSnapshot(snapshot));
+        return List.copyOf(stored.entries.values());
+    }
+
+    static Map<Long, PackedEntry> inSnapshot(SplitSnapshot snapshot) throws IOException {
+        snapshot.checkSnapshot();
+        Stored stored = new Stored();
+        snapshot.readSnapshot(0, stored::add, stored::put);
+        return stored.entries;
+    }
+
+    @Override
+    public void add(Block block) {
+        block.entries().forEach(this::put);
+    }
+
+    @Override
+    public void add(PackedEntry entry) {
+        put(entry);
+        if (entry.isTombstone()) {
+            entries.remove(entry.producerId());
+        }
+    }
+
+    private void put(PackedEntry entry) {
+        assertTrue(sinceFlush.add(entry.producerId()), () -> "twice in one file: " + entry);
+        entries.put(entry.producerId(), entry);
+    }
+
+    @Override
+    public void flush() {
+        sinceFlush.clear();
+    }
+}

@@ -1,0 +1,302 @@
+package io.tollgate.kafka.pack;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.pack.KafkaSnapshot.Link;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongPredicate;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The packed files of a log stay small, and each of its snapshots keeps its entries. */
+class TidyingTest implements Tidying.Log {
+    private static final long DAY_MS = 86_400_000;
+    private static final int FLOOD = 20_000;
+    private static final int IN_SNAPSHOT = 50;
+
+    private final NavigableMap<Long, List<PackedEntry>> promised = new TreeMap<>();
+    private Random random = new Random(1);
+    private volatile PackedEntries entries = PackedEntries.EMPTY;
+    private boolean hasForgotten;
+    private long endOffset;
+    private long nextId;
+    private long nowMs = Entries.NOW_MS;
+    private Path directory;
+    private PackedFolder folder;
+
+    @BeforeEach
+    void open(@TempDir Path temporary) {
+        directory = temporary;
+        folder = new PackedFolder(() -> directory);
+    }
+
+    @Override
+    public long entries() {
+        return entries.count();
+    }
+
+    @Override
+    public LongPredicate survivors() {
+        return hasForgotten ? entries::contains : null;
+    }
+
+    private PackedEntry batch(long id) {
+        PackedEntry before = entries.find(id);
+        int coordinatorEpoch = before == null ? -1 : before.coordinatorEpoch();
+        return new PackedEntry(id, (short) 0, coordinatorEpoch, nowMs, -1, new long[] {0, endOffset++, 0, nowMs});
+    }
+
+    private void flood(int producers) {
+        List<PackedEntry> added = new ArrayList<>();
+        while (added.size() < producers) {
+            added.add(batch(nextId++));
+        }
+        entries = entries.with(added);
+    }
+
+    private void write(long id) {
+        entries = entries.with(List.of(batch(id)));
+    }
+
+    /** It changes the entry, and leaves no offset in it. */
+    private void marker(long id) {
+        endOffset++;
+        entries = entries.with(List.of(Entries.committed(id, ++nowMs)));
+    }
+
+    private void snapshot() throws IOException {
+        Selection selection = new Selection(new Frozen(List.of(), entries), IN_SNAPSHOT);
+        folder.write(Listing.snapshot(directory, endOffset), selection, random.nextInt(), false);
+        promised.put(endOffset, Entries.of(entries));
+    }
+
+    private void roll() throws IOException {
+        snapshot();
+        folder.sync();
+        tidy();
+    }
+
+    private void tidy() throws IOException {
+        Tidying.run(folder, this, nowMs, DAY_MS);
+    }
+
+    private void deleteSnapshot(long offset) throws IOException {
+        Files.delete(Listing.snapshot(directory, offset));
+        promised.remove(offset);
+    }
+
+    private List<PackedEntry> load(long offset) throws Exception {
+        synchronized (folder) {
+            return Stored.load(Listing.snapshot(directory, offset));
+        }
+    }
+
+    private void assertNothingIsLost() throws Exception {
+        for (long offset : promised.keySet()) {
+            assertEquals(promised.get(offset), load(offset), "snapshot " + offset);
+        }
+    }
+
+    private void assertSmall() throws IOException {
+        long bytes = 0;
+        for (Path file : Listing.of(directory).packed()) {
+            bytes += Files.size(file);
+        }
+        assertTrue(bytes <= 3 * entries.heapBytes(), bytes + " bytes on disk for " + entries.heapBytes());
+    }
+
+    @Test
+    void after_a_flood_hundreds_of_segments_add_little_although_old_producers_come_back() throws Exception {
+        flood(FLOOD);
+        for (int segment = 0; segment < 200; segment++) {
+            for (int i = 0; i < 10; i++) {
+                write(random.nextInt(FLOOD));
+            }
+            roll();
+            promised.keySet().removeIf(offset -> offset % 400 != 10);
+        }
+        assertSmall();
+        assertNothingIsLost();
+    }
+
+    @Test
+    void what_was_forgotten_leaves_the_disk_during_a_flood_and_after_it() throws Exception {
+        hasForgotten = true;
+        for (int segment = 0; segment < 30; segment++) {
+            flood(FLOOD / 10);
+            forgetAllBut(FLOOD / 4);
+            roll();
+            assertSmall();
+        }
+        forgetAllBut(FLOOD / 40);
+        tidy();
+        assertSmall();
+        assertTrue(load(endOffset).containsAll(Entries.of(entries)));
+    }
+
+    private void forgetAllBut(int newest) {
+        entries = entries.without(new PackedEntries.Range(0, nextId - newest - 1), entry -> true);
+    }
+
+    @Test
+    void the_files_go_when_their_entries_have_expired() throws Exception {
+        for (int segment = 0; segment < 3; segment++) {
+            flood(1_000);
+            roll();
+        }
+        nowMs += DAY_MS - 1;
+        tidy();
+        assertNothingIsLost();
+        nowMs++;
+        tidy();
+        assertEquals(List.of(), Listing.of(directory).packed());
+        assertFalse(SplitSnapshot.open(Listing.snapshot(directory, endOffset)).needsFile(nowMs, DAY_MS));
+    }
+
+    @Test
+    void one_time_in_the_future_does_not_keep_a_flood_on_the_disk() throws Exception {
+        flood(FLOOD);
+        long floodMs = nowMs;
+        nowMs += 100 * DAY_MS;
+        flood(2 * IN_SNAPSHOT);
+        nowMs = floodMs;
+        roll();
+        nowMs += DAY_MS;
+        forgetAllBut(2 * IN_SNAPSHOT);
+        tidy();
+        assertSmall();
+        assertEquals(Entries.of(entries), load(endOffset));
+    }
+
+    @Test
+    void no_file_relies_on_one_that_is_not_synced() throws Exception {
+        flood(1_000);
+        roll();
+        flood(1);
+        snapshot();
+        tidy();
+        Files.delete(Listing.packed(directory, endOffset));
+        deleteSnapshot(endOffset);
+        assertNothingIsLost();
+    }
+
+    @Test
+    void a_closed_directory_stays_as_it_is() throws Exception {
+        flood(1_000);
+        roll();
+        deleteSnapshot(endOffset);
+        folder.close();
+        tidy();
+        assertEquals(1, Listing.of(directory).packed().size());
+    }
+
+    @Test
+    void only_files_of_ours_without_a_use_are_deleted() throws Exception {
+        flood(1_000);
+        roll();
+        Files.createFile(directory.resolve("notes.tollgate"));
+        Set<String> kept = Set.of(directory.toFile().list());
+        Files.createFile(Listing.packed(directory, 8));
+        Files.createFile(Listing.temporary(directory));
+        tidy();
+        assertEquals(kept, Set.of(directory.toFile().list()));
+    }
+
+    @Test
+    void a_file_of_version_1_stays_until_it_has_expired_and_is_not_missed_then() throws Exception {
+        long offset = 300;
+        Path file = Listing.packed(directory, offset);
+        Block block = new Block(Entries.plainOnes(0, 100));
+        ByteBuffer bytes = ByteBuffer.allocate(22 + block.bytes().length).put("TGPK".getBytes(US_ASCII));
+        bytes.putShort((short) 1).putLong(offset).putInt(block.bytes().length).put(block.bytes());
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes.array(), 0, bytes.position());
+        Files.write(file, bytes.putInt((int) checksum.getValue()).array());
+        Link link = new Link((int) checksum.getValue(), 100, PackedEntry.NONE);
+        KafkaSnapshot.write(Listing.snapshot(directory, offset), link, List.of(), false);
+        Files.setLastModifiedTime(file, FileTime.fromMillis(0));
+        tidy();
+        assertEquals(Entries.plainOnes(0, 100), load(offset));
+        nowMs += DAY_MS;
+        tidy();
+        assertEquals(PackedFile.HEADER_BYTES, Files.size(file));
+        assertEquals(List.of(), load(offset));
+    }
+
+    /** The tidying runs all the time on a thread of its own, as on a broker. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4})
+    void each_snapshot_keeps_its_entries_through_markers_truncations_and_compactions(int seed) throws Exception {
+        random = new Random(seed);
+        AtomicBoolean isOver = new AtomicBoolean();
+        CompletableFuture<Void> tidying = CompletableFuture.runAsync(() -> tidyUntil(isOver));
+        try {
+            flood(2_000);
+            for (int step = 0; step < 150; step++) {
+                anyStep();
+            }
+        } finally {
+            isOver.set(true);
+            tidying.join();
+        }
+        tidy();
+        assertNothingIsLost();
+        assertEquals(promised.size(), Listing.of(directory).packed().size());
+    }
+
+    private void tidyUntil(AtomicBoolean isOver) {
+        try {
+            while (!isOver.get()) {
+                Tidying.run(folder, this, Entries.NOW_MS, DAY_MS);
+            }
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    private void anyStep() throws Exception {
+        List<Long> offsets = List.copyOf(promised.keySet());
+        int dice = offsets.size() < 3 ? 0 : random.nextInt(10);
+        if (dice < 7) {
+            // Always as many, so that offsets come again after a truncation.
+            for (int i = 0; i < 10; i++) {
+                long id = random.nextInt(2_200);
+                if (random.nextInt(3) == 0) {
+                    marker(id);
+                } else {
+                    write(id);
+                }
+            }
+            snapshot();
+            folder.sync();
+        } else if (dice < 9) {
+            endOffset = offsets.get(offsets.size() - 1 - random.nextInt(3));
+            for (long offset : offsets.subList(offsets.indexOf(endOffset) + 1, offsets.size())) {
+                deleteSnapshot(offset);
+            }
+            assertEquals(promised.get(endOffset), load(endOffset));
+            entries = PackedEntries.EMPTY.with(promised.get(endOffset));
+        } else {
+            deleteSnapshot(offsets.get(random.nextInt(offsets.size() - 1)));
+        }
+    }
+}
