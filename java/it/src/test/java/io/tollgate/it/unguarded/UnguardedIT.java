@@ -316,7 +316,10 @@ class UnguardedIT {
                 .property(Guarded.LAYERS, "65")
                 .property(Guarded.MODE, "on")
                 .start()) {
-            assertServesUnguarded(broker);
+            broker.createTopic("open", 1);
+            assertAllAreStored(broker, "open");
+            assertEquals("quotas", broker.attribute(Guarded.TOTALS, "PartsOffNames"));
+            assertEquals("observe", broker.attribute(Guarded.TOTALS, "Mode"));
             String line = onlyLine(broker);
             assertTrue(
                     line.contains(UNGUARDED

@@ -75,6 +75,13 @@ public final class LiveQuotas {
         this.raised = raised;
     }
 
+    /** For a broker whose quotas are off. Nobody sets one in it. */
+    public static LiveQuotas none() {
+        LiveQuotas none = new LiveQuotas();
+        none.setUnavailable();
+        return none;
+    }
+
     /** This broker does not hear of changes: the agent lacks a hook. */
     public void setUnavailable() {
         isAvailable = false;
@@ -100,7 +107,7 @@ public final class LiveQuotas {
 
     /** The broker's settings have changed, perhaps with the quota of users without another one. */
     public synchronized void change(Settings settings) {
-        if (this.settings == null) {
+        if (this.settings == null || !this.settings.hasQuotas()) {
             return;
         }
         boolean hasNewRate = !Objects.equals(settings.defaultRate(), this.settings.defaultRate());

@@ -28,6 +28,8 @@ public enum Part {
     CLEANER_BUFFER,
     BACKGROUND_SYNC,
     METADATA,
+    /** Off if one of their settings is wrong. */
+    QUOTAS,
     /** Off if the native library does not load. */
     ENGINE;
 

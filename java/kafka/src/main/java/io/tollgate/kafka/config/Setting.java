@@ -83,6 +83,11 @@ public enum Setting {
         return this == MODE || this == RATE || this == HEAP_SHARE || this == MIN_IDLE;
     }
 
+    /** Whether only the heap's budget uses it. */
+    boolean isOfHeap() {
+        return this == HEAP_SHARE || this == MIN_IDLE;
+    }
+
     /** The valid values with their unit, such as {@code "3 to 64 (layers)"}. */
     String range() {
         return range.text;

@@ -26,14 +26,19 @@ public final class Settings {
     }
 
     /** Those of a broker that has none. */
-    public static final Settings DEFAULTS = defaults();
+    public static final Settings DEFAULTS = readLeniently(Map.of());
 
     private final Map<Setting, Object> values;
+    /** Why each of them could not be used at the start. */
+    private final Map<Setting, String> wrong;
+
     private final List<String> warnings;
     private final KafkaLimits kafka;
 
-    private Settings(Map<Setting, Object> values, List<String> warnings, KafkaLimits kafka) {
+    private Settings(
+            Map<Setting, Object> values, Map<Setting, String> wrong, List<String> warnings, KafkaLimits kafka) {
         this.values = values;
+        this.wrong = wrong;
         this.warnings = warnings;
         this.kafka = kafka;
     }
@@ -47,27 +52,58 @@ public final class Settings {
 
     /** @param properties the broker's properties as they were given; other names are ignored */
     public static Settings read(Map<String, ?> properties) throws Refused {
+        Settings settings = readLeniently(properties);
+        if (!settings.wrong.isEmpty()) {
+            throw new Refused(settings.whatIsWrong());
+        }
+        return settings;
+    }
+
+    /**
+     * The same for a broker, which has to start in any case. A wrong value gets its default. The
+     * exception is the mode: whoever wrote one may have meant to refuse nobody.
+     */
+    public static Settings readLeniently(Map<String, ?> properties) {
         Map<Setting, Object> values = new EnumMap<>(Setting.class);
-        List<String> refused = new ArrayList<>();
+        Map<Setting, String> wrong = new EnumMap<>(Setting.class);
         for (Setting setting : Setting.values()) {
             try {
                 values.put(setting, valueOf(setting, properties));
             } catch (Refused e) {
-                refused.add(e.getMessage());
+                wrong.put(setting, e.getMessage());
+                values.put(setting, setting == Setting.MODE ? Mode.OBSERVE : defaultOf(setting));
             }
         }
-        if (!refused.isEmpty()) {
-            throw new Refused(String.join("; ", refused));
-        }
-        return new Settings(values, unknown(properties), KafkaLimits.read(properties));
+        return new Settings(values, wrong, unknown(properties), KafkaLimits.read(properties));
     }
 
-    private static Settings defaults() {
-        try {
-            return read(Map.of());
-        } catch (Refused e) {
-            throw new IllegalStateException(e);
-        }
+    private static Object defaultOf(Setting setting) {
+        return setting.byDefault == null ? null : setting.parse(setting.byDefault);
+    }
+
+    /** These settings after {@link #engine} has refused them: it gets the default room. */
+    public Settings withRefusedEngine(Refused why) {
+        Map<Setting, Object> next = new EnumMap<>(values);
+        next.put(Setting.MAX_USERS, defaultOf(Setting.MAX_USERS));
+        next.put(Setting.MAX_MEMORY, defaultOf(Setting.MAX_MEMORY));
+        Map<Setting, String> reasons = new EnumMap<>(wrong);
+        reasons.put(Setting.MAX_USERS, why.getMessage());
+        return new Settings(next, reasons, warnings, kafka);
+    }
+
+    /** One line with the name, value and range of each wrong setting. Empty if there is none. */
+    public String whatIsWrong() {
+        return String.join("; ", wrong.values());
+    }
+
+    /** False if a wrong value leaves open what the quotas should be, or whether they should hold. */
+    public boolean hasQuotas() {
+        return wrong.keySet().stream().allMatch(Setting::isOfHeap);
+    }
+
+    /** Whether the heap's budget uses a default in place of a wrong value of its own. */
+    public boolean hasWrongHeapValue() {
+        return wrong.keySet().stream().anyMatch(Setting::isOfHeap);
     }
 
     /** @return null if the setting is unset and has no default */
@@ -103,10 +139,13 @@ public final class Settings {
                                     + " restart");
                 }
             } catch (Refused e) {
-                ignored.put(setting.key, e.getMessage());
+                // The start has reported what was wrong then.
+                if (!e.getMessage().equals(wrong.get(setting))) {
+                    ignored.put(setting.key, e.getMessage());
+                }
             }
         }
-        return new Change(new Settings(next, warnings, KafkaLimits.read(properties)), ignored);
+        return new Change(new Settings(next, wrong, warnings, KafkaLimits.read(properties)), ignored);
     }
 
     public Mode mode() {
@@ -133,7 +172,7 @@ public final class Settings {
 
     /** The quota per hour of users without another one, or null. */
     Double defaultRate() {
-        return (Double) values.get(Setting.RATE);
+        return hasQuotas() ? (Double) values.get(Setting.RATE) : null;
     }
 
     double burst() {

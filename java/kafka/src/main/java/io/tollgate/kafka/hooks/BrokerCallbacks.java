@@ -78,12 +78,13 @@ public final class BrokerCallbacks {
                     ? ""
                     : "; node.id = " + adapter.properties().get("node.id");
             refuseFork(apis.getClass());
-            Settings settings = Settings.read(adapter.properties());
+            Settings settings = Settings.readLeniently(adapter.properties());
             settings.warnings().forEach(AgentLog::warn);
             Broker broker = new Broker(apis, quotaManagers, adapter, node);
             if (settings.mode() == Mode.OFF) {
                 HeapCallbacks.prepareLoads(apis.getClass().getClassLoader(), adapter.properties(), settings);
                 AgentLog.notice("Tollgate is off: " + Setting.MODE.key + " = off" + node);
+                reportWrong(broker, settings, false);
             } else {
                 guard(broker, settings);
             }
@@ -95,26 +96,64 @@ public final class BrokerCallbacks {
         }
     }
 
-    private static void guard(Broker broker, Settings settings) throws Settings.Refused {
+    private static void guard(Broker broker, Settings given) throws Settings.Refused {
         ClassLoader kafka = broker.apis.getClass().getClassLoader();
         TollgateNativeException noEngine = EngineLoader.load(broker.adapter.properties());
         if (noEngine != null) {
-            guardWithoutEngine(broker, settings, noEngine);
+            guardWithoutEngine(broker, given, noEngine);
             return;
         }
-        LiveQuotas liveQuotas = QuotaCallbacks.of(broker.quotaManagers);
-        if (!hearsOfQuotas(kafka, broker.adapter.properties())) {
-            liveQuotas.setUnavailable();
+        Settings settings = given;
+        Tollgate engine;
+        try {
+            engine = settings.engine();
+        } catch (Settings.Refused e) {
+            settings = given.withRefusedEngine(e);
+            engine = settings.engine();
         }
-        Tollgate engine = settings.engine();
-        checkMemory(settings);
+        LiveQuotas liveQuotas = liveQuotasOf(broker, settings);
         HeapAdapter heap = heapOf(broker.adapter, kafka);
         broker.guard = new Guard(
                 broker.adapter, engine, settings, liveQuotas, HeapCallbacks.OLD_PRODUCERS, HeapCallbacks.BUDGET, heap);
-        AgentLog.notice("Tollgate guards this broker: " + settings
-                + (broker.node.isEmpty()
-                        ? ", " + HeapCallbacks.BUDGET
-                        : broker.node + ", JMX " + broker.guard.jmxName()));
+        if (settings.hasQuotas()) {
+            AgentLog.notice("Tollgate guards this broker: " + settings
+                    + (broker.node.isEmpty()
+                            ? ", " + HeapCallbacks.BUDGET
+                            : broker.node + ", JMX " + broker.guard.jmxName()));
+        }
+        reportWrong(broker, settings, heap != null);
+    }
+
+    private static LiveQuotas liveQuotasOf(Broker broker, Settings settings) {
+        LiveQuotas liveQuotas = QuotaCallbacks.of(broker.quotaManagers);
+        if (!settings.hasQuotas()) {
+            Part.QUOTAS.switchOff();
+            liveQuotas.disable();
+            return LiveQuotas.none();
+        }
+        Part.QUOTAS.switchOn();
+        if (!hearsOfQuotas(broker.apis.getClass().getClassLoader(), broker.adapter.properties())) {
+            liveQuotas.setUnavailable();
+        }
+        checkMemory(settings);
+        return liveQuotas;
+    }
+
+    /** @param hasBudget whether the heap's budget runs on this broker */
+    private static void reportWrong(Broker broker, Settings settings, boolean hasBudget) {
+        String wrong = settings.whatIsWrong() + broker.node;
+        if (!settings.hasQuotas()) {
+            AgentLog.withoutQuotas(wrong, whatGoesOn(settings, hasBudget));
+        } else if (settings.hasWrongHeapValue()) {
+            AgentLog.withDefaults(wrong);
+        }
+    }
+
+    private static String whatGoesOn(Settings settings, boolean hasBudget) {
+        if (hasBudget && settings.mode() == Mode.ENFORCE && settings.decimal(Setting.HEAP_SHARE) > 0) {
+            return "The heap stays protected (" + HeapCallbacks.BUDGET + ")";
+        }
+        return "Producer state can fill the heap (mode " + settings.mode().word() + ")";
     }
 
     private static void guardWithoutEngine(Broker broker, Settings settings, TollgateNativeException why) {
@@ -125,6 +164,7 @@ public final class BrokerCallbacks {
         QuotaCallbacks.of(broker.quotaManagers).disable();
         broker.withoutEngine = new PackingGuard(settings, HeapCallbacks.BUDGET, heap);
         AgentLog.withoutEngine(why.getMessage() + broker.node, HeapCallbacks.BUDGET.toString());
+        reportWrong(broker, settings, true);
     }
 
     /**

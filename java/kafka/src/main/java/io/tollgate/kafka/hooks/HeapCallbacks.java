@@ -73,15 +73,13 @@ public final class HeapCallbacks {
                     && Feature.OLD_PRODUCERS.fits(kafka, properties)) {
                 startEarly(kafka, properties);
             }
-        } catch (Settings.Refused e) {
-            // The broker gets no guard, and the log says why then.
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }
     }
 
-    private static void startEarly(ClassLoader kafka, Map<String, ?> properties) throws Settings.Refused {
-        Settings settings = Settings.read(properties);
+    private static void startEarly(ClassLoader kafka, Map<String, ?> properties) {
+        Settings settings = Settings.readLeniently(properties);
         if (settings.mode() != Mode.OFF) {
             EngineLoader.load(properties);
         }

@@ -67,6 +67,23 @@ public final class AgentLog {
         error(DISABLED + reason + ". Producer state can fill the heap", null);
     }
 
+    /**
+     * A value of the quota or the mode is wrong. Alerts match the line's start.
+     *
+     * @param heap what becomes of the heap
+     */
+    public static void withoutQuotas(String reason, String heap) {
+        error(DISABLED + reason + ". " + heap + ". Correct the value, and restart the broker", null);
+    }
+
+    /** Only values of the heap's budget are wrong. Alerts match the line's start. */
+    public static void withDefaults(String reason) {
+        error(
+                "Tollgate is disabled in part: it ignores " + reason
+                        + ". The default takes its place, and all else goes on." + " Correct the value",
+                null);
+    }
+
     /** The broker runs with only those parts that are plain Java. Alerts match the line's start. */
     public static void withoutEngine(String reason, String budget) {
         error(

@@ -55,6 +55,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import scala.Option;
 
 /**
@@ -345,7 +347,7 @@ class BrokerCallbacksTest {
         one.start();
         Broker off = broker(2, Map.of(Setting.MODE.key, "off"));
         off.start();
-        Broker wrong = broker(3, Map.of(Setting.LAYERS.key, "0"));
+        Broker wrong = broker(fork("handleProduceRequest"), 3, Map.of());
         wrong.start();
         assertEquals(Set.of(1), guarded().keySet());
         one.quota("alice", 5);
@@ -359,9 +361,43 @@ class BrokerCallbacksTest {
                 List.of(
                         "Tollgate is off: producer.id.quota.mode = off; node.id = 2",
                         "Tollgate is disabled, so producer ID quotas are not enforced on this broker:"
-                                + " producer.id.quota.cache.layer.count = 0: must be 3 to 64 (layers); node.id = 3."
+                                + " unsupported fork of Kafka, which handles produce requests in fork.ForkedApis;"
+                                + " node.id = 3."
                                 + " Producer state can fill the heap"),
                 lines.soFar().stream().filter(line -> line.contains("node.id")).toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "max.throttle.ms, 30s, enforce",
+        "default.rate, 0, enforce",
+        "max.users, 1000000, enforce",
+        "mode, disabled, observe"
+    })
+    void a_wrong_value_of_the_quota_switches_off_the_quotas_alone(String name, String value, String mode)
+            throws Exception {
+        Broker broker = broker(1, Map.of("producer.id.quota." + name, value));
+        broker.start();
+        ObjectName bean = new ObjectName(FIRST);
+        assertEquals(Double.NaN, JMX.getAttribute(bean, "DefaultQuotaPerHour"));
+        assertEquals(mode, JMX.getAttribute(bean, "Mode"));
+        assertTrue(Part.QUOTAS.isOff());
+        assertEquals(
+                false,
+                QuotaCallbacks.interceptChange(
+                        broker.managers, new UserEntity("alice"), LiveQuotas.KEY, Option.apply((Object) 5.0)));
+        String beginning = "Tollgate is disabled, so producer ID quotas are not enforced on this broker: "
+                + "producer.id.quota." + name + " = " + value + ": must be ";
+        assertTrue(lines.soFar().stream().anyMatch(line -> line.startsWith(beginning)), lines.soFar()::toString);
+        Part.QUOTAS.switchOn();
+    }
+
+    @Test
+    void a_wrong_value_of_the_heap_switches_off_nothing() throws Exception {
+        broker(1, Map.of(Setting.HEAP_SHARE.key, "25%")).start();
+        assertEquals(Set.of(1), guarded().keySet());
+        String beginning = "Tollgate is disabled in part: it ignores producer.id.quota.heap.share = 25%: must be 0 to";
+        assertTrue(lines.soFar().stream().anyMatch(line -> line.startsWith(beginning)), lines.soFar()::toString);
     }
 
     /** Nothing tells the agent when a controller closes, so the collector must free its quotas. */
