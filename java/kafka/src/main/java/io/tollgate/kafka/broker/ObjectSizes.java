@@ -1,5 +1,7 @@
 package io.tollgate.kafka.broker;
 
+import java.lang.management.ManagementFactory;
+
 /**
  * The bytes of Kafka's objects, with their places in Kafka's maps. RealSizesIT compares them with
  * class histograms.
@@ -13,12 +15,21 @@ package io.tollgate.kafka.broker;
 public record ObjectSizes(
         int pointer, int entry, int openTransaction, int verification, int transactionalId, int partition, int sensor) {
     public static final ObjectSizes COMPRESSED = new ObjectSizes(4, 440, 600, 127, 400, 80, 1_500);
-    /** With ZGC, or from 32 GB of heap on. */
+    /** With ZGC, from 32 GB of heap on, or with a larger -XX:ObjectAlignmentInBytes. */
     public static final ObjectSizes UNCOMPRESSED = new ObjectSizes(8, 528, 720, 160, 560, 104, 2_100);
 
-    /** HotSpot sets this property only if it compresses pointers. */
-    public static final ObjectSizes HERE =
-            System.getProperty("java.vm.compressedOopsMode") != null ? COMPRESSED : UNCOMPRESSED;
+    /** A larger alignment pads the objects, by about as much as larger pointers take. */
+    public static final ObjectSizes HERE = compressesPointers() && hasUsualAlignment() ? COMPRESSED : UNCOMPRESSED;
+
+    private static boolean compressesPointers() {
+        // HotSpot sets this property only then.
+        return System.getProperty("java.vm.compressedOopsMode") != null;
+    }
+
+    private static boolean hasUsualAlignment() {
+        return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .noneMatch(argument -> argument.matches("-XX:ObjectAlignmentInBytes=(?!8$).*"));
+    }
 
     /** Java takes two bytes for each character if one of them is outside Latin-1. */
     public static int ofText(String text) {
