@@ -229,6 +229,10 @@ rules:
     name: tollgate_forgotten_idle_seconds
     type: GAUGE
     help: "How long the youngest of the entries that were forgotten last had been idle. -1 before the first."
+  - pattern: '^kafka.server<type=ProducerIds><>RemovalIdleSeconds:'
+    name: tollgate_removal_idle_seconds
+    type: GAUGE
+    help: "The least idle time of the producers that a restart without the agent would forget. -1 if it would forget none."
   - pattern: '^kafka.server<type=ProducerIds><>HeapRefusals:'
     name: tollgate_heap_refused_requests_total
     type: COUNTER

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.function.LongPredicate;
 
 /**
- * What one log keeps about its producers, without a Kafka type. Only {@link #endOffset} and
- * {@link #removeVerifications} need the log's lock.
+ * What one log keeps about its producers, without a Kafka type. Only {@link #removeVerifications}
+ * needs the log's lock. Without it, {@link #endOffset} may be a moment old.
  */
 public interface ProducerState {
     String topic();

@@ -43,6 +43,7 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("Forgotten", budget.forgetter::entries);
         beans.attribute("ForgottenEarly", budget.forgetter::early);
         beans.attribute("ForgottenIdleSeconds", () -> Math.floorDiv(budget.forgetter.latestIdleMs(), 1_000L));
+        beans.attribute("RemovalIdleSeconds", () -> Math.floorDiv(budget.removal.idleMs(), 1_000L));
         beans.attribute("HeapRefusals", guard::refusals);
         beans.attribute("HeapSharedAccounts", budget.accounts::withoutAccount);
         beans.attribute("ClientSensorBytes", budget.usage::sensors);

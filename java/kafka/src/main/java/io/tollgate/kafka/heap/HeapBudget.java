@@ -27,6 +27,7 @@ public final class HeapBudget {
     final Forgetter forgetter;
     final Refuser refuser;
     final Sensors sensors;
+    final Removal removal;
     final Tick tick;
 
     private final Brokers brokers = new Brokers();
@@ -63,7 +64,9 @@ public final class HeapBudget {
         loads = new SnapshotLoads(logs, usage, shares, disks, events, forgetter);
         cleanerBuffer =
                 new CleanerBuffer(jvm, () -> current.forLoad(disks.hasPacked()).policy());
-        tick = new Tick(jvm, current, counter, packer, forgetter, refuser, sensors, snapshots, steps, oldProducers);
+        removal = new Removal(current, logs, shares, snapshots);
+        tick = new Tick(
+                jvm, current, counter, packer, forgetter, refuser, sensors, snapshots, removal, steps, oldProducers);
         prepareLoads(Settings.DEFAULTS);
     }
 

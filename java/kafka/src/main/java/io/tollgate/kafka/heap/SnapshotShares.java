@@ -114,6 +114,43 @@ final class SnapshotShares {
         return granted;
     }
 
+    /**
+     * How many entries the last snapshots get at least if the broker stops now, in whichever order
+     * its logs close. It leaves out the logs whose snapshots will be whole.
+     *
+     * @param sharesRoom whether a log without packed entries may get a split snapshot
+     */
+    synchronized Map<TrackedLog, Long> leastAtStop(Collection<TrackedLog> logs, boolean sharesRoom) {
+        long mostOfAll = heldByAll;
+        for (TrackedLog log : logs) {
+            mostOfAll += mostAtStop(log) - latestOf(log.state()).entries;
+        }
+        Map<TrackedLog, Long> least = new HashMap<>();
+        for (TrackedLog log : logs) {
+            Size size = log.size();
+            long free = Math.max(0, capacity - (mostOfAll - mostAtStop(log)));
+            boolean isWhole = size.packedEntries() == 0 && (!sharesRoom || size.entries() <= free);
+            long granted = isWhole ? size.entries() : Math.min(level, free / FREE_DIVISOR);
+            Latest latest = latestOf(log.state());
+            // Kafka takes no further snapshot of a log that has had no write.
+            if (latest.offset == log.state().endOffset() && (size.packedEntries() > 0 || sharesRoom)) {
+                granted = Math.min(granted, latest.entries);
+            }
+            if (granted < size.entries()) {
+                least.put(log, granted);
+            }
+        }
+        return least;
+    }
+
+    private long mostAtStop(TrackedLog log) {
+        Size size = log.size();
+        long wanted = size.packedEntries() == 0
+                ? size.entries()
+                : Math.min(size.entries(), Math.max(level, size.openTransactions()));
+        return Math.max(wanted, latestOf(log.state()).entries);
+    }
+
     private Latest latestOf(ProducerState state) {
         return held.getOrDefault(Partition.of(state), Latest.NONE);
     }

@@ -60,9 +60,14 @@ public final class Snapshots {
     }
 
     /** Whether nothing is packed, and a broker without the agent could load all state. */
-    boolean hasRoom() {
+    private boolean hasRoom() {
         Boolean atStop = hadRoomAtStop;
         return atStop != null ? atStop : usage.isBelowBudget(shares.limits());
+    }
+
+    /** Whether each snapshot that is taken now has all entries of its log. */
+    boolean keepsAll() {
+        return usage.packedEntries() == 0 && !sharesRoom();
     }
 
     /** Whether a log without packed entries may get a split snapshot. */

@@ -15,6 +15,7 @@ final class Tick {
     private final Refuser refuser;
     private final Sensors sensors;
     private final Snapshots snapshots;
+    private final Removal removal;
     private final StepReporter steps;
     private final OldProducers oldProducers;
 
@@ -29,6 +30,7 @@ final class Tick {
             Refuser refuser,
             Sensors sensors,
             Snapshots snapshots,
+            Removal removal,
             StepReporter steps,
             OldProducers oldProducers) {
         this.jvm = jvm;
@@ -39,6 +41,7 @@ final class Tick {
         this.refuser = refuser;
         this.sensors = sensors;
         this.snapshots = snapshots;
+        this.removal = removal;
         this.steps = steps;
         this.oldProducers = oldProducers;
     }
@@ -74,6 +77,7 @@ final class Tick {
         counter.markLogs(policy, elapsedMs, nowMs);
         refuser.sweep(policy, nowMs);
         snapshots.sweep();
+        removal.update(nowMs);
         forgetter.removeIdleVerifications(policy);
     }
 

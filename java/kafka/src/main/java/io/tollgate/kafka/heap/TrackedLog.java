@@ -5,6 +5,7 @@ import io.tollgate.kafka.heap.Cut.Scope;
 import io.tollgate.kafka.heap.IdleClock.Mark;
 import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.LeftOut;
 import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntries.Range;
 import io.tollgate.kafka.pack.PackedEntry;
@@ -132,6 +133,19 @@ final class TrackedLog implements OldProducers.Log, Tidying.Log {
         }
         synchronized (lock) {
             return state.producers().lastBatches()::contains;
+        }
+    }
+
+    LeftOut leftOut() {
+        synchronized (lock) {
+            return state.producers().leftOut();
+        }
+    }
+
+    /** See {@link IdleClock#idleMs}. */
+    long idleMs(PackedEntry entry) {
+        synchronized (lock) {
+            return clock.idleMs(entry);
         }
     }
 

@@ -144,6 +144,10 @@ public final class Block {
         return transactionalCount > 0 && lowestTransactionalRank <= rank;
     }
 
+    long highestPlainRank() {
+        return highestPlainRank;
+    }
+
     boolean hasPlainFrom(long rank) {
         return transactionalCount < count && highestPlainRank >= rank;
     }

@@ -29,6 +29,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     /** A hash map keeps its largest table. This one is rebuilt at a quarter of its largest size. */
     private static final int SHRINK_DIVISOR = 4;
 
+    private static final int SAMPLED = 256;
+
     /** Copies an entry, with all that it has. */
     public interface Codec<E> {
         PackedEntry toPacked(E entry);
@@ -277,6 +279,21 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         LastBatches batches = new LastBatches(unpacked.size(), packed);
         unpacked.values().forEach(entry -> batches.add(codec.toPacked(entry)));
         return batches;
+    }
+
+    /** Needs the log's lock. It walks the unpacked entries, and copies only a few. */
+    public synchronized LeftOut leftOut() {
+        LeftOut leftOut = new LeftOut(packed);
+        int stride = 1 + unpacked.size() / SAMPLED;
+        int passed = 0;
+        for (Iterator<E> entries = unpacked.values().iterator(); entries.hasNext(); ) {
+            E entry = entries.next();
+            if (++passed == stride || !entries.hasNext()) {
+                leftOut.add(codec.toPacked(entry), passed);
+                passed = 0;
+            }
+        }
+        return leftOut;
     }
 
     /** All unpacked entries, and the packed ones with the highest IDs. Needs the log's lock. */
