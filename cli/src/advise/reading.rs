@@ -64,12 +64,6 @@ pub struct Reading<'a> {
     pub bytes: u64,
 }
 
-/// A broker without the agent leaves the agent's files behind.
-fn unused(path: &Path) -> Finding {
-    let text = "No snapshot names this file of the agent, so no start loads it.".to_owned();
-    Finding { path: path.to_owned(), offset: None, kind: FindingKind::Leftover, skipped_bytes: 0, text }
-}
-
 impl<'a> Reading<'a> {
     pub fn new(
         files: &'a PartitionFiles,
@@ -98,7 +92,7 @@ impl<'a> Reading<'a> {
             files.snapshots.iter().rev().any(|file| reading.snapshot(file, is_stopped_cleanly));
         for (offset, path) in &files.packed {
             if files.snapshots.binary_search_by_key(offset, |file| file.offset).is_err() {
-                reading.findings.add(unused(path));
+                reading.unnamed_file(path);
             }
         }
         for (index, file) in files.segments.iter().enumerate() {
@@ -121,14 +115,28 @@ impl<'a> Reading<'a> {
         if let Some(marker) = snapshot.marker {
             self.packed_file(file, marker, is_stopped_cleanly);
         } else if let Some(path) = self.files.packed.get(&file.offset) {
-            self.findings.add(unused(path));
+            self.unnamed_file(path);
         }
         true
+    }
+
+    /// A broker without the agent leaves the agent's files behind.
+    fn unnamed_file(&mut self, path: &Path) {
+        if packed::needs_snapshot(path) {
+            self.findings.add(Finding {
+                path: path.to_owned(),
+                offset: None,
+                kind: FindingKind::Leftover,
+                skipped_bytes: 0,
+                text: "No snapshot names this file of the agent, so no start loads it.".to_owned(),
+            });
+        }
     }
 
     fn packed_file(&mut self, snapshot: &File, marker: Marker, is_stopped_cleanly: bool) {
         match packed::read(snapshot, marker, |entry| self.entry(&entry, true)) {
             Ok(()) => self.has_packed_file = true,
+            Err(_) if marker.has_expired(self.options.start_ms, self.options.expiration_ms) => {}
             Err(finding) => self.findings.add(finding),
         }
         // After a crash, Kafka replays the whole active segment, also the part before the snapshot.

@@ -15,7 +15,6 @@ mod cursor;
 mod directory;
 mod old_format;
 pub mod packed;
-mod packed_block;
 pub mod producer_snapshot;
 pub mod records;
 mod segment;
@@ -54,6 +53,8 @@ pub enum FindingKind {
     /// The agent's file is whole, but belongs to another snapshot.
     StalePackedFile,
     UnknownPackedFileVersion,
+    /// The broker replaced or deleted a snapshot and its file while they were read.
+    ReplacedPackedFile,
     /// Older segments are in remote storage (KIP-405).
     TieredStorage,
     /// Files that serve no clients, because the broker will delete them or does not use them yet.

@@ -28,10 +28,21 @@ pub struct ProducerEntry {
 /// further entries are [packed](super::packed).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Marker {
-    /// That of the agent's file.
-    pub checksum: u32,
+    /// The ID of the agent's file. In version 1, that is its checksum.
+    pub file_id: u32,
     /// Those that only the agent's file has.
     pub entries: u32,
+    /// No packed entry is newer. `None` if the file was written in version 1.
+    pub newest_ms: Option<i64>,
+}
+
+impl Marker {
+    /// Whether all packed entries have expired. The agent then deletes the file, and keeps the
+    /// snapshot.
+    pub fn has_expired(self, at_ms: i64, expiration_ms: u64) -> bool {
+        let age_ms = self.newest_ms.and_then(|newest_ms| u64::try_from(at_ms.checked_sub(newest_ms)?).ok());
+        age_ms.is_some_and(|age_ms| age_ms >= expiration_ms)
+    }
 }
 
 /// A snapshot that was read.
@@ -88,9 +99,10 @@ fn walk(source: impl Source, mut each: impl FnMut(ProducerEntry)) -> Result<Snap
         let producer_id = i64::from_be_bytes(field(entry, 0));
         if producer_id == NO_PRODUCER_ID {
             if position == HEAD_BYTES as u64 {
-                // They stand in place of the last sequence and the offset delta.
-                let [checksum, entries] = [10, 22].map(|at| u32::from_be_bytes(field(entry, at)));
-                marker = Some(Marker { checksum, entries });
+                // They stand in place of the last sequence, the offset delta and the last offset.
+                let [file_id, entries] = [10, 22].map(|at| u32::from_be_bytes(field(entry, at)));
+                let newest_ms = Some(i64::from_be_bytes(field(entry, 14))).filter(|ms| *ms >= 0);
+                marker = Some(Marker { file_id, entries, newest_ms });
             }
             continue;
         }

@@ -102,7 +102,7 @@ fn a_file_that_cannot_be_used_is_named_and_the_snapshot_still_counts() {
     let cases: [(&str, &str, Spoil); 5] = [
         ("missing-packed-file", "is missing", |file| fs::remove_file(file)),
         ("damaged-packed-file", "its checksum is wrong", |file| change(file, 900)),
-        ("unknown-packed-file-version", "of version 2", |file| change(file, 5)),
+        ("unknown-packed-file-version", "of version 769", |file| change(file, 4)),
         ("stale-packed-file", "for another snapshot", |file| fs::write(file, packed::file(1_010, &[]).0)),
         ("unreadable", "not a regular file", |file| {
             fs::remove_file(file).and_then(|()| fs::create_dir(file))

@@ -22,6 +22,7 @@ mod interrupted_swap;
 mod log_directory;
 mod man;
 mod odd_batches;
+mod packed_chain;
 mod packed_file;
 mod replay;
 mod replay_under_way;

@@ -1,4 +1,4 @@
-//! The reader of the agent's file of packed producers.
+//! The reader of one file of packed producers, in version 1 and 2.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,14 +11,19 @@ use tollgate_cli::kafka_log::packed::{self, parse};
 use tollgate_cli::kafka_log::producer_snapshot::{self, ProducerEntry};
 use tollgate_cli::kafka_log::{File, FindingKind};
 
-use crate::common::packed::{block, file, one_shot, signed, PackedBatch, Row};
+use crate::common::packed::{block, file, one_shot, signed, unsigned, Header, PackedBatch, Row};
 use crate::common::seeded;
 
 const OFFSET: u64 = 5_000;
+const HEADER: Header = Header { offset: OFFSET, id: 0xc0ff_ee00, base: None };
 
 fn read(blocks: &[Vec<u8>]) -> Result<Vec<ProducerEntry>, FindingKind> {
     let (bytes, checksum) = file(OFFSET, blocks);
     parse(&bytes, OFFSET, checksum).map_err(|(kind, ..)| kind)
+}
+
+fn read_version_2(bytes: &[u8]) -> Result<Vec<ProducerEntry>, FindingKind> {
+    parse(bytes, OFFSET, HEADER.id).map_err(|(kind, ..)| kind)
 }
 
 fn long() -> impl Strategy<Value = i64> {
@@ -29,20 +34,21 @@ fn int() -> impl Strategy<Value = i32> {
     prop_oneof![4 => -1..2, 1 => any::<i32>(), 1 => Just(i32::MIN), 1 => Just(i32::MAX)]
 }
 
-fn row(producer_id: i64) -> impl Strategy<Value = Row> {
+fn row(producer_id: i64, most_batches: usize) -> impl Strategy<Value = Row> {
     let batch =
         (int(), long(), int(), long()).prop_map(|(last_sequence, last_offset, offset_delta, time_ms)| {
             PackedBatch { last_sequence, last_offset, offset_delta, time_ms }
         });
-    let fields = (int(), int(), proptest::option::of(long()), vec(batch, 0..=5));
+    let fields = (int(), int(), proptest::option::of(long()), vec(batch, 0..=most_batches));
     fields.prop_map(move |(epoch, coordinator_epoch, own_time_ms, batches)| {
         let time_ms = own_time_ms.or(batches.last().map(|last| last.time_ms)).unwrap_or(0);
         Row { producer_id, epoch: epoch as i16, coordinator_epoch, time_ms, batches }
     })
 }
 
-fn rows(most: usize) -> impl Strategy<Value = Vec<Row>> {
-    btree_set(long(), 1..=most).prop_flat_map(|ids| ids.into_iter().map(row).collect::<Vec<_>>())
+fn rows(most: usize, most_batches: usize) -> impl Strategy<Value = Vec<Row>> {
+    btree_set(long(), 1..=most)
+        .prop_flat_map(move |ids| ids.into_iter().map(|id| row(id, most_batches)).collect::<Vec<_>>())
 }
 
 fn entry(row: &Row) -> ProducerEntry {
@@ -58,13 +64,31 @@ proptest! {
     #![proptest_config(seeded(100))]
 
     #[test]
-    fn each_entry_comes_back_whatever_its_numbers_are(blocks in vec(rows(128), 0..3)) {
+    fn each_entry_comes_back_whatever_its_numbers_are(blocks in vec(rows(128, 5), 0..3)) {
         let bytes: Vec<_> = blocks.iter().map(|rows| block(rows)).collect();
         prop_assert_eq!(read(&bytes), Ok(blocks.iter().flatten().map(entry).collect()));
     }
 
     #[test]
-    fn a_block_that_is_too_short_or_too_long_is_damaged(rows in rows(8), cut: Index, extra: u8) {
+    fn version_2_gives_back_the_entries_from_before_its_offset(rows in rows(200, 12)) {
+        let is_kept = |row: &&Row| row.batches.last().map_or(row.time_ms != 0, |last| last.last_offset < 5_000);
+        prop_assert_eq!(read_version_2(&HEADER.with_rows(&rows)), Ok(rows.iter().filter(is_kept).map(entry).collect()));
+    }
+
+    #[test]
+    fn a_changed_block_of_version_2_is_damaged_or_has_rising_ids(rows in rows(8, 12), changes: [(Index, u8); 2]) {
+        let mut blocks: Vec<_> = rows.chunks(3).map(block).collect();
+        for (at, byte) in changes {
+            *at.get_mut(at.get_mut(&mut blocks).as_mut_slice()) = byte;
+        }
+        match read_version_2(&HEADER.with_blocks(rows.len() as u64, &blocks)) {
+            Ok(entries) => prop_assert!(entries.is_sorted_by(|a, b| a.producer_id < b.producer_id)),
+            Err(kind) => prop_assert_eq!(kind, FindingKind::DamagedPackedFile),
+        }
+    }
+
+    #[test]
+    fn a_block_that_is_too_short_or_too_long_is_damaged(rows in rows(8, 5), cut: Index, extra: u8) {
         let whole = block(&rows);
         for wrong in [whole[..cut.index(whole.len())].to_vec(), [whole.as_slice(), &[extra]].concat()] {
             prop_assert_eq!(read(&[whole.clone(), wrong]), Err(FindingKind::DamagedPackedFile));
@@ -72,7 +96,7 @@ proptest! {
     }
 
     #[test]
-    fn a_changed_block_with_a_right_checksum_is_damaged_or_has_rising_ids(rows in rows(8), changes: [(Index, u8); 2]) {
+    fn a_changed_block_with_a_right_checksum_is_damaged_or_has_rising_ids(rows in rows(8, 5), changes: [(Index, u8); 2]) {
         let mut bytes = block(&rows);
         for (at, byte) in changes {
             *at.get_mut(&mut bytes) = byte;
@@ -110,34 +134,74 @@ fn the_agents_sample_has_the_entries_that_the_agent_reads_from_it() {
     assert_eq!(marker.entries, 294);
 }
 
+/// The same entries in each version, with the file's ID.
+fn both_versions() -> [(Vec<u8>, u32); 2] {
+    let blocks = [block(&[one_shot(1, 9), one_shot(2, 8)]), block(&[one_shot(4, 7)])];
+    [file(OFFSET, &blocks), (HEADER.with_blocks(3, &blocks), HEADER.id)]
+}
+
 #[test]
 fn each_cut_and_each_flipped_bit_is_found() {
-    let (whole, checksum) =
-        file(OFFSET, &[block(&[one_shot(1, 9), one_shot(4, 8)]), block(&[one_shot(2, 7)])]);
-    let kind = |bytes: &[u8]| parse(bytes, OFFSET, checksum).unwrap_err().0;
-    for length in 0..whole.len() {
-        assert_eq!(kind(&whole[..length]), FindingKind::DamagedPackedFile, "{length}");
-    }
-    for bit in 0..whole.len() * 8 {
-        let mut bytes = whole.clone();
-        bytes[bit / 8] ^= 1 << (bit % 8);
-        let is_version = (4..6).contains(&(bit / 8));
-        let expected =
-            if is_version { FindingKind::UnknownPackedFileVersion } else { FindingKind::DamagedPackedFile };
-        assert_eq!(kind(&bytes), expected, "{bit}");
-    }
-}
-
-#[test]
-fn a_file_with_another_offset_or_checksum_is_stale() {
-    let (bytes, checksum) = file(OFFSET, &[block(&[one_shot(1, 9)])]);
-    for (offset, checksum) in [(OFFSET + 1, checksum), (OFFSET, !checksum)] {
-        assert_eq!(parse(&bytes, offset, checksum).unwrap_err().0, FindingKind::StalePackedFile);
+    for (whole, id) in both_versions() {
+        assert_eq!(parse(&whole, OFFSET, id).unwrap().len(), 3);
+        let kind = |bytes: &[u8]| parse(bytes, OFFSET, id).unwrap_err().0;
+        for length in 0..whole.len() {
+            assert_eq!(kind(&whole[..length]), FindingKind::DamagedPackedFile, "{length}");
+        }
+        assert_eq!(kind(&[whole.as_slice(), &[0]].concat()), FindingKind::DamagedPackedFile);
+        for bit in 0..whole.len() * 8 {
+            let mut bytes = whole.clone();
+            bytes[bit / 8] ^= 1 << (bit % 8);
+            let is_version = (4..6).contains(&(bit / 8));
+            let expected = if is_version {
+                FindingKind::UnknownPackedFileVersion
+            } else {
+                FindingKind::DamagedPackedFile
+            };
+            assert_eq!(kind(&bytes), expected, "{bit}");
+        }
     }
 }
 
 #[test]
-fn what_the_format_forbids_is_damage() {
+fn a_file_with_another_offset_or_id_is_stale() {
+    for (bytes, id) in both_versions() {
+        for (offset, id) in [(OFFSET + 1, id), (OFFSET, !id)] {
+            assert_eq!(parse(&bytes, offset, id).unwrap_err().0, FindingKind::StalePackedFile);
+        }
+    }
+}
+
+#[test]
+fn version_2_may_be_empty_or_have_a_block_of_any_size() {
+    assert_eq!(read_version_2(&HEADER.with_rows(&[])), Ok(Vec::new()));
+    let mut large = one_shot(1, 9);
+    large.batches = large.batches.repeat(100_000);
+    let rows = [large, one_shot(2, 8)];
+    assert!(block(&rows).len() > 3 * 65_536);
+    assert_eq!(read_version_2(&HEADER.with_rows(&rows)), Ok(rows.iter().map(entry).collect()));
+}
+
+#[test]
+fn what_version_2_forbids_is_damage() {
+    let of_id = |id| block(&[one_shot(id, 9)]);
+    let mut endless = vec![1, 7, 7];
+    unsigned(&mut endless, u64::MAX);
+    for (what, bytes) in [
+        ("an ID in two blocks", HEADER.with_blocks(2, &[of_id(3), of_id(3)])),
+        ("falling blocks", HEADER.with_blocks(2, &[of_id(3), of_id(-2)])),
+        ("an empty block", HEADER.with_blocks(0, &[Vec::new()])),
+        ("a wrong number of entries", HEADER.with_blocks(2, &[of_id(3)])),
+        ("more batches than bytes", HEADER.with_blocks(1, &[endless])),
+        ("itself as its base", Header { base: Some((OFFSET, HEADER.id)), ..HEADER }.with_rows(&[])),
+        ("an older base", Header { base: Some((OFFSET - 1, 1)), ..HEADER }.with_rows(&[])),
+    ] {
+        assert_eq!(read_version_2(&bytes), Err(FindingKind::DamagedPackedFile), "{what}");
+    }
+}
+
+#[test]
+fn what_version_1_forbids_is_damage() {
     let one_row = |head: u8, numbers: &[i64]| {
         let mut bytes = vec![1, 7, head];
         numbers.iter().for_each(|number| signed(&mut bytes, *number));

@@ -1,24 +1,33 @@
-//! A block of [packed producers](super::packed): a count, so many IDs, and a row for each.
+//! A block of packed producers: a count, so many IDs, and a row for each.
 //!
 //! Numbers are LEB128, and signed ones are in zigzag form. Each ID, offset and time is the
 //! difference from the one before it in the block. All sums wrap around.
 
-use super::producer_snapshot::ProducerEntry;
+use super::file::Version;
+use crate::kafka_log::producer_snapshot::ProducerEntry;
 
 const MOST_ENTRIES: usize = 128;
-const MOST_BATCHES: u8 = 5;
+const MOST_BATCHES_IN_VERSION_1: u8 = 5;
 
 // The first byte of a row has the number of batches, and says which numbers follow.
 const BATCHES: u8 = 0x07;
+/// In place of the number of batches: that number follows.
+const MANY_BATCHES: u8 = 7;
 const HAS_EPOCH: u8 = 0x08;
 const HAS_COORDINATOR_EPOCH: u8 = 0x10;
 const HAS_OWN_TIME: u8 = 0x20;
 const HAS_SEQUENCES: u8 = 0x40;
 const HAS_OFFSET_DELTAS: u8 = 0x80;
 
-/// `None` if the bytes are no block. Some entries may have been given out by then.
-pub(super) fn decode(block: &[u8], each: &mut impl FnMut(ProducerEntry)) -> Option<()> {
-    let mut reader = Reader { rest: block, offset: 0, time_ms: 0 };
+#[derive(Clone, Copy)]
+pub(super) struct Row {
+    pub entry: ProducerEntry,
+    pub has_batch: bool,
+}
+
+/// `None` if the bytes are no block.
+pub(super) fn decode(block: impl Iterator<Item = u8>, version: Version) -> Option<Vec<Row>> {
+    let mut reader = Reader { rest: block, version, offset: 0, time_ms: 0 };
     let count = reader.unsigned().filter(|count| (1..=MOST_ENTRIES as u64).contains(count))?;
     let ids = &mut [0; MOST_ENTRIES][..count as usize];
     let mut last = 0i64;
@@ -29,26 +38,29 @@ pub(super) fn decode(block: &[u8], each: &mut impl FnMut(ProducerEntry)) -> Opti
     if !ids.is_sorted_by(|a, b| a < b) {
         return None;
     }
+    let mut rows = Vec::with_capacity(ids.len());
     for id in ids {
-        each(reader.row(*id)?);
+        rows.push(reader.row(*id)?);
     }
-    reader.rest.is_empty().then_some(())
+    reader.byte().is_none().then_some(rows)
 }
 
-struct Reader<'a> {
-    rest: &'a [u8],
+struct Reader<I> {
+    rest: I,
+    version: Version,
     /// The last offset and the time of the latest batch, in any row.
     offset: i64,
     time_ms: i64,
 }
 
-impl Reader<'_> {
-    fn row(&mut self, producer_id: i64) -> Option<ProducerEntry> {
+impl<I: Iterator<Item = u8>> Reader<I> {
+    fn row(&mut self, producer_id: i64) -> Option<Row> {
         let head = self.byte()?;
-        let batches = head & BATCHES;
-        if batches > MOST_BATCHES {
-            return None;
-        }
+        let batches = match head & BATCHES {
+            batches if self.version == Version::One && batches > MOST_BATCHES_IN_VERSION_1 => return None,
+            MANY_BATCHES => self.unsigned()?,
+            batches => batches.into(),
+        };
         // The tool needs no epochs or sequences. It checks their ranges, because the agent does.
         i16::try_from(self.optional(head, HAS_EPOCH)?).ok()?;
         i32::try_from(self.optional(head, HAS_COORDINATOR_EPOCH)?).ok()?;
@@ -60,12 +72,13 @@ impl Reader<'_> {
             self.offset = self.offset.wrapping_add(offset_delta).wrapping_add(self.signed()?);
             self.time_ms = self.time_ms.wrapping_add(self.signed()?);
         }
-        Some(ProducerEntry {
+        let entry = ProducerEntry {
             producer_id,
             last_offset: if batches == 0 { -1 } else { self.offset },
             timestamp_ms: self.time_ms.wrapping_add(self.optional(head, HAS_OWN_TIME)?),
             is_in_transaction: false,
-        })
+        };
+        Some(Row { entry, has_batch: batches > 0 })
     }
 
     /// 0 if the row does not have this number.
@@ -94,6 +107,6 @@ impl Reader<'_> {
     }
 
     fn byte(&mut self) -> Option<u8> {
-        self.rest.split_off_first().copied()
+        self.rest.next()
     }
 }
