@@ -121,7 +121,7 @@ impl WithAgent {
         }
     }
 
-    /// Without its budget, the agent changes nothing about a start.
+    /// Without its budget and without packed entries, the agent changes nothing about a start.
     fn without_budget(on_disk: &EntryCounts, fits: bool) -> Self {
         let entries = on_disk.choices[0].entries;
         Self {
@@ -193,10 +193,12 @@ impl Restart {
         let on_disk = EntryCounts::new(found, broker.recovery_threads);
         let (unchanged, shortest) = (on_disk.choices[0], on_disk.choices[on_disk.choices.len() - 1]);
         let least_peak_bytes = found.peak_bytes(broker.recovery_threads, |it| it.not_expiring);
+        // The agent loads its files in any mode, and may pack for that.
+        let agent_packs = broker.budget_off.is_none() || on_disk.packed_entries > 0;
         let ids = IdRoom {
             coordinator,
             settings: broker.budget_settings,
-            has_budget: broker.budget_off.is_none(),
+            has_budget: agent_packs,
             entries: unchanged.entries,
             packed_entries: on_disk.packed_entries,
             open_entries: on_disk.entries_in_transaction,
@@ -213,9 +215,12 @@ impl Restart {
         });
         let is_stopped_cleanly = broker.directories.iter().all(|it| it.is_stopped_cleanly);
         let fits = setting == Some((unchanged.expiration_ms, 0));
-        let with_agent = budget.map(|budget| match broker.budget_off {
-            None => WithAgent::new(&on_disk, &budget, ids.fits_with_agent(budget.broker_heap_bytes)),
-            Some(_) => WithAgent::without_budget(&on_disk, fits),
+        let with_agent = budget.map(|budget| {
+            if agent_packs {
+                WithAgent::new(&on_disk, &budget, ids.fits_with_agent(budget.broker_heap_bytes))
+            } else {
+                WithAgent::without_budget(&on_disk, fits)
+            }
         });
         let entries_after_clean_stop = budget
             .filter(|_| broker.budget_off.is_none())
@@ -264,7 +269,7 @@ impl Restart {
         ));
         if self.on_disk.packed_entries > 0 {
             report.paragraph(format!(
-                "It forgets the packed entries, {} more. Only a start with the agent in mode enforce loads them.",
+                "It forgets the packed entries, {} more. A start with the agent loads them, in any mode.",
                 thousands(self.on_disk.packed_entries)
             ));
         }
@@ -272,6 +277,9 @@ impl Restart {
         if let Some(with_agent) = self.with_agent {
             report.paragraph(match &self.budget_off {
                 None => with_agent.text(),
+                Some(setting) if self.on_disk.packed_entries > 0 => {
+                    format!("{} But it does during this start. {}", switched_off(setting), with_agent.text())
+                }
                 Some(setting) => {
                     format!("{} So a start with it is like one without it.", switched_off(setting))
                 }

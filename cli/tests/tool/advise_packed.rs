@@ -55,6 +55,23 @@ fn packed_entries_are_kept_but_only_a_start_with_the_agent_loads_them() {
 }
 
 #[test]
+fn a_start_with_the_agent_loads_packed_entries_in_any_mode() {
+    let (log, _) = flooded("packed_modes");
+    let file = log.0.join("server.properties");
+    for setting in ["mode=observe", "mode=off", "heap.share=0"] {
+        fs::write(&file, format!("producer.id.quota.{setting}")).unwrap();
+        let arguments = [&AT[..], &[file.to_str().unwrap(), "--heap", "1G"]].concat();
+        assert_eq!(
+            advice::json(&log, &arguments)["restart"]["with_agent"]["least_entries"],
+            1_010,
+            "{setting}"
+        );
+        let text = advice::text(&log, &arguments);
+        assert!(text.contains("keeps all 1,010") && !text.contains("like one without it"), "{text}");
+    }
+}
+
+#[test]
 fn the_snapshot_and_later_batches_win_over_the_file() {
     let log = LogDir::new(directory("packed_wins"), 1);
     let rows = [one_shot(1, AT_MS), one_shot(2, EXPIRED_MS), one_shot(3, EXPIRED_MS), one_shot(4, AT_MS)];
