@@ -36,6 +36,7 @@ mod producers;
 mod reading;
 mod reasons;
 mod recommend;
+mod removal;
 mod restart;
 mod scan;
 mod server_properties;

@@ -37,6 +37,10 @@ pub struct OnDisk {
     pub at_ms: i64,
     /// The broker's own expiration, then shorter and shorter ones.
     pub expirations_ms: Vec<u64>,
+    /// The newest time of the entries that only the agent's files have, and that have not expired.
+    pub newest_packed_ms: Option<i64>,
+    /// Some packed entries could not be read, or did not fit into the tool's memory.
+    pub has_unseen_packed: bool,
     /// The partitions of each log directory.
     directories: Vec<Vec<Entries>>,
 }
@@ -47,6 +51,8 @@ impl OnDisk {
         Self {
             at_ms,
             expirations_ms: [expiration_ms].into_iter().chain(shorter).collect(),
+            newest_packed_ms: None,
+            has_unseen_packed: false,
             directories: (0..directories).map(|_| Vec::new()).collect(),
         }
     }
@@ -65,7 +71,10 @@ impl OnDisk {
             let Some(entry) = producer.entry else { continue };
             if producer.is_packed {
                 entries.packed += one_in;
-                entries.packed_kept += one_in * u64::from(entry.is_kept(self.at_ms, self.expirations_ms[0]));
+                if entry.is_kept(self.at_ms, self.expirations_ms[0]) {
+                    entries.packed_kept += one_in;
+                    self.newest_packed_ms = self.newest_packed_ms.max(Some(entry.idle_since_ms));
+                }
                 continue;
             }
             entries.all += one_in;

@@ -56,6 +56,8 @@ pub struct Reading<'a> {
     pub has_snapshot: bool,
     /// The snapshot names a file of the agent, and that could be read.
     pub has_packed_file: bool,
+    /// It names one that could not be read, and whose entries may not have expired.
+    pub lacks_packed_file: bool,
     pub newest_in_snapshot_ms: Option<i64>,
     pub producers: Producers,
     pub odd_times: BTreeMap<OddTime, u64>,
@@ -81,6 +83,7 @@ impl<'a> Reading<'a> {
             replayed_from: i64::MIN,
             has_snapshot: false,
             has_packed_file: false,
+            lacks_packed_file: false,
             newest_in_snapshot_ms: None,
             producers: Producers::new(memory),
             odd_times: BTreeMap::new(),
@@ -137,7 +140,10 @@ impl<'a> Reading<'a> {
         match packed::read(snapshot, marker, |entry| self.entry(&entry, true)) {
             Ok(()) => self.has_packed_file = true,
             Err(_) if marker.has_expired(self.options.start_ms, self.options.expiration_ms) => {}
-            Err(finding) => self.findings.add(finding),
+            Err(finding) => {
+                self.lacks_packed_file = true;
+                self.findings.add(finding);
+            }
         }
         // After a crash, Kafka replays the whole active segment, also the part before the snapshot.
         // So it finds packed entries again, even without the agent.

@@ -11,6 +11,7 @@ use super::broker::Broker;
 use super::coordinator::Coordinator;
 use super::id_room::{least_heap, IdRoom};
 use super::on_disk::{heap_bytes, OnDisk};
+use super::removal::Removal;
 use super::transactional_ids::TransactionalIds;
 use crate::budget::{switched_off, Budget};
 use crate::report::{Report, Table};
@@ -184,6 +185,7 @@ pub struct Restart {
     #[serde(skip)]
     entries_can_fit: bool,
     transactional_ids: TransactionalIds,
+    removal: Removal,
 }
 
 impl Restart {
@@ -249,6 +251,7 @@ impl Restart {
             wait_ms: setting.map_or(0, |(_, wait_ms)| wait_ms),
             entries_can_fit,
             transactional_ids: TransactionalIds::new(coordinator, fit.as_ref()),
+            removal: Removal::new(found, is_stopped_cleanly),
         }
     }
 
@@ -274,6 +277,7 @@ impl Restart {
             ));
         }
         self.transactional_ids.report_count(report);
+        self.removal.report(report);
         if let Some(with_agent) = self.with_agent {
             report.paragraph(match &self.budget_off {
                 None => with_agent.text(),

@@ -110,6 +110,8 @@ impl Scan {
     fn add(&mut self, directory: usize, partition: Option<Partition>, reading: Reading<'_>) {
         let (one_in, now_ms) = (reading.producers.one_in(), Timestamp::now().as_millisecond());
         self.on_disk.add_partition(directory, reading.producers.iter(), one_in, now_ms);
+        self.on_disk.has_unseen_packed |=
+            reading.lacks_packed_file || (reading.has_packed_file && one_in > 1);
         let Some(partition) = partition else { return self.findings.merge(reading.findings.skips()) };
         let name = format!("{}-{}", self.topics[partition.topic as usize], partition.number);
         reading.odd_times.into_iter().for_each(|(kind, count)| self.odd_times.add(kind, count, &name));

@@ -132,6 +132,7 @@ fn a_file_that_cannot_be_used_is_named_and_the_snapshot_still_counts() {
         let answer: Value = serde_json::from_slice(&output.stdout).unwrap();
         assert_eq!((output.status.code(), entries(&answer)), (Some(2), json!([10, 10, 0])), "{kind}");
         assert_eq!(answer["findings_by_kind"], json!({kind: 1}));
+        assert_eq!(answer["restart"]["removal"]["has_gaps"], true);
         assert_eq!(answer["findings"][0]["file"], file.to_str().unwrap());
         let text = answer["findings"][0]["text"].as_str().unwrap();
         assert!(text.contains(said) && text.contains("(1,000) are not counted"), "{text}");
@@ -164,4 +165,44 @@ fn more_packed_entries_than_the_memory_holds_are_estimated() {
     assert!(answer["sampled_one_in"].as_u64().unwrap() >= 32, "{}", answer["sampled_one_in"]);
     let entries = answer["restart"]["packed_entries"].as_u64().unwrap();
     assert!((95_000..105_000).contains(&entries), "{entries}");
+    assert_eq!(answer["restart"]["removal"]["has_gaps"], true);
+}
+
+#[test]
+fn a_removal_forgets_only_what_neither_the_snapshot_nor_the_log_brings_back() {
+    let log = LogDir::new(directory("packed_removal"), 1);
+    let minutes_ago = |minutes: i64| AT_MS - minutes * 60_000;
+    let rows = [(1, 90), (2, 40), (3, 5), (4, 1)].map(|(id, minutes)| one_shot(id, minutes_ago(minutes)));
+    packed::write(&log, "orders-0", 5, &[(4, minutes_ago(1))], &rows);
+    log.segment("orders-0", 3, &[batch(3, 0, minutes_ago(5)), batch(4, 0, minutes_ago(1))]);
+    packed::write(&log, "older-0", 5, &[], &[one_shot(1, minutes_ago(60))]);
+    let removal = || advice::json(&log, &AT)["restart"]["removal"].take();
+    assert_eq!(
+        removal(),
+        json!({"youngest_idle_ms": 2_400_000, "is_stopped_cleanly": false, "has_gaps": false})
+    );
+    let text = advice::text(&log, &AT);
+    assert!(
+        text.contains("has been idle for 40m.") && text.contains("exact only after a clean stop"),
+        "{text}"
+    );
+
+    fs::write(log.0.join(".kafka_cleanshutdown"), "").unwrap();
+    assert_eq!(
+        removal(),
+        json!({"youngest_idle_ms": 300_000, "is_stopped_cleanly": true, "has_gaps": false})
+    );
+    assert!(!advice::text(&log, &AT).contains("exact only"));
+}
+
+#[test]
+fn a_removal_forgets_no_expired_producer_and_one_from_the_future_is_not_idle() {
+    for (time_ms, idle_ms, said) in
+        [(EXPIRED_MS, None, "would forget no producer."), (AT_MS * 1_000, Some(0), "has been idle for 0s.")]
+    {
+        let log = LogDir::new(directory("packed_removal_times"), 1);
+        packed::write(&log, "orders-0", 5, &[(2, AT_MS)], &[one_shot(1, time_ms)]);
+        assert_eq!(advice::json(&log, &AT)["restart"]["removal"]["youngest_idle_ms"], json!(idle_ms));
+        assert!(advice::text(&log, &AT).contains(said), "{said}");
+    }
 }

@@ -73,6 +73,7 @@ fn the_pages_explain_exactly_the_fields_that_the_objects_of_json_have() {
     for (page, name, object) in [
         ("tollgate-size.1", "agent", &json["agent"]),
         ("tollgate-advise.1", "restart", &json["restart"]),
+        ("tollgate-advise.1", "removal", &json["restart"]["removal"]),
         ("tollgate-advise.1", "transactional_ids", &json["restart"]["transactional_ids"]),
     ] {
         let printed: BTreeSet<String> = object.as_object().expect(name).keys().cloned().collect();
