@@ -4,7 +4,7 @@
 use serde::Serialize;
 
 use crate::report::{Report, Table};
-use crate::text::{bytes, count, duration, thousands};
+use crate::text::{count, duration, heap_size, thousands};
 
 /// The default of producer.id.quota.min.idle.ms.
 pub const MIN_IDLE_MS: u64 = 900_000;
@@ -277,8 +277,10 @@ impl Outlook {
     /// `load` says where the entries and their rate come from.
     pub fn report(&self, report: &mut Report, load: &str) {
         let budget = &self.budget;
-        report
-            .heading(format!("What the agent does with {} of heap", bytes(budget.broker_heap_bytes as f64)));
+        report.heading(format!(
+            "What the agent does with {} of heap",
+            heap_size(budget.broker_heap_bytes as f64)
+        ));
         if let Some(setting) = &self.switched_off_by {
             report.paragraph(format!("{} These figures hold only without that line.", switched_off(setting)));
         }
@@ -290,7 +292,7 @@ impl Outlook {
             count(self.partitions_per_id, "partition")
         );
         let mut table = Table::facts([
-            ("budget", bytes(budget.budget_bytes as f64)),
+            ("budget", heap_size(budget.budget_bytes as f64)),
             (
                 "packs, and loses nothing, from",
                 format!(
@@ -348,7 +350,7 @@ impl Outlook {
             };
             report.paragraph(format!(
                 "Transactional IDs take {}, and the agent can neither pack nor forget them. {effect}",
-                bytes(self.budget.transactional_id_bytes as f64)
+                heap_size(self.budget.transactional_id_bytes as f64)
             ));
         }
     }

@@ -10,7 +10,7 @@ use crate::key_limit::Needs;
 use crate::options::{heap, milliseconds, rate, refused};
 use crate::output;
 use crate::report::{Report, Table};
-use crate::text::{bytes, count, duration, number, thousands};
+use crate::text::{bytes, count, duration, heap_size, number, thousands};
 
 /// What a broker keeps for a producer ID in one partition, as measured on Kafka 4.4.0
 /// (docs/heap.md): 276 bytes after the first batch, 440 from the fifth on.
@@ -237,7 +237,7 @@ impl Costs {
                     count(self.load.partitions, "partition")
                 ),
             ),
-            ("heap", bytes(self.broker_heap_bytes)),
+            ("heap", heap_size(self.broker_heap_bytes)),
         ]));
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use indicatif::{DecimalBytes, HumanCount, HumanFloatCount};
+use indicatif::{BinaryBytes, DecimalBytes, HumanCount, HumanFloatCount};
 use jiff::Timestamp;
 
 /// This is in 1973. An earlier time is probably given in seconds.
@@ -21,6 +21,11 @@ pub fn number(value: f64) -> String {
 /// `8.19 kB`.
 pub fn bytes(value: f64) -> String {
     DecimalBytes(value as u64).to_string()
+}
+
+/// A size in the Java heap. It is in powers of 1,024, as `-Xmx` is: `1.50 GiB`.
+pub fn heap_size(value: f64) -> String {
+    BinaryBytes(value as u64).to_string()
 }
 
 /// `1 ID`, `2 IDs`.

@@ -15,7 +15,7 @@ use super::removal::Removal;
 use super::transactional_ids::TransactionalIds;
 use crate::budget::{switched_off, Budget};
 use crate::report::{Report, Table};
-use crate::text::{bytes, count, duration, thousands, time};
+use crate::text::{count, duration, heap_size, thousands, time};
 
 /// The share of the heap that entries and the log cleaner's buffer may take. Reading a snapshot
 /// takes more, and the buffer needs one free piece of a heap that loading has broken up.
@@ -268,7 +268,7 @@ impl Restart {
             time(self.on_disk.at_ms),
             thousands(self.entries),
             thousands(self.on_disk.entries_on_disk),
-            bytes(self.heap_bytes)
+            heap_size(self.heap_bytes)
         ));
         if self.on_disk.packed_entries > 0 {
             report.paragraph(format!(
@@ -298,8 +298,8 @@ impl Restart {
                     ms.to_string(),
                     duration(ms),
                     thousands(entries),
-                    bytes(heap_bytes),
-                    bytes(peak_heap_bytes),
+                    heap_size(heap_bytes),
+                    heap_size(peak_heap_bytes),
                 ]);
             }
             report.table(table);

@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::coordinator::{Amount, Coordinator};
 use super::id_room::{peak_bytes, size_in, Fit, MIB};
 use crate::report::Report;
-use crate::text::{bytes, count, duration, thousands};
+use crate::text::{count, duration, heap_size, thousands};
 
 /// Kafka's default is an hour, and its first clean-up comes only then.
 const CLEANUP: &str = "transaction.remove.expired.transaction.cleanup.interval.ms=10000";
@@ -95,8 +95,8 @@ impl TransactionalIds {
             "With the agent or without, it also loads {} if it leads all its partitions of __transaction_state: {} \
              of heap, and {} while it loads them.",
             count(self.ids, "transactional ID"),
-            bytes(self.heap_bytes as f64),
-            bytes(self.peak_heap_bytes as f64)
+            heap_size(self.heap_bytes as f64),
+            heap_size(self.peak_heap_bytes as f64)
         ));
         if self.sampled_one_in > 1 {
             report.paragraph(format!(
@@ -118,8 +118,8 @@ impl TransactionalIds {
         let smaller = advice.broker_heap_bytes_with_agent.filter(|heap| *heap < advice.broker_heap_bytes);
         report.paragraph(format!(
             "They need {} while they load, and this heap has room for {}. Start the broker with at least -Xmx{}m{}.",
-            bytes(self.peak_heap_bytes as f64),
-            bytes(room_bytes as f64),
+            heap_size(self.peak_heap_bytes as f64),
+            heap_size(room_bytes as f64),
             advice.broker_heap_bytes / MIB,
             smaller.map_or(String::new(), |heap| format!(", or -Xmx{}m with the agent", heap / MIB))
         ));

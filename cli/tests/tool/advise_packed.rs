@@ -47,7 +47,7 @@ fn packed_entries_are_kept_but_only_a_start_with_the_agent_loads_them() {
     let text = advice::text(&log, &arguments);
     for said in [
         "The agent has packed producers in 1 partition.",
-        "without the agent keeps 10 of 10 entries on disk: 2.76 kB of heap. It forgets the packed entries, 1,000 more",
+        "without the agent keeps 10 of 10 entries on disk: 2.70 KiB of heap. It forgets the packed entries, 1,000 more",
         "With the agent, the broker starts and keeps all 1,010.",
     ] {
         assert!(text.contains(said), "{said}: {text}");

@@ -21,7 +21,7 @@ fn restart(log: &LogDir, arguments: &[&str]) -> (Value, String) {
     (serde_json::from_str::<Value>(&run(&["--json"])).unwrap()["restart"].take(), run(&[]).replace('\n', " "))
 }
 
-/// 10,000 entries, which take 2.76 MB.
+/// 10,000 entries, which take 2.63 MiB.
 fn flood(test: &str, partitions: i64, time_ms: fn(i64) -> i64) -> LogDir {
     let log = LogDir::new(directory(test), 1);
     let batches: Vec<Batch> = (0..10_000 / partitions).map(|id| batch(id, 0, time_ms(id))).collect();
@@ -42,7 +42,7 @@ fn the_longest_expiration_that_fits_is_recommended() {
     let entries: Vec<_> = unknown["choices"].as_array().unwrap().iter().map(|it| &it["entries"]).collect();
     assert_eq!(entries, [10_000, 10_000, 10_000, 6_000, 1_200, 300]);
     assert_eq!((&unknown["heap_bytes"], verdict(&unknown)), (&json!(2.76e6), json!([null, null, 0])));
-    assert!(text.contains("keeps 10,000 of 10,000 entries on disk: 2.76 MB of heap"), "{text}");
+    assert!(text.contains("keeps 10,000 of 10,000 entries on disk: 2.63 MiB of heap"), "{text}");
     assert_eq!(verdict(&restart(&log, &["--heap", "6m"]).0), json!([true, 86_400_000, 0]));
     let (small, text) = restart(&log, &["--heap", "-Xmx4M"]);
     assert_eq!(verdict(&small), json!([false, 600_000, 0]));

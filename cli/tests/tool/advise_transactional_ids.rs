@@ -16,7 +16,7 @@ const FIRST: &str = "__transaction_state-0";
 const ONGOING: u8 = 1;
 const COMPLETE_COMMIT: u8 = 4;
 const BUFFER: u64 = 5 << 20;
-/// With this, a heap of 64 MiB has room for 9.79 MB.
+/// With this, a heap of 64 MiB has room for 9.33 MiB.
 const SMALL_CLEANER: &str = "log.cleaner.dedupe.buffer.size=2097152";
 
 struct Said {
@@ -133,7 +133,7 @@ fn too_many_ids_get_the_least_heap_and_the_longest_expiration_that_fit() {
     assert_eq!(said.starts(), [false, false]);
     said.assert_says(&[
         "The transactional IDs do not fit",
-        "They need 15.24 MB while they load, and this heap has room for 9.79 MB.",
+        "They need 14.54 MiB while they load, and this heap has room for 9.33 MiB.",
         "Start the broker with at least -Xmx72m.",
         "transactional.id.expiration.ms=21600000",
         "transaction.remove.expired.transaction.cleanup.interval.ms=10000",
@@ -244,7 +244,7 @@ fn the_agent_counts_the_ids_as_state_that_cannot_go() {
     assert_eq!(does(&with_share(0.01)), [true, false]);
     let refuses = with_share(0.006);
     assert_eq!(does(&refuses), [true, true]);
-    refuses.assert_says(&["Transactional IDs take 10.00 MB", "it refuses new ones"]);
+    refuses.assert_says(&["Transactional IDs take 9.54 MiB", "it refuses new ones"]);
     assert!(!refuses.text.contains("refuses nobody"), "{}", refuses.text);
     // The entries keep one budget, and not two and a half.
     assert_eq!(with_share(0.0001).answer["restart"]["with_agent"]["most_entries"], 6_710);

@@ -19,7 +19,7 @@ fn the_table_answers_an_operators_questions() {
         " at once, after a quiet time      1,000 from one address, 2,000 from all",
         " then one more every              3s 600ms",
         " a producer ID is remembered for  45m to 1h after its last use",
-        " heap          115.13 GB",
+        " heap          107.23 GiB",
     ] {
         assert!(text.lines().any(|printed| printed == line), "{line}\n{text}");
     }

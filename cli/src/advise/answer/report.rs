@@ -6,7 +6,7 @@ use super::{Answer, Found, Measured, PartitionRow, PrincipalRow, Read};
 use crate::advise::recommend::Recommendation;
 use crate::advise::times::HOUR_MS;
 use crate::report::{Report, Table};
-use crate::text::{bytes, count, duration, number, share, thousands, time};
+use crate::text::{bytes, count, duration, heap_size, number, share, thousands, time};
 
 /// Rows of a table.
 const ROWS: usize = 10;
@@ -94,7 +94,7 @@ impl Answer {
                     "{} in {} entries: {} of heap",
                     thousands(counts.alive),
                     thousands(*entries),
-                    bytes(*heap_bytes)
+                    heap_size(*heap_bytes)
                 ),
             ),
         ]));
@@ -136,7 +136,7 @@ impl Answer {
             table.row([
                 format!("{topic}-{number}"),
                 thousands(measured.entries),
-                bytes(measured.heap_bytes),
+                heap_size(measured.heap_bytes),
                 thousands(measured.counts.new),
                 thousands(measured.counts.new_per_hour.most),
                 thousands(measured.counts.transactional),
@@ -175,7 +175,7 @@ impl Answer {
                 thousands(candidate.principals_throttled),
             ];
             row.extend(candidate.throttled_ids_as_one_principal.map(thousands));
-            row.push(bytes(candidate.worst_heap_bytes));
+            row.push(heap_size(candidate.worst_heap_bytes));
             table.row(row);
         }
         report.table(table);
