@@ -1,8 +1,11 @@
-//! The commands in docs/tool.md are valid, and `tollgate size` prints what is shown.
+//! The commands in docs/tool.md are valid, and the tool agrees with the figures in docs/.
 
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Output};
+
+use crate::common::broker::{batch, LogDir};
+use crate::common::{advice, START};
 
 /// Each `$ tollgate …` command of the pages, with the output below it.
 fn shown() -> Vec<(String, String)> {
@@ -41,4 +44,15 @@ fn the_other_commands_are_understood() {
         let said = String::from_utf8(output.stderr).unwrap();
         assert!(said.starts_with("tollgate: ") && said.contains("target/demo/"), "{command}: {said}");
     }
+}
+
+#[test]
+fn an_entry_counts_as_a_little_more_than_was_measured() {
+    let page = include_str!("../../../docs/measurements.md");
+    let (_, rest) = page.split_once("A stock entry takes ").unwrap();
+    let measured: f64 = rest.split(' ').next().unwrap().parse().unwrap();
+    let log = LogDir::new(crate::common::directory("entry"), 1);
+    log.segment("orders-0", 0, &[batch(1, 0, START.cast_signed())]);
+    let counted = advice::json(&log, &[])["total"]["heap_bytes"].as_f64().unwrap();
+    assert!((measured..1.1 * measured).contains(&counted), "{counted} bytes, and {measured} were measured");
 }
