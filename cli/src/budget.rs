@@ -56,9 +56,13 @@ fn entry_bytes(heap_bytes: u64) -> u64 {
 
 /// The heap without what Kafka takes in any case.
 pub fn spare_bytes(heap_bytes: u64, cleaner_bytes: u64) -> u64 {
-    // A broker that runs with such a heap must have a smaller buffer than we were told.
-    let cleaner_bytes = if heap_bytes <= cleaner_bytes { 0 } else { cleaner_bytes };
     heap_bytes.saturating_sub(cleaner_bytes + WORKING_BYTES)
+}
+
+/// Whether the log cleaner's buffer leaves a broker the heap for its own work. A small buffer is
+/// never to blame.
+pub fn cleaner_fits(heap_bytes: u64, cleaner_bytes: u64) -> bool {
+    heap_bytes.saturating_sub(cleaner_bytes) >= WORKING_BYTES.min(cleaner_bytes)
 }
 
 /// The thresholds in bytes.

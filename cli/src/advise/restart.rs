@@ -13,7 +13,7 @@ use super::id_room::{least_heap, IdRoom};
 use super::on_disk::{heap_bytes, OnDisk};
 use super::removal::Removal;
 use super::transactional_ids::TransactionalIds;
-use crate::budget::{switched_off, Budget};
+use crate::budget::{cleaner_fits, switched_off, Budget};
 use crate::report::{Report, Table};
 use crate::text::{count, duration, heap_size, thousands, time};
 
@@ -79,10 +79,6 @@ impl EntryCounts {
 
 /// The part of a heap that entries may take.
 fn room(heap_bytes: f64, cleaner_bytes: f64) -> f64 {
-    // A broker that runs with such a heap must have a smaller buffer than we were told.
-    if heap_bytes <= cleaner_bytes {
-        return heap_bytes * HEAP_SHARE;
-    }
     ((heap_bytes - BROKER_BYTES) * HEAP_SHARE - cleaner_bytes).max(0.0)
 }
 
@@ -96,7 +92,8 @@ fn heap_with_room(room_bytes: f64, cleaner_bytes: f64) -> f64 {
 struct WithAgent {
     least_entries: u64,
     most_entries: u64,
-    /// Only open transactions and transactional IDs can be too many: the agent never forgets them.
+    /// Only open transactions, transactional IDs and the log cleaner's buffer can be too much: the
+    /// agent frees none of them.
     fits: bool,
     #[serde(skip)]
     bears_open: bool,
@@ -108,14 +105,14 @@ struct WithAgent {
 }
 
 impl WithAgent {
-    fn new(on_disk: &EntryCounts, budget: &Budget, ids_fit: bool) -> Self {
+    fn new(on_disk: &EntryCounts, budget: &Budget, rest_fits: bool) -> Self {
         let wanted_entries = on_disk.choices[0].entries + on_disk.packed_entries;
         let open = on_disk.entries_in_transaction;
         let (least, most) = budget.kept_at_start(wanted_entries - open, open);
         Self {
             least_entries: least + open,
             most_entries: most + open,
-            fits: budget.bears_open(open) && ids_fit,
+            fits: budget.bears_open(open) && rest_fits,
             bears_open: budget.bears_open(open),
             wanted_entries,
             open_entries: open,
@@ -172,8 +169,10 @@ pub struct Restart {
     /// The most that a clean stop with the agent would leave. `None` if that changes nothing.
     #[serde(skip)]
     entries_after_clean_stop: Option<u64>,
-    /// The value of `--heap`. Without it, the next three fields are `None`.
+    /// The value of `--heap`. Without it, the next four fields are `None`.
     broker_heap_bytes: Option<u64>,
+    /// Otherwise no start fits, whatever is on the disks.
+    cleaner_fits: Option<bool>,
     with_agent: Option<WithAgent>,
     /// Without the agent, the entries fit if no setting is changed.
     fits: Option<bool>,
@@ -206,7 +205,10 @@ impl Restart {
             open_entries: on_disk.entries_in_transaction,
         };
         let room = |heap: u64| room(heap as f64, cleaner_bytes);
-        let entries_can_fit = broker_heap_bytes.is_some_and(|heap| least_peak_bytes <= room(heap));
+        let cleaner_fits =
+            broker_heap_bytes.map(|heap| cleaner_fits(heap, broker.budget_settings.cleaner_bytes));
+        let entries_can_fit = cleaner_fits == Some(true)
+            && broker_heap_bytes.is_some_and(|heap| least_peak_bytes <= room(heap));
         let ids_can_fit = |heap: u64| ids.fits_beside(heap, on_disk.entries_not_expiring);
         let setting = broker_heap_bytes.filter(|heap| entries_can_fit && ids_can_fit(*heap)).map(|heap| {
             let fits = |it: &&Choice| it.peak_heap_bytes <= room(heap) && ids.fits_beside(heap, it.entries);
@@ -219,7 +221,8 @@ impl Restart {
         let fits = setting == Some((unchanged.expiration_ms, 0));
         let with_agent = budget.map(|budget| {
             if agent_packs {
-                WithAgent::new(&on_disk, &budget, ids.fits_with_agent(budget.broker_heap_bytes))
+                let rest_fits = cleaner_fits == Some(true) && ids.fits_with_agent(budget.broker_heap_bytes);
+                WithAgent::new(&on_disk, &budget, rest_fits)
             } else {
                 WithAgent::without_budget(&on_disk, fits)
             }
@@ -246,6 +249,7 @@ impl Restart {
             budget_off: broker.budget_off.clone(),
             entries_after_clean_stop,
             broker_heap_bytes,
+            cleaner_fits,
             fits: broker_heap_bytes.map(|_| fits),
             producer_id_expiration_ms: setting.map(|(expiration_ms, _)| expiration_ms),
             wait_ms: setting.map_or(0, |(_, wait_ms)| wait_ms),
@@ -278,6 +282,15 @@ impl Restart {
         }
         self.transactional_ids.report_count(report);
         self.removal.report(report);
+        if self.cleaner_fits == Some(false) {
+            self.smaller_buffer(report);
+        } else {
+            self.report_starts(report);
+        }
+        self.transactional_ids.report_advice(report, self.cleaner_bytes > 0.0);
+    }
+
+    fn report_starts(&self, report: &mut Report) {
         if let Some(with_agent) = self.with_agent {
             report.paragraph(match &self.budget_off {
                 None => with_agent.text(),
@@ -331,7 +344,16 @@ impl Restart {
                 self.cleaner_bytes
             ));
         }
-        self.transactional_ids.report_advice(report, self.cleaner_bytes > 0.0);
+    }
+
+    fn smaller_buffer(&self, report: &mut Report) {
+        report.paragraph(format!(
+            "The log cleaner's buffer of {} leaves a broker too little of this heap, with the agent or without. If \
+             your broker has a smaller one, name its server.properties. Otherwise lower \
+             log.cleaner.dedupe.buffer.size or give the broker at least -Xmx{}m, and run this command again.",
+            heap_size(self.cleaner_bytes),
+            (self.least_broker_heap_bytes / MIB).ceil()
+        ));
     }
 
     fn shorter_expiration(&self, report: &mut Report, expiration_ms: u64) {

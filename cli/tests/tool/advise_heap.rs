@@ -28,9 +28,8 @@ fn advise(log: &LogDir, arguments: &[&str]) -> (Value, String) {
 
 /// With the share [`SHARE`].
 fn advise_with_small_share(log: &LogDir, arguments: &[&str]) -> (Value, String) {
-    let file = log.0.join("server.properties");
-    fs::write(&file, format!("producer.id.quota.heap.share={SHARE}")).unwrap();
-    advise(log, &[&[file.to_str().unwrap()], arguments].concat())
+    let file = log.without_cleaner(&format!("producer.id.quota.heap.share={SHARE}"));
+    advise(log, &[&[file.as_str()], arguments].concat())
 }
 
 /// 1,000 producer IDs, each in ten partitions.
@@ -134,7 +133,7 @@ fn at_a_start_the_agent_forgets_entries_with_future_times_but_no_open_transactio
         2_978
     );
     let open = log("heap_open", |id| Batch { attributes: TRANSACTIONAL, ..batch(id, 0, AT_MS) });
-    let (answer, text) = advise(&open, &["--heap", SMALL]);
+    let (answer, text) = advise(&open, &[&open.without_cleaner(""), "--heap", SMALL]);
     assert_eq!(
         answer["restart"]["with_agent"],
         json!({"least_entries": 10_000, "most_entries": 10_000, "fits": false})

@@ -35,7 +35,8 @@ fn entries(answer: &Value) -> Value {
 #[test]
 fn packed_entries_are_kept_but_only_a_start_with_the_agent_loads_them() {
     let (log, _) = flooded("packed_kept");
-    let arguments = [&AT[..], &["--heap", "1m"]].concat();
+    let settings = log.without_cleaner("");
+    let arguments = [&AT[..], &[&settings, "--heap", "1m"]].concat();
     let answer = advice::json(&log, &arguments);
     assert_eq!(entries(&answer), json!([1_010, 10, 1_000]));
     assert_eq!([&answer["read"]["packed_files"], &answer["total"]["alive"]], [1, 1_010]);
@@ -98,13 +99,14 @@ fn after_a_crash_a_broker_without_the_agent_replays_the_active_segment() {
     log.segment("flood-0", 0, &batches[..1_000]);
     log.segment("flood-0", 1_000, &batches[1_000..]);
     packed::write(&log, "flood-0", 5_000, &[(4_999, AT_MS)], &one_shots(0..4_999));
-    let arguments = [&AT[..], &["--heap", "1m"]].concat();
+    let settings = log.without_cleaner("");
+    let arguments = [&AT[..], &[&settings, "--heap", "1m"]].concat();
     assert_eq!(entries(&advice::json(&log, &arguments)), json!([5_000, 4_000, 1_000]));
     assert!(advice::text(&log, &arguments)
         .contains("remove the agent. Kafka's snapshots then hold at most 595 entries."));
 
     fs::write(log.0.join(".kafka_cleanshutdown"), "").unwrap();
-    let answer = advice::json(&log, &arguments);
+    let answer = advice::json(&log, &[&AT[..], &[&settings, "--heap", "65m"]].concat());
     assert_eq!((entries(&answer), &answer["restart"]["fits"]), (json!([5_000, 1, 4_999]), &json!(true)));
 }
 

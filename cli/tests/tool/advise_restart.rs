@@ -1,4 +1,6 @@
 //! What `tollgate advise` says about a restart. java/it compares it with real brokers.
+//!
+//! With Kafka's default buffer, entries may take half of what a heap has above 320 MiB.
 
 use std::fs;
 
@@ -43,15 +45,15 @@ fn the_longest_expiration_that_fits_is_recommended() {
     assert_eq!(entries, [10_000, 10_000, 10_000, 6_000, 1_200, 300]);
     assert_eq!((&unknown["heap_bytes"], verdict(&unknown)), (&json!(2.76e6), json!([null, null, 0])));
     assert!(text.contains("keeps 10,000 of 10,000 entries on disk: 2.63 MiB of heap"), "{text}");
-    assert_eq!(verdict(&restart(&log, &["--heap", "6m"]).0), json!([true, 86_400_000, 0]));
-    let (small, text) = restart(&log, &["--heap", "-Xmx4M"]);
+    assert_eq!(verdict(&restart(&log, &["--heap", "326m"]).0), json!([true, 86_400_000, 0]));
+    let (small, text) = restart(&log, &["--heap", "-Xmx324M"]);
     assert_eq!(verdict(&small), json!([false, 600_000, 0]));
     assert!(text.contains(" producer.id.expiration.ms=600000 "), "{text}");
 }
 
 #[test]
 fn right_after_a_flood_the_broker_must_wait() {
-    let (answer, text) = restart(&flood("restart_wait", 10, |_| AT_MS), &["--heap", "2m"]);
+    let (answer, text) = restart(&flood("restart_wait", 10, |_| AT_MS), &["--heap", "322m"]);
     assert_eq!(verdict(&answer), json!([false, 30_000, 30_000]));
     assert!(text.contains("stopped for 30s"), "{text}");
 }
@@ -62,7 +64,7 @@ fn only_more_heap_helps_with_future_times_or_one_large_partition() {
         (flood("restart_future", 10, |_| AT_MS * 1_000), "10,000 entries have a time in the future"),
         (flood("restart_large", 1, |_| AT_MS - 3_600_000), "all 10,000 entries of its largest partition"),
     ] {
-        let (answer, text) = restart(&log, &["--heap", "2m"]);
+        let (answer, text) = restart(&log, &["--heap", "322m"]);
         assert_eq!(verdict(&answer), json!([false, null, 0]));
         assert!(text.contains(why) && text.contains("-Xmx326m"), "{text}");
         assert!(restart(&log, &["--heap", "325m"]).0["producer_id_expiration_ms"].is_null());
@@ -102,7 +104,7 @@ fn each_thread_of_each_directory_reads_a_whole_partition() {
     {
         fs::write(&file, setting).unwrap();
         let (answer, _) =
-            restart(&first, &[second.0.to_str().unwrap(), file.to_str().unwrap(), "--heap", "2m"]);
+            restart(&first, &[second.0.to_str().unwrap(), file.to_str().unwrap(), "--heap", "322m"]);
         assert_eq!(
             json!([answer["entries"], answer["entries_read_at_once"], answer["fits"]]),
             json!([0, at_once, fits])
@@ -110,15 +112,15 @@ fn each_thread_of_each_directory_reads_a_whole_partition() {
     }
 }
 
-/// Each of the two alone takes less than half of the heap.
+/// Each of the two alone would fit into the smaller heap.
 #[test]
 fn entries_that_stay_and_entries_that_are_read_share_the_heap() {
     let log = LogDir::new(directory("restart_shared"), 1);
     for (partition, age_ms) in [("young-0", 1_000_000), ("expired-0", 100_000_000)] {
         log.segment(partition, 0, &(0..3_000).map(|id| batch(id, 0, AT_MS - age_ms)).collect::<Vec<_>>());
     }
-    assert_eq!(verdict(&restart(&log, &["--heap", "4m"]).0), json!([true, 86_400_000, 0]));
-    assert_eq!(restart(&log, &["--heap", "2m"]).0["fits"], false);
+    assert_eq!(verdict(&restart(&log, &["--heap", "324m"]).0), json!([true, 86_400_000, 0]));
+    assert_eq!(restart(&log, &["--heap", "322m"]).0["fits"], false);
 }
 
 #[test]
@@ -132,4 +134,26 @@ fn a_start_also_loads_partitions_that_serve_no_clients() {
     let (answer, text) = restart(&log, &[]);
     assert_eq!(answer["entries"], 301);
     assert!(text.contains(" 1 in 1 batches"), "{text}");
+}
+
+#[test]
+fn no_start_fits_beside_a_buffer_that_fills_the_heap() {
+    let log = LogDir::new(directory("restart_buffer"), 1);
+    let starts =
+        |restart: &Value| json!([restart["cleaner_fits"], restart["fits"], restart["with_agent"]["fits"]]);
+    for batches in [&[][..], &[batch(1, 0, AT_MS)]] {
+        log.segment("orders-0", 0, batches);
+        for heap in ["64M", "128M", "129M"] {
+            let (answer, text) = restart(&log, &["--heap", heap]);
+            assert_eq!(starts(&answer), json!([false, false, false]), "{heap}");
+            assert!(answer["producer_id_expiration_ms"].is_null(), "{answer}");
+            assert!(text.contains("buffer of 128.00 MiB leaves a broker too little"), "{text}");
+            assert!(!text.contains("They fit") && !text.contains("the broker starts"), "{text}");
+        }
+    }
+    let file = log.0.join("server.properties");
+    fs::write(&file, "log.cleaner.dedupe.buffer.size=2097152").unwrap();
+    let (answer, text) = restart(&log, &[file.to_str().unwrap(), "--heap", "128M"]);
+    assert_eq!(starts(&answer), json!([true, true, true]));
+    assert!(text.contains("They fit into the heap"), "{text}");
 }

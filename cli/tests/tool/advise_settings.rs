@@ -9,6 +9,7 @@ use serde_json::{json, Value};
 
 const AT: &str = "2023-11-14T22:13:20Z";
 const AT_MS: i64 = 1_700_000_000_000;
+const NO_CLEANER: &str = "log.cleaner.enable=false";
 
 /// The JSON, and the text and the page. The log has one new ID a minute, each in ten partitions.
 fn advise(name: &str, settings: &str, heap: &str) -> (Value, [String; 2]) {
@@ -79,7 +80,7 @@ fn no_part_counts_on_a_budget_that_is_switched_off() {
         ("producer.id.quota.heap.share=25", "the wrong value '25' for producer.id.quota.heap.share"),
         ("producer.id.quota.min.idle.ms=1h", "the wrong value '1h' for producer.id.quota.min.idle.ms"),
     ] {
-        let (answer, reports) = advise("off", setting, "4m");
+        let (answer, reports) = advise("off", &format!("{NO_CLEANER}\n{setting}"), "4m");
         let agent = &answer["agent"];
         assert_eq!(json!([agent["switched_off_by"], agent["packs"]]), json!([named, false]));
         assert_eq!(answer["restart"]["with_agent"]["fits"], false, "{setting}");
@@ -93,8 +94,11 @@ fn no_part_counts_on_a_budget_that_is_switched_off() {
             }
         }
     }
-    let (answer, _) =
-        advise("off", "producer.id.quota.mode=Enforce\nproducer.id.quota.heap.share=.25d", "4m");
+    let (answer, _) = advise(
+        "off",
+        &format!("{NO_CLEANER}\nproducer.id.quota.mode=Enforce\nproducer.id.quota.heap.share=.25d"),
+        "4m",
+    );
     assert_eq!(json!([answer["agent"]["switched_off_by"], answer["agent"]["packs"]]), json!([null, true]));
     assert_eq!(answer["restart"]["with_agent"]["fits"], true);
 }

@@ -55,6 +55,13 @@ impl LogDir {
         Self(directory)
     }
 
+    /// Writes a server.properties for a heap too small for the log cleaner. Returns its path.
+    pub fn without_cleaner(&self, settings: &str) -> String {
+        let path = self.0.join("server.properties");
+        fs::write(&path, format!("log.cleaner.enable=false\n{settings}")).unwrap();
+        path.to_str().unwrap().to_owned()
+    }
+
     /// Writes a file of a partition. Returns its path.
     pub fn write(&self, partition: &str, file: &str, bytes: &[u8]) -> PathBuf {
         let directory = self.0.join(partition);
