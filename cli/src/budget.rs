@@ -122,7 +122,7 @@ pub struct Demand {
 /// The highest step that the agent takes. Packing is no step, because it loses nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "snake_case")]
-enum Step {
+pub enum Step {
     None,
     ForgetIdle,
     Refuse,
@@ -133,7 +133,7 @@ enum Step {
 #[derive(Serialize)]
 pub struct Outlook {
     #[serde(flatten)]
-    budget: Budget,
+    pub budget: Budget,
     partitions_per_id: u64,
     absorbed_ids_per_hour: u64,
     /// The next five fields are `None` if the load is not known.
@@ -144,9 +144,9 @@ pub struct Outlook {
     idle_kept_ms: Option<u64>,
     /// The steady load passes, but not the bursts of all principals at once.
     refuses_bursts: bool,
-    refuses_transactional_ids: bool,
+    pub refuses_transactional_ids: bool,
     /// What keeps the agent from bounding the heap, such as `producer.id.quota.mode=observe`.
-    switched_off_by: Option<String>,
+    pub switched_off_by: Option<String>,
 }
 
 impl Budget {
@@ -212,12 +212,33 @@ impl Budget {
         self.open_bytes(open) <= self.last_resort_bytes
     }
 
-    fn step(&self, demand: &Demand) -> Step {
+    /// The heap that entries can take without the agent. A broker that runs with a heap too small
+    /// for the log cleaner's buffer must have a smaller buffer than we were told.
+    pub fn bytes_for_entries(&self) -> u64 {
+        let (heap, cleaner_bytes) = (self.broker_heap_bytes, self.settings.cleaner_bytes);
+        let cleaner_bytes = if cleaner_fits(heap, cleaner_bytes) { cleaner_bytes } else { 0 };
+        spare_bytes(heap, cleaner_bytes).saturating_sub(self.transactional_id_bytes)
+    }
+
+    /// Above so many entries beside the transactional IDs, the agent packs.
+    pub fn unpacked_entries(&self) -> u64 {
+        self.budget_bytes.saturating_sub(self.transactional_id_bytes) / entry_bytes(self.broker_heap_bytes)
+    }
+
+    pub fn entries_at_refusal(&self) -> u64 {
+        self.packed_entries(self.refusal_bytes, 0)
+    }
+
+    pub fn entries_at_last_resort(&self) -> u64 {
+        self.packed_entries(self.last_resort_bytes, 0)
+    }
+
+    pub fn step(&self, demand: &Demand) -> Step {
         let long_lived = demand.in_use.saturating_sub(demand.added);
         // Once the entries in use are a danger, the agent bears only a fifth of its reserve.
         let reserve = self.last_resort_entries - self.refusal_entries;
-        let refusal_entries = self.packed_entries(self.refusal_bytes, 0);
-        let last_resort_entries = self.packed_entries(self.last_resort_bytes, 0);
+        let refusal_entries = self.entries_at_refusal();
+        let last_resort_entries = self.entries_at_last_resort();
         let is_refused = demand.in_use >= refusal_entries && demand.added > reserve / 5;
         if demand.entries <= self.budget_entries {
             Step::None
@@ -244,8 +265,6 @@ impl Budget {
             let in_use = demand.in_use.saturating_add(demand.burst);
             self.step(&Demand { in_use, added: demand.added.saturating_add(demand.burst), ..*demand })
         });
-        let unpacked_entries = self.budget_bytes.saturating_sub(self.transactional_id_bytes)
-            / entry_bytes(self.broker_heap_bytes);
         let too_many_id_bytes = self.budget_bytes.max(self.refusal_bytes - self.budget_bytes / 2);
         Outlook {
             budget: self,
@@ -253,7 +272,7 @@ impl Budget {
             absorbed_ids_per_hour: self.absorbed_entries_per_hour / partitions_per_id,
             entries: demand.map(|demand| demand.entries),
             new_entries_per_hour: demand.map(|demand| self.settings.per_hour(demand.added)),
-            packs: demand.map(|demand| demand.entries > unpacked_entries),
+            packs: demand.map(|demand| demand.entries > self.unpacked_entries()),
             step,
             idle_kept_ms,
             refuses_bursts: step == Some(Step::ForgetIdle) && step_in_burst == Some(Step::Refuse),

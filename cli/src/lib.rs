@@ -66,7 +66,7 @@ struct Cli {
 enum Command {
     /// Show what the agent does with a heap, and how much memory a quota needs
     Size(size::Arguments),
-    /// Show the producer IDs in the log directories of a broker, and recommend a quota
+    /// Find leaks of producer IDs in a broker's log directories, and show when its heap is full
     Advise(advise::Arguments),
     /// Show whom a quota would have throttled, from a trace that `tollgate advise --trace` wrote
     Replay(replay::Arguments),

@@ -39,6 +39,18 @@ pub fn duration(ms: u64) -> String {
     text.split(' ').take(2).collect::<Vec<_>>().join(" ")
 }
 
+/// A duration that is only an estimate, so in one unit: `40s`, `95m`, `30h`, `4 days`.
+pub fn about(ms: u64) -> String {
+    let seconds = (ms as f64 / 1e3).max(1.0);
+    let (unit_s, name) = match seconds {
+        ..120.0 => (1.0, "s"),
+        ..7_200.0 => (60.0, "m"),
+        ..172_800.0 => (3_600.0, "h"),
+        _ => (86_400.0, " days"),
+    };
+    format!("{}{name}", thousands((seconds / unit_s).round() as u64))
+}
+
 /// A time in milliseconds since 1970, in UTC: `2026-11-30 18:25`.
 pub fn time(ms: i64) -> String {
     strftime(ms, "%Y-%m-%d %H:%M")
@@ -78,6 +90,10 @@ mod tests {
         assert_eq!(
             [0, 3_600, 2_700_000, 5_400_000, 86_400_000].map(duration),
             ["0s", "3s 600ms", "45m", "1h 30m", "1day"]
+        );
+        assert_eq!(
+            [1, 119_000, 150_000, 7_200_000, 345_000_000].map(about),
+            ["1s", "119s", "3m", "2h", "4 days"]
         );
         assert_eq!([share(0, 0), share(9_999, 10_000), share(3, 3)], ["0.0 %", "99.9 %", "100.0 %"]);
     }

@@ -17,6 +17,13 @@ pub struct Activity {
     last_used: BTreeMap<u32, u64>,
 }
 
+/// The entries that were used within some time.
+pub struct InUse {
+    pub all: u64,
+    /// Those of them that are older than that time.
+    pub long_lived: u64,
+}
+
 fn add(minutes: &mut BTreeMap<u32, u64>, at_s: u32, entries: u64) {
     *minutes.entry(at_s / 60).or_default() += entries;
     if minutes.len() > MOST_MINUTES {
@@ -44,6 +51,27 @@ impl Activity {
         }
     }
 
+    pub fn in_use(&self, as_of_ms: i64, within_ms: u64) -> InUse {
+        let minutes = within_ms.div_ceil(MINUTE_MS).max(1) as u32;
+        let since = (seconds(as_of_ms) / 60).saturating_sub(minutes - 1);
+        let sum =
+            |entries: &BTreeMap<u32, u64>| entries.range(since..).map(|(_, entries)| entries).sum::<u64>();
+        let all = sum(&self.last_used);
+        InUse { all, long_lived: all.saturating_sub(sum(&self.added)) }
+    }
+
+    /// In how many milliseconds how many entries expire, if nobody uses them again.
+    pub fn expiring(&self, as_of_ms: i64, expiration_ms: u64) -> Vec<(u64, u64)> {
+        let expiring = |(minute, entries): (&u32, &u64)| {
+            let used_ms = u64::from(*minute) * MINUTE_MS + MINUTE_MS / 2;
+            Some((
+                used_ms.saturating_add(expiration_ms).checked_sub(u64::try_from(as_of_ms).ok()?)?,
+                *entries,
+            ))
+        };
+        self.last_used.iter().filter_map(expiring).collect()
+    }
+
     /// `entries` are those that Kafka keeps at `as_of_ms`.
     pub fn demand(&self, entries: u64, as_of_ms: i64, expiration_ms: u64, budget: &Budget) -> Demand {
         let window_ms = budget.settings.window_ms();
@@ -51,7 +79,7 @@ impl Activity {
         let span_until = |last: u32| last.saturating_sub(minutes as u32 - 1);
         let now = seconds(as_of_ms) / 60;
         let expired = seconds(as_of_ms.saturating_sub_unsigned(expiration_ms)) / 60;
-        let in_use: u64 = self.last_used.range(span_until(now)..).map(|(_, used)| used).sum();
+        let in_use = self.in_use(as_of_ms, window_ms).all;
         let added_until = |minute| self.added.range(span_until(minute)..=minute).map(|(_, new)| new).sum();
         let added = self.added.range(expired..).map(|(minute, _)| added_until(*minute)).max().unwrap_or(0u64);
         // The window may end within a minute.

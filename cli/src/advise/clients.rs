@@ -14,6 +14,15 @@ use super::producers::Producer;
 pub struct Application {
     pub topic: usize,
     pub counts: Counts,
+    /// When the last of them began.
+    pub last_start_s: u32,
+}
+
+impl Application {
+    fn new(topic: usize, counts: Counts, producers: &[&Producer]) -> Self {
+        let starts_s = producers.iter().filter(|it| it.is_new()).map(|it| it.first_data_s);
+        Self { topic, counts, last_start_s: starts_s.max().unwrap_or(0) }
+    }
 }
 
 #[derive(Default)]
@@ -45,11 +54,11 @@ impl Clients {
                 producers.iter().partition(|producer| producer.is_transactional);
             let counts = census.counts(&transactional);
             if is_steady(&counts, need(&transactional)) {
-                clients.steady.push(Application { topic, counts });
+                clients.steady.push(Application::new(topic, counts, &transactional));
             }
             let counts = census.counts(&idempotent);
-            if is_leak(idempotent.into_iter(), &counts, one_in) {
-                clients.leaks.push(Application { topic, counts });
+            if is_leak(idempotent.iter().copied(), &counts, one_in) {
+                clients.leaks.push(Application::new(topic, counts, &idempotent));
                 producers.retain(|producer| !is_leaked(producer));
             }
             if census.is_named[topic] {

@@ -1,4 +1,5 @@
-//! `tollgate advise`: recommends a quota from what a broker has written to its log directories.
+//! `tollgate advise`: finds leaks in what a broker has written to its log directories, says what
+//! they do to its heap, and recommends a quota.
 //!
 //! It has five steps:
 //!
@@ -8,7 +9,7 @@
 //! 3. [`recommend`] chooses the quota from what the [`clients`] need.
 //! 4. [`impact`] tries it: the engine runs over the same producers.
 //! 5. The [`answer`] is printed, in JSON or as a report. With it, [`restart`] says what the broker
-//!    would load, and [`activity`] what the agent's heap budget would meet.
+//!    would load, [`activity`] what the agent's heap budget would meet, and [`forecast`] when.
 
 mod activity;
 mod answer;
@@ -23,11 +24,14 @@ mod coordinator;
 mod counts;
 mod entry;
 mod findings;
+mod forecast;
+mod growth;
 mod habits;
 mod hours;
 mod id_room;
 mod id_table;
 mod impact;
+mod inflow;
 mod need;
 mod on_disk;
 mod period;
@@ -54,6 +58,7 @@ pub use arguments::Arguments;
 use broker::Broker;
 use census::Census;
 use coordinator::Coordinator;
+use forecast::Forecast;
 use reading::Options;
 use recommend::Recommendation;
 use restart::Restart;
@@ -84,7 +89,9 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
         let id_bytes = id_room::size_in(heap, coordinator.all.heap_bytes);
         Budget::new(heap, broker.budget_settings).beside_transactional_ids(id_bytes)
     });
+    let has_leak = recommendation.as_ref().is_some_and(|it| !it.leaks.is_empty());
     let advice = Advice {
+        forecast: Forecast::new(&census, has_leak, budget.as_ref()),
         candidates,
         recommendation,
         agent: budget.map(|budget| census.outlook(budget)),
@@ -131,7 +138,7 @@ fn report(arguments: &Arguments, answer: &Answer) -> Result<(), String> {
     if arguments.json {
         output::print_json(answer)
     } else {
-        output::print(report.text())
+        output::print(report.text().trim_start())
     }
 }
 

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::census::Census;
-use super::clients::Clients;
+use super::clients::{Application, Clients};
 use super::reasons::reasons;
 use crate::text::duration;
 
@@ -15,6 +15,14 @@ const WINDOWS_H: [u64; 6] = [1, 2, 4, 8, 12, 24];
 /// Fewer pauses are no reason for a longer window.
 const FEW_PAUSES: usize = 20;
 
+#[derive(Clone, Debug)]
+pub struct Leak {
+    pub topic: String,
+    pub most_per_hour: u64,
+    /// When its last producer began.
+    pub last_ms: i64,
+}
+
 #[derive(Clone, Debug, Serialize)]
 pub struct Recommendation {
     pub producer_ids_rate: f64,
@@ -25,6 +33,9 @@ pub struct Recommendation {
     pub is_needed: bool,
     /// The quota leaves out their short-lived producers.
     pub leaking_topics: Vec<String>,
+    /// The same topics, the busiest first.
+    #[serde(skip)]
+    pub leaks: Vec<Leak>,
     /// Indexes of the principals of those topics.
     #[serde(skip)]
     pub leaking_principals: Vec<u32>,
@@ -44,12 +55,18 @@ impl Recommendation {
         };
         let mut reasons = reasons(census, &clients, producer_ids_rate);
         let window_ms = window(&census.all.transactional_pauses, &mut reasons);
+        let leak = |it: &Application| Leak {
+            topic: census.scan.topics[it.topic].clone(),
+            most_per_hour: it.counts.new_per_hour.most,
+            last_ms: i64::from(it.last_start_s) * 1_000,
+        };
         Some(Self {
             producer_ids_rate,
             window_ms,
             burst: (1_000 * HOUR_MS / window_ms) as f64 / 1_000.0,
             is_needed: !clients.leaks.is_empty(),
             leaking_topics: clients.leaks.iter().map(|it| census.scan.topics[it.topic].clone()).collect(),
+            leaks: clients.leaks.iter().map(leak).collect(),
             leaking_principals: clients.leaks.iter().map(|it| census.principal_of[it.topic]).collect(),
             reasons,
         })

@@ -259,6 +259,24 @@ impl Restart {
         }
     }
 
+    /// `None` without `--heap`.
+    pub fn summary(&self) -> Option<String> {
+        let text = match (self.cleaner_fits?, self.with_agent?.fits, self.fits?) {
+            (false, ..) => {
+                let buffer = heap_size(self.cleaner_bytes);
+                return Some(format!(
+                    "does not fit beside the log cleaner's buffer of {buffer}. If yours is smaller, name your \
+                     server.properties."
+                ));
+            }
+            (true, true, true) => return Some("fits into the heap, with the agent or without.".to_owned()),
+            (true, true, false) => "fits into the heap with the agent, but may fail without it.",
+            (true, false, true) => "fits into the heap without the agent, but may fail with it.",
+            (true, false, false) => "may fail for lack of heap, with the agent or without.",
+        };
+        Some(format!("{text} See \"What a restart needs\"."))
+    }
+
     pub fn report(&self, report: &mut Report) {
         if self.on_disk.entries_on_disk + self.on_disk.packed_entries_on_disk == 0
             && !self.transactional_ids.exist()

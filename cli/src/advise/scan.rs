@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use super::activity::Activity;
 use super::batches::Batches;
 use super::findings::Findings;
+use super::inflow::Inflow;
 use super::on_disk::OnDisk;
 use super::producers::{Memory, Producers};
 use super::reading::{Options, Partition, Reading};
@@ -22,6 +23,7 @@ pub struct Scan {
     pub producers: Producers,
     pub on_disk: OnDisk,
     pub activity: Activity,
+    pub inflow: Inflow,
     pub batches: Batches,
     pub newest_in_snapshots_ms: Option<i64>,
     pub odd_times: OddTimes,
@@ -66,6 +68,7 @@ impl Scan {
             producers: Producers::new(Memory::new(options.memory_bytes / 2, 1)),
             on_disk: OnDisk::new(options.start_ms, options.expiration_ms, directories.len()),
             activity: Activity::default(),
+            inflow: Inflow::default(),
             batches: Batches::default(),
             newest_in_snapshots_ms: None,
             odd_times: OddTimes::default(),
@@ -119,6 +122,7 @@ impl Scan {
         self.batches.merge(&partition.batches);
         self.partitions.push(partition);
         self.activity.add_partition(reading.producers.iter(), one_in, now_ms);
+        self.inflow.add_partition(reading.producers.iter(), one_in, now_ms);
         self.producers.merge(reading.producers);
         self.findings.merge(reading.findings);
         self.segments += reading.segments;

@@ -157,7 +157,7 @@ fn the_text_report_has_the_numbers_of_the_json() {
         "median 0, busiest hour 182",
         "58 times (median pause 10m, longest 10m)",
         " clicks ! ",
-        "Recommended quota: 10 new producer IDs per hour and principal",
+        "Optional quota: 10 new producer IDs per hour and principal",
         "    producer.id.quota.default.rate=10\n",
     ] {
         assert!(text.contains(part), "{part}\n{text}");
@@ -331,7 +331,7 @@ fn without_a_producer_id_nothing_is_recommended() {
     );
     let html = log.0.join("../advise_nothing.html");
     assert_eq!(run(&[path(&log), "--html", html.to_str().unwrap()]).status.code(), Some(0));
-    assert!(!fs::read_to_string(html).unwrap().contains("Recommended"));
+    assert!(!fs::read_to_string(html).unwrap().contains("Optional quota"));
 }
 
 #[test]

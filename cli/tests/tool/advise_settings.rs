@@ -85,11 +85,16 @@ fn no_part_counts_on_a_budget_that_is_switched_off() {
         assert_eq!(json!([agent["switched_off_by"], agent["packs"]]), json!([named, false]));
         assert_eq!(answer["restart"]["with_agent"]["fits"], false, "{setting}");
         for report in reports {
-            // For the agent, for the quota, and for a restart.
-            assert_eq!(report.matches(&format!("With {named} in server.properties")).count(), 3, "{report}");
-            for promise in
-                ["the broker starts", "the agent packs", "changes nothing", "which holds", "cleanly"]
-            {
+            // In the summary, and for the agent, for a restart and for the quota.
+            assert_eq!(report.matches(&format!("With {named} in server.properties")).count(), 4, "{report}");
+            for promise in [
+                "the broker starts",
+                "the agent packs",
+                "it packs",
+                "changes nothing",
+                "which holds",
+                "cleanly",
+            ] {
                 assert!(!report.contains(promise), "{promise}: {report}");
             }
         }

@@ -11,6 +11,7 @@ mod advise_period;
 mod advise_quota;
 mod advise_restart;
 mod advise_settings;
+mod advise_summary;
 mod advise_times;
 mod advise_transactional_ids;
 mod completions;

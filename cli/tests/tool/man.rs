@@ -72,6 +72,7 @@ fn the_pages_explain_exactly_the_fields_that_the_objects_of_json_have() {
     let json: Value = serde_json::from_str(&json).unwrap();
     for (page, name, object) in [
         ("tollgate-size.1", "agent", &json["agent"]),
+        ("tollgate-advise.1", "forecast", &json["forecast"]),
         ("tollgate-advise.1", "restart", &json["restart"]),
         ("tollgate-advise.1", "removal", &json["restart"]["removal"]),
         ("tollgate-advise.1", "transactional_ids", &json["restart"]["transactional_ids"]),

@@ -1,6 +1,7 @@
 //! What `tollgate advise` says: the fields of its JSON output. [`report`] shows them to people.
 
 mod report;
+mod summary;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -12,6 +13,7 @@ use super::batches::Batches;
 use super::census::Census;
 use super::charts::charts;
 use super::counts::Counts;
+use super::forecast::Forecast;
 use super::impact::Impact;
 use super::recommend::Recommendation;
 use super::restart::Restart;
@@ -56,6 +58,7 @@ pub struct Answer {
     recommendation: Option<Recommendation>,
     /// `None` without `--heap`.
     agent: Option<Outlook>,
+    forecast: Forecast,
     restart: Restart,
     #[serde(skip)]
     charts: Vec<Chart>,
@@ -129,6 +132,7 @@ pub struct Advice {
     pub candidates: Vec<Impact>,
     pub recommendation: Option<Recommendation>,
     pub agent: Option<Outlook>,
+    pub forecast: Forecast,
     pub restart: Restart,
 }
 
@@ -173,6 +177,7 @@ impl Answer {
             candidates: advice.candidates,
             recommendation: advice.recommendation,
             agent: advice.agent,
+            forecast: advice.forecast,
             restart: advice.restart,
             charts: charts(census, &order[..LINES.min(order.len())], rate),
             is_budget_off: census.budget_off.is_some(),

@@ -13,7 +13,25 @@ const ROWS: usize = 10;
 
 impl Answer {
     pub fn report(&self) -> Report {
-        let mut report = Report::new("Which quota to set");
+        let mut report = Report::new("The producer IDs of a broker");
+        self.summary(&mut report);
+        self.what_was_read(&mut report);
+        self.totals(&mut report);
+        self.tables(&mut report);
+        if let Some(agent) = &self.agent {
+            agent.report(&mut report, "this log, if nothing is added");
+        }
+        self.restart.report(&mut report);
+        match &self.recommendation {
+            Some(recommended) => self.recommended(&mut report, recommended),
+            None => report.heading("No recommendation: the log has no producer IDs."),
+        }
+        self.found(&mut report);
+        report
+    }
+
+    fn what_was_read(&self, report: &mut Report) {
+        report.heading("The log");
         let Read { segments, snapshots, bytes: read, seconds, .. } = &self.read;
         report.paragraph(format!(
             "Read {} and {} of {}: {} in {}",
@@ -45,18 +63,6 @@ impl Answer {
             report.heading("Odd timestamps of producers");
             report.list(warnings);
         }
-        self.totals(&mut report);
-        self.tables(&mut report);
-        if let Some(agent) = &self.agent {
-            agent.report(&mut report, "this log");
-        }
-        match &self.recommendation {
-            Some(recommended) => self.recommended(&mut report, recommended),
-            None => report.heading("No recommendation: the log has no producer IDs."),
-        }
-        self.restart.report(&mut report);
-        self.found(&mut report);
-        report
     }
 
     fn totals(&self, report: &mut Report) {
@@ -150,7 +156,7 @@ impl Answer {
 
     fn recommended(&self, report: &mut Report, recommended: &Recommendation) {
         let rate = number(recommended.producer_ids_rate);
-        report.heading(format!("Recommended quota: {rate} new producer IDs per hour and principal"));
+        report.heading(format!("Optional quota: {rate} new producer IDs per hour and principal"));
         report.list(recommended.reasons.clone());
         let purpose = if recommended.is_needed { "To set it" } else { "To set it as a precaution" };
         report.paragraph(format!(

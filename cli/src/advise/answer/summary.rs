@@ -1,0 +1,149 @@
+//! The first lines of the report. They answer what an operator came for.
+
+use std::collections::BTreeMap;
+
+use super::Answer;
+use crate::advise::forecast::Forecast;
+use crate::advise::recommend::Leak;
+use crate::advise::times::HOUR_MS;
+use crate::budget::{cleaner_fits, switched_off, Outlook};
+use crate::report::Report;
+use crate::text::{about, count, heap_size, number, share, thousands, time};
+
+/// Leaks that are named. The others are counted.
+const MOST_LEAKS: usize = 3;
+
+fn when(in_ms: u64) -> String {
+    if in_ms == 0 {
+        "now".to_owned()
+    } else {
+        format!("in about {}", about(in_ms))
+    }
+}
+
+impl Answer {
+    pub(super) fn summary(&self, report: &mut Report) {
+        let mut lines = vec![("Leak", self.leaks()), ("Now", self.state())];
+        if let Some(agent) = &self.agent {
+            lines.push(("Without the agent", self.without_agent(agent)));
+            lines.push(("With the agent", self.with_agent(agent)));
+        } else {
+            let hint = "Add the broker's heap, such as --heap 6G, to see when it is full and what the agent would do.";
+            lines.push(("Without the agent", format!("{} {hint}", self.peak())));
+        }
+        lines.extend(self.restart.summary().map(|text| ("A restart", text)));
+        lines.extend(self.quota().map(|text| ("A quota", text)));
+        if self.skipped > 0 {
+            let parts = count(self.skipped, "part");
+            lines.push((
+                "Gaps",
+                format!("{parts} of the log could not be read, so there may be more entries."),
+            ));
+        }
+        report.heading(format!("Summary as of {} UTC", time(self.as_of_ms)));
+        report.labelled_list(lines.into_iter().map(|(label, text)| (format!("{label}: "), text)).collect());
+    }
+
+    fn leaks(&self) -> String {
+        let Some(recommended) = &self.recommendation else {
+            return "none found, because the log has no batch with a producer ID.".to_owned();
+        };
+        if recommended.leaks.is_empty() {
+            return "none found.".to_owned();
+        }
+        let named = |Leak { topic, most_per_hour, last_ms }: &Leak| {
+            let has_stopped = self.as_of_ms - last_ms > HOUR_MS;
+            let until = if has_stopped { format!(", the last at {}", time(*last_ms)) } else { String::new() };
+            format!("{topic} ({} new producer IDs in its busiest hour{until})", thousands(*most_per_hour))
+        };
+        let mut topics: Vec<String> = recommended.leaks.iter().take(MOST_LEAKS).map(named).collect();
+        if recommended.leaks.len() > MOST_LEAKS {
+            topics
+                .push(format!("and {}", count((recommended.leaks.len() - MOST_LEAKS) as u64, "more topic")));
+        }
+        format!("yes, in {}. Let each client there reuse one producer.", topics.join(", "))
+    }
+
+    fn state(&self) -> String {
+        let entries = self.total.entries;
+        let mut of_topics: BTreeMap<&str, u64> = BTreeMap::new();
+        for partition in &self.partitions {
+            *of_topics.entry(&partition.topic).or_default() += partition.measured.entries;
+        }
+        let fullest = of_topics.into_iter().max_by_key(|(_, own)| *own).filter(|_| entries > 0);
+        let Some((topic, own)) = fullest else { return "the broker keeps no producer IDs.".to_owned() };
+        let Forecast { new_entries_per_hour, measured_ms, .. } = self.forecast;
+        format!(
+            "{} in {} {}: {} unpacked. {topic} has {} of them. The next lines assume {} new entries per hour, as in the \
+             last {}.",
+            count(self.total.counts.alive, "producer ID"),
+            thousands(entries),
+            if entries == 1 { "entry" } else { "entries" },
+            heap_size(self.total.heap_bytes),
+            share(own, entries),
+            thousands(new_entries_per_hour),
+            about(measured_ms)
+        )
+    }
+
+    fn peak(&self) -> String {
+        match self.forecast.peak_entries {
+            Some(entries) => {
+                format!("the entries take up to {}.", heap_size(entries as f64 * self.forecast.entry_bytes))
+            }
+            None => "the entries grow without end, because their timestamps are in the future.".to_owned(),
+        }
+    }
+
+    fn without_agent(&self, agent: &Outlook) -> String {
+        let (heap, cleaner_bytes) = (agent.budget.broker_heap_bytes, agent.budget.settings.cleaner_bytes);
+        let text = match self.forecast.heap_full_in_ms {
+            Some(in_ms) => format!("the heap of {} is full {}.", heap_size(heap as f64), when(in_ms)),
+            None => format!("{} That does not fill the heap of {}.", self.peak(), heap_size(heap as f64)),
+        };
+        if cleaner_fits(heap, cleaner_bytes) {
+            text
+        } else {
+            text + " That leaves out the log cleaner's buffer."
+        }
+    }
+
+    fn with_agent(&self, agent: &Outlook) -> String {
+        if let Some(setting) = &agent.switched_off_by {
+            return format!("the same. {}", switched_off(setting));
+        }
+        let Forecast { packs_in_ms, forgets_idle_in_ms, refuses_in_ms, forgets_active_in_ms, .. } =
+            self.forecast;
+        let mut sentences = vec![match packs_in_ms {
+            Some(in_ms) => format!("it packs entries {}, which loses nothing.", when(in_ms)),
+            None => "the entries stay within its budget, so it packs none.".to_owned(),
+        }];
+        for (in_ms, step, what) in [
+            (forgets_idle_in_ms, 1, "forgets idle producers"),
+            (refuses_in_ms, 2, "refuses new producers of the clients that add most"),
+            (forgets_active_in_ms, 3, "forgets active producers"),
+        ] {
+            sentences.extend(in_ms.map(|in_ms| format!("It {what} {} (step {step}).", when(in_ms))));
+        }
+        if agent.refuses_transactional_ids {
+            sentences.push("It refuses new transactional IDs now.".to_owned());
+        } else if forgets_idle_in_ms.is_none() {
+            sentences.push("It forgets and refuses nobody.".to_owned());
+        } else if refuses_in_ms.is_none() {
+            sentences.push("It refuses nobody.".to_owned());
+        }
+        sentences.join(" ")
+    }
+
+    fn quota(&self) -> Option<String> {
+        let recommended = self.recommendation.as_ref()?;
+        let rate = number(recommended.producer_ids_rate);
+        Some(if recommended.is_needed {
+            format!(
+                "optional. The end of this report has one of {rate} new IDs per hour, which slows the leak."
+            )
+        } else {
+            "not needed.".to_owned()
+        })
+    }
+}

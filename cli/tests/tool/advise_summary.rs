@@ -1,0 +1,160 @@
+//! The first lines of `tollgate advise`, and whether their forecast comes true.
+
+use proptest::prelude::*;
+use serde_json::{json, Value};
+
+use crate::common::batch::Batch;
+use crate::common::broker::{batch, LogDir};
+use crate::common::{advice, directory, seeded};
+
+const START_MS: i64 = 1_700_000_000_000;
+const MINUTE_MS: i64 = 60_000;
+const HOUR_MS: i64 = 60 * MINUTE_MS;
+/// It leaves 1 MiB to the entries of a broker without the agent.
+const HEAP: &str = "49m";
+const ROOM_BYTES: f64 = 1_048_576.0;
+
+/// One producer for each message.
+fn leak(from_ms: i64, to_ms: i64, every_ms: i64) -> Vec<Batch> {
+    (from_ms..=to_ms).step_by(every_ms as usize).map(|at_ms| batch(at_ms, 0, START_MS + at_ms)).collect()
+}
+
+fn log(test: &str, batches: &[Batch]) -> LogDir {
+    let log = LogDir::new(directory(test), 1);
+    log.segment("clicks-0", 0, batches);
+    log
+}
+
+fn answer(log: &LogDir, settings: &str) -> Value {
+    advice::json(log, &[&log.without_cleaner(settings), "--heap", HEAP])
+}
+
+/// The report up to its second heading.
+fn summary(log: &LogDir, arguments: &[&str]) -> String {
+    let text = advice::text(log, arguments);
+    assert!(text.starts_with("Summary as of "), "{text}");
+    text.split_once(" The log Read ").unwrap().0.to_owned()
+}
+
+fn assert_says(text: &str, sentences: &[&str]) {
+    for said in sentences {
+        assert!(text.contains(said), "{said}: {text}");
+    }
+}
+
+#[test]
+fn the_report_begins_with_the_leak_the_heap_and_the_agent_and_ends_with_the_quota() {
+    let log = log("first", &leak(0, 20 * MINUTE_MS, 100));
+    let arguments = ["--heap", "512m"];
+    assert_says(
+        &summary(&log, &arguments),
+        &[
+            "Leak: yes, in clicks (12,001 new producer IDs in its busiest hour).",
+            "Now: 12,001 producer IDs in 12,001 entries: 3.16 MiB unpacked. clicks has 100.0 % of them.",
+            "That does not fill the heap of 512.00 MiB.",
+            "With the agent: it packs entries in about 8h, which loses nothing. It forgets and refuses nobody.",
+            "A restart: fits into the heap, with the agent or without.",
+            "A quota: optional.",
+        ],
+    );
+    assert_says(
+        &summary(&log, &["--heap", "256m"]),
+        &["Without the agent: the heap of 256.00 MiB is full in about 8h.", "but may fail without it."],
+    );
+    assert_says(&summary(&log, &[]), &["the entries take up to 22", "such as --heap 6G"]);
+    assert_says(
+        &summary(&log, &["--heap", "128M"]),
+        &["A restart: does not fit beside the log cleaner's buffer"],
+    );
+    let text = advice::text(&log, &arguments);
+    assert!(text.find("What a restart needs").unwrap() < text.find("Optional quota").unwrap(), "{text}");
+}
+
+#[test]
+fn a_deployment_at_the_end_of_a_log_is_no_flood() {
+    let old = (0..=24).map(|hour| batch(9_000, 5, START_MS + hour * HOUR_MS));
+    let deployed = (0..900).map(|id| batch(id, 0, START_MS + 24 * HOUR_MS));
+    let log = log("deployment", &old.chain(deployed).collect::<Vec<_>>());
+    assert_says(
+        &summary(&log, &[&log.without_cleaner(""), "--heap", HEAP]),
+        &["Leak: none found.", "That does not fill the heap", "so it packs none.", "A quota: not needed."],
+    );
+}
+
+#[test]
+fn a_leak_that_has_stopped_is_named_with_its_end() {
+    let log = log("stopped", &leak(0, 20 * MINUTE_MS, 1_000));
+    log.segment("orders-0", 0, &[batch(1, 5, START_MS + 25 * HOUR_MS)]);
+    let text = summary(&log, &[&log.without_cleaner(""), "--heap", HEAP]);
+    assert_says(
+        &text,
+        &["busiest hour, the last at 2023-11-14 22:33)", "assume 0 new entries", "does not fill"],
+    );
+}
+
+#[test]
+fn a_leak_of_a_few_minutes_is_not_spread_over_the_whole_log() {
+    let log = log("young", &leak(23 * HOUR_MS, 23 * HOUR_MS + 6 * MINUTE_MS, 200));
+    log.segment("orders-0", 0, &[0, 12, 23].map(|hour| batch(1, 5, START_MS + hour * HOUR_MS)));
+    let per_hour = answer(&log, "")["forecast"]["new_entries_per_hour"].as_u64().unwrap();
+    assert!(per_hour.abs_diff(18_000) < 200, "{per_hour}");
+}
+
+#[test]
+fn the_timestamps_of_a_leak_decide_whether_it_fills_the_heap() {
+    let full_in_hours = |unit: fn(i64) -> i64| {
+        let slow = leak(0, HOUR_MS, 30_000).into_iter().map(|it| Batch { time_ms: unit(it.time_ms), ..it });
+        let forecast = answer(&log("units", &slow.collect::<Vec<_>>()), "")["forecast"].take();
+        (forecast["heap_full_in_ms"].as_i64().map(|ms| ms / HOUR_MS), forecast["peak_entries"].is_null())
+    };
+    assert_eq!(full_in_hours(|ms| ms), (None, false));
+    // 3,799 entries fit, and 120 come in an hour.
+    assert_eq!(full_in_hours(|ms| ms * 1_000), (Some(30), true));
+    assert_eq!(full_in_hours(|ms| ms / 1_000), (None, false));
+}
+
+#[test]
+fn each_step_of_the_agent_has_its_time() {
+    // The budget has 3,211 packed entries. Step 2 begins at twice that, and step 3 at 8,028.
+    let share = "producer.id.quota.heap.share=0.001";
+    let minutes = |log: &LogDir| {
+        let forecast = answer(log, share)["forecast"].take();
+        let times = ["packs_in_ms", "forgets_idle_in_ms", "refuses_in_ms", "forgets_active_in_ms"];
+        json!(times.map(|it| forecast[it].as_i64().map(|ms| ms / MINUTE_MS)))
+    };
+    let said = |log: &LogDir| summary(log, &[&log.without_cleaner(share), "--heap", HEAP]);
+
+    let slow = log("slow", &leak(0, 20 * MINUTE_MS, 1_000));
+    assert_eq!(minutes(&slow), json!([0, 33, null, null]));
+    assert_says(&said(&slow), &["It forgets idle producers in about 33m (step 1). It refuses nobody."]);
+
+    let fast = log("fast", &leak(0, 3 * MINUTE_MS, 100));
+    assert_eq!(minutes(&fast), json!([0, 2, 7, null]));
+    assert_says(&said(&fast), &["that add most in about 8m (step 2)."]);
+
+    let busy = log("busy", &(0..9_000).map(|id| batch(id, 7, START_MS)).collect::<Vec<_>>());
+    assert_eq!(minutes(&busy), json!([0, 0, null, 0]));
+    assert_says(&said(&busy), &["is full now.", "It forgets active producers now (step 3)."]);
+}
+
+proptest! {
+    #![proptest_config(seeded(12))]
+
+    /// The leak goes on, and a later run counts what the broker then keeps.
+    #[test]
+    fn the_heap_is_full_when_the_forecast_said_so(
+        every_ms in 1_000..6_000i64,
+        ran_minutes in 16..60i64,
+        expiration_minutes in 60..300i64,
+    ) {
+        let settings = format!("producer.id.expiration.ms={}", expiration_minutes * MINUTE_MS);
+        let after = |ms: i64| answer(&log("comes_true", &leak(0, ran_minutes * MINUTE_MS + ms, every_ms)), &settings);
+        let filled = |ms: i64| after(ms)["total"]["heap_bytes"].as_f64().unwrap() / ROOM_BYTES;
+        if let Some(in_ms) = after(0)["forecast"]["heap_full_in_ms"].as_i64() {
+            let filled = filled(in_ms);
+            prop_assert!((0.95..1.05).contains(&filled), "{filled}");
+        } else {
+            prop_assert!(filled(expiration_minutes * MINUTE_MS) < 1.0);
+        }
+    }
+}
