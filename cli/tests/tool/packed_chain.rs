@@ -77,7 +77,7 @@ proptest! {
             let (offset, id) = identity(index);
             let header = Header { offset, id, base: (index + 1 < files.len()).then(|| identity(index + 1)) };
             let path = header.write(&log, PARTITION, &differences.iter().map(row).collect::<Vec<_>>());
-            if *is_renamed && index > 0 {
+            if *is_renamed {
                 fs::rename(&path, path.with_file_name(format!("{offset:020}-{id:08x}.tollgate"))).unwrap();
                 Header { id: !id, base: None, offset }.write(&log, PARTITION, &[one_shot(0, 99)]);
             }

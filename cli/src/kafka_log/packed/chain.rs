@@ -61,12 +61,12 @@ fn open_link(path: PathBuf, wanted: Identity) -> Result<Link<fs::File>, Broken> 
     }
 }
 
-/// The agent renames a base when a later file takes its name. In this order, one of the two names
+/// The agent renames a file when a later one takes its name. In this order, one of the two names
 /// has it, even if that happens meanwhile.
-fn open_base(own: &Path, base: Identity) -> Result<Link<fs::File>, Broken> {
-    let Identity { offset, id } = base;
-    open_link(own.with_file_name(format!("{offset:020}.{EXTENSION}")), base).or_else(|first| {
-        let renamed = open_link(own.with_file_name(format!("{offset:020}-{id:08x}.{EXTENSION}")), base);
+fn find(own: &Path, wanted: Identity) -> Result<Link<fs::File>, Broken> {
+    let Identity { offset, id } = wanted;
+    open_link(own.with_file_name(format!("{offset:020}.{EXTENSION}")), wanted).or_else(|first| {
+        let renamed = open_link(own.with_file_name(format!("{offset:020}-{id:08x}.{EXTENSION}")), wanted);
         renamed
             .map_err(|second| if second.fault.0 == FindingKind::MissingPackedFile { first } else { second })
     })
@@ -74,9 +74,9 @@ fn open_base(own: &Path, base: Identity) -> Result<Link<fs::File>, Broken> {
 
 /// The files stay open, so they can still be read when the broker has replaced or deleted them.
 pub(super) fn open(own: &Path, identity: Identity) -> Result<Vec<Link<fs::File>>, Broken> {
-    let mut chain = vec![open_link(own.to_owned(), identity)?];
+    let mut chain = vec![find(own, identity)?];
     while let Some(base) = chain.last().and_then(|link| link.file.header.base) {
-        let link = open_base(own, base)?;
+        let link = find(own, base)?;
         if link.file.header.version == Version::One {
             let text = "The agent's file is stale: a file of version 1 is no base.".to_owned();
             return Err(Broken { path: link.path, fault: (FindingKind::StalePackedFile, 0, text) });
