@@ -84,25 +84,17 @@ fn min_idle_ms(text: &str) -> Option<u64> {
     text.parse().ok().filter(|ms| *ms <= MOST_MIN_IDLE_MS)
 }
 
-/// A wrong value is no error here: it disables the agent, and the broker starts all the same.
+/// A wrong value is no error here, because the broker starts all the same. The agent takes a wrong
+/// mode for `observe`, and uses the default in place of another wrong value.
 fn budget_off(by_key: &HashMap<String, Property>) -> Option<String> {
-    [MODE, HEAP_SHARE, MIN_IDLE].into_iter().find_map(|key| {
-        let value = &by_key.get(key)?.value;
-        let is_on = match key {
-            MODE => match value.to_ascii_lowercase().as_str() {
-                "enforce" => Some(true),
-                "observe" | "off" => Some(false),
-                _ => None,
-            },
-            HEAP_SHARE => heap_share(value).map(|share| share > 0.0),
-            _ => min_idle_ms(value).map(|_| true),
-        };
-        match is_on {
-            Some(true) => None,
-            Some(false) => Some(format!("{key}={value}")),
-            None => Some(format!("the wrong value {} for {key}", quoted(value))),
-        }
-    })
+    let value = |key: &str| by_key.get(key).map(|property| &property.value);
+    let by_mode = value(MODE).and_then(|mode| match mode.to_ascii_lowercase().as_str() {
+        "enforce" => None,
+        "observe" | "off" => Some(format!("{MODE}={mode}")),
+        _ => Some(format!("the wrong value {} for {MODE}", quoted(mode))),
+    });
+    let no_share = value(HEAP_SHARE).filter(|share| heap_share(share) == Some(0.0));
+    by_mode.or(no_share.map(|share| format!("{HEAP_SHARE}={share}")))
 }
 
 /// The parts of a value such as that of log.dirs.

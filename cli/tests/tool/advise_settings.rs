@@ -77,8 +77,6 @@ fn no_part_counts_on_a_budget_that_is_switched_off() {
         ("producer.id.quota.mode = OFF", "producer.id.quota.mode=OFF"),
         ("producer.id.quota.heap.share=0", "producer.id.quota.heap.share=0"),
         ("producer.id.quota.mode=on", "the wrong value 'on' for producer.id.quota.mode"),
-        ("producer.id.quota.heap.share=25", "the wrong value '25' for producer.id.quota.heap.share"),
-        ("producer.id.quota.min.idle.ms=1h", "the wrong value '1h' for producer.id.quota.min.idle.ms"),
     ] {
         let (answer, reports) = advise("off", &format!("{NO_CLEANER}\n{setting}"), "4m");
         let agent = &answer["agent"];
@@ -106,6 +104,15 @@ fn no_part_counts_on_a_budget_that_is_switched_off() {
     );
     assert_eq!(json!([answer["agent"]["switched_off_by"], answer["agent"]["packs"]]), json!([null, true]));
     assert_eq!(answer["restart"]["with_agent"]["fits"], true);
+}
+
+#[test]
+fn a_wrong_share_or_idle_time_leaves_the_heap_protected_by_the_default() {
+    for setting in ["producer.id.quota.heap.share=25", "producer.id.quota.min.idle.ms=1h"] {
+        let agent = advise("wrong", &format!("{NO_CLEANER}\n{setting}"), "4m").0["agent"].take();
+        let said = ["switched_off_by", "packs", "heap_share", "min_idle_ms"].map(|it| &agent[it]);
+        assert_eq!(json!(said), json!([null, true, 0.25, 900_000]), "{setting}");
+    }
 }
 
 #[test]
