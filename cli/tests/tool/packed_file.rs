@@ -109,9 +109,14 @@ proptest! {
 }
 
 #[test]
-fn the_agents_sample_has_the_entries_that_the_agent_reads_from_it() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compat/packed-1");
-    let snapshot = File { offset: 18_053, path: folder.join("00000000000000018053.snapshot"), bytes: 0 };
+fn the_agents_samples_have_the_entries_that_the_agent_reads_from_them() {
+    assert_sample("packed-1", 18_053);
+    assert_sample("packed-2", 1_000);
+}
+
+fn assert_sample(name: &str, offset: u64) {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/compat").join(name);
+    let snapshot = File { offset, path: folder.join(format!("{offset:020}.snapshot")), bytes: 0 };
     let mut found = BTreeMap::new();
     let mut add = |entry: ProducerEntry, file: &'static str| {
         found.entry(entry.producer_id).or_insert((entry, file));
@@ -130,8 +135,12 @@ fn the_agents_sample_has_the_entries_that_the_agent_reads_from_it() {
             words[8],
         )
     });
-    assert_eq!(found.into_values().collect::<Vec<_>>(), expected.collect::<Vec<_>>());
-    assert_eq!(marker.entries, 294);
+    assert_eq!(found.into_values().collect::<Vec<_>>(), expected.collect::<Vec<_>>(), "{name}");
+    assert_eq!(
+        marker.entries as usize,
+        listed.lines().filter(|line| line.ends_with(" packed")).count(),
+        "{name}"
+    );
 }
 
 /// The same entries in each version, with the file's ID.
