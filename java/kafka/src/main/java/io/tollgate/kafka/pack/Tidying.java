@@ -44,7 +44,7 @@ public final class Tidying {
     private final Map<FileId, PackedFile> files = new HashMap<>();
     /** Those that a snapshot links to, the oldest first. */
     private final List<FileId> linked = new ArrayList<>();
-    /** Their headers say nothing, and they have no snapshot. */
+    /** Their headers say nothing, and no snapshot needs a file with their offset. */
     private final List<Path> junk = new ArrayList<>();
     /** Null until a rewrite needs it. */
     private LongPredicate isPresent;
@@ -93,29 +93,31 @@ public final class Tidying {
         if (!Files.isRegularFile(path)) {
             return;
         }
-        boolean hasSnapshot = view.listing().snapshots().contains(Listing.offsetOf(path));
+        FileId wanted = wantedAt(Listing.offsetOf(path));
         try {
             PackedFile file = PackedFile.open(path);
             files.put(file.id(), file);
-            if (hasSnapshot && isLinked(file.id())) {
+            if (file.id().equals(wanted)) {
                 linked.add(file.id());
             }
         } catch (DamagedException | TooNewException e) {
-            if (!hasSnapshot) {
+            if (wanted == null) {
                 junk.add(path);
             }
         }
     }
 
-    private boolean isLinked(FileId id) throws IOException {
+    /** @return null unless there is a snapshot at this offset, and it needs a file */
+    private FileId wantedAt(long offset) throws IOException {
+        if (!view.listing().snapshots().contains(offset)) {
+            return null;
+        }
         try {
             SplitSnapshot snapshot =
-                    SplitSnapshot.open(Listing.snapshot(view.listing().directory(), id.offset()));
-            return snapshot != null
-                    && snapshot.needsFile(nowMs, expirationMs)
-                    && snapshot.fileId().equals(id);
+                    SplitSnapshot.open(Listing.snapshot(view.listing().directory(), offset));
+            return snapshot != null && snapshot.needsFile(nowMs, expirationMs) ? snapshot.fileId() : null;
         } catch (NoSuchFileException deletedMeanwhile) {
-            return false;
+            return null;
         }
     }
 

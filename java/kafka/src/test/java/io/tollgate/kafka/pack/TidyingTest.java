@@ -214,8 +214,11 @@ class TidyingTest implements Tidying.Log {
         flood(1_000);
         roll();
         Files.createFile(directory.resolve("notes.tollgate"));
+        // A crash has torn its file, and the recovery has written it with all entries.
+        KafkaSnapshot.write(Listing.snapshot(directory, 9), null, List.of(), false);
         Set<String> kept = Set.of(directory.toFile().list());
         Files.createFile(Listing.packed(directory, 8));
+        Files.createFile(Listing.packed(directory, 9));
         Files.createFile(Listing.temporary(directory));
         tidy();
         assertEquals(kept, Set.of(directory.toFile().list()));
