@@ -21,7 +21,7 @@ CI_COMPUTES := lint-scripts lint-benches lint-clients test-rust-long test-c-all 
 CI_WAITS := test-cluster-ci test-java-rest test-generations test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
-ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-cluster test-clients test-frameworks test-platforms test-flood test-release
+ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
 # All targets are commands, except the two files that are built.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
@@ -216,10 +216,20 @@ test-java-all: engine-jni cli examples reports broker-jars old-broker-jars
 
 # These classes make the calls that differ between Kafka's versions. The other targets run them on
 # the two ends, and this one on each generation between them.
-EACH_GENERATION := HeapVersionsIT,EachVersionIT,TransactionalIdsIT,SameAnswersIT
+EACH_GENERATION := HeapVersionsIT,EachVersionIT,TransactionalIdsIT,LivesIT
 test-generations: engine-jni
 	scripts/broker-jars ci
 	$(IT) -Dkafka.versions=ci -Dit.test=$(EACH_GENERATION)
+
+# Lives of a broker's logs from fresh seeds, on the oldest and the newest Kafka, for five minutes each.
+# SECONDS=n sets another time, SEEDS=n ends after so many, SEED=n names the first, and KAFKA=3.9.2
+# tests another version.
+test-lives: engine-jni
+	scripts/broker-jars $(KAFKA)
+	$(IT) -Dit.test=LivesIT -Dlives.seed=$(or $(SEED),$$(date +%s)00000) -Dlives.seeds=$(or $(SEEDS),1000000000) \
+		-Dlives.seconds=$(or $(SECONDS),$(if $(SEEDS),86400,300)) -Dit.timeout.s=0 -Dit.test.timeout.s=100000 \
+		$(if $(KAFKA),-Dkafka.versions=$(KAFKA))
+	@grep -h ' passed, ' java/it/target/failsafe-reports/*.LivesIT-output.txt
 
 # A clone in another folder must give the same bytes. It gets uncommitted changes, too.
 test-release: release

@@ -78,6 +78,12 @@
       <version>${jmx-exporter.version}</version>
       <scope>test</scope>
     </dependency>
+    <!-- LivesIT's JVM redirects Kafka's calls to the disk with it. -->
+    <dependency>
+      <groupId>net.bytebuddy</groupId>
+      <artifactId>byte-buddy</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -2,10 +2,12 @@ package io.tollgate.kafka.heap;
 
 /** Lets tests of other packages reach into a budget. */
 public record BudgetProbe(HeapBudget budget) {
-    /** Makes a small log too large for Kafka's own snapshot. It holds until the settings change. */
-    public void limitSnapshots(long entries) {
-        long bytes = entries * Limits.ENTRY_BYTES;
-        budget.shares.configure(new Limits(bytes / 2, bytes, bytes));
+    public void tick() {
+        budget.tick.run();
+    }
+
+    public long packedEntries() {
+        return budget.usage.packedEntries();
     }
 
     /** @return how many entries it packed */

@@ -1,4 +1,4 @@
-package io.tollgate.kafka.hooks;
+package io.tollgate.kafka.lives;
 
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -6,8 +6,9 @@ import java.util.zip.CRC32C;
 /**
  * A record batch as it is on the wire. Kafka's builders differ by version, and refuse odd values.
  */
-record RawBatch(Kind kind, long producerId, short epoch, int sequence, int records, long timeMs, int coordinatorEpoch) {
-    static final int MOST_BYTES = 128;
+public record RawBatch(
+        Kind kind, long producerId, short epoch, int sequence, int records, long timeMs, int coordinatorEpoch) {
+    public static final int MOST_BYTES = 128;
     static final int MOST_RECORDS = 4;
 
     private static final int LENGTH_AT = 8;
@@ -15,18 +16,18 @@ record RawBatch(Kind kind, long producerId, short epoch, int sequence, int recor
     private static final short TRANSACTIONAL = 0x10;
     private static final short CONTROL = 0x20;
 
-    enum Kind {
+    public enum Kind {
         PLAIN,
         TRANSACTIONAL,
         ABORT,
         COMMIT
     }
 
-    boolean isMarker() {
+    public boolean isMarker() {
         return kind == Kind.ABORT || kind == Kind.COMMIT;
     }
 
-    void writeTo(ByteBuffer out, long baseOffset) {
+    public void writeTo(ByteBuffer out, long baseOffset) {
         int start = out.position();
         int attributes = (kind == Kind.PLAIN ? 0 : TRANSACTIONAL) | (isMarker() ? CONTROL : 0);
         out.putLong(baseOffset).putInt(0).putInt(0).put((byte) 2).putInt(0);

@@ -1,0 +1,274 @@
+package io.tollgate.kafka.lives;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.CopyOption;
+import java.nio.file.Files;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/**
+ * One of a broker's log directories. It knows which bytes are not synced, lets calls on the agent's
+ * files fail, and shows what a crash just before any call would leave. Renames and deletions are
+ * durable at once, as with a journal. For one thread.
+ */
+public final class Disk {
+    enum Call {
+        CREATE,
+        WRITE,
+        SYNC,
+        READ,
+        RENAME,
+        DELETE
+    }
+
+    /** Decides before each call on a file of the agent. */
+    interface Fault {
+        boolean fails(Call call);
+    }
+
+    /** @param syncedBytes of each file that has had a write since its last sync */
+    record Image(Map<Path, byte[]> files, Map<Path, Long> syncedBytes) {}
+
+    private static final int NUMBER_AT = 14;
+    private static final int BASE_AT = 18;
+    private static final Map<Path, Disk> BY_ROOT = new ConcurrentHashMap<>();
+
+    final Path root;
+    /** Null, or what goes wrong now. */
+    Fault fault;
+    /** Whether a snapshot with all entries finds no room either, after a write of the agent has failed. */
+    boolean isFull;
+
+    int failedCalls;
+
+    private final Map<Path, Long> syncedBytes = new HashMap<>();
+    private boolean failsNextSnapshot;
+
+    // Since a crash was planned. Both twins make Kafka's calls in the same order.
+    private int callsToCrash = -1;
+    private boolean countsAgent;
+    private int kafkaCalls;
+    private Image image;
+
+    Disk(Path root) throws IOException {
+        this.root = Files.createDirectories(root);
+        BY_ROOT.put(root, this);
+    }
+
+    private static Disk of(Path file) {
+        Path folder = file.getParent();
+        return folder == null || folder.getParent() == null ? null : BY_ROOT.get(folder.getParent());
+    }
+
+    /** The step goes on after so many calls, and {@link #crash} then takes the files back to there. */
+    void planCrash(int calls, boolean withThoseOfAgent) {
+        callsToCrash = calls;
+        countsAgent = withThoseOfAgent;
+        kafkaCalls = 0;
+        image = null;
+    }
+
+    /** Kafka's own calls before the crash. */
+    int kafkaCalls() {
+        return kafkaCalls;
+    }
+
+    /** If the crash has not come yet, it comes now. */
+    void takeImage() throws IOException {
+        if (image == null) {
+            Map<Path, byte[]> files = new HashMap<>();
+            for (Path file : files()) {
+                files.put(file, Files.readAllBytes(file));
+            }
+            image = new Image(files, new HashMap<>(syncedBytes));
+            callsToCrash = -1;
+        }
+    }
+
+    boolean isSynced(Path file) {
+        return !syncedBytes.containsKey(file);
+    }
+
+    /**
+     * @param seed null if only the process has died. Otherwise it decides what is lost of each file
+     * @return the files that may have lost bytes
+     */
+    Set<Path> crash(Long seed) throws IOException {
+        Set<Path> unsynced = image.syncedBytes.keySet();
+        for (Path file : files()) {
+            Files.delete(file);
+        }
+        syncedBytes.clear();
+        for (Map.Entry<Path, byte[]> file : image.files.entrySet()) {
+            Long synced = image.syncedBytes.get(file.getKey());
+            byte[] left = seed == null || synced == null
+                    ? file.getValue()
+                    : left(file.getKey(), file.getValue(), synced, seed);
+            if (left != null) {
+                Files.write(file.getKey(), left);
+            }
+        }
+        if (seed == null) {
+            syncedBytes.putAll(image.syncedBytes);
+        }
+        image = null;
+        return seed == null ? Set.of() : unsynced;
+    }
+
+    /** The same on both twins, if both have the file. */
+    private byte[] left(Path file, byte[] bytes, long synced, long seed) {
+        Random random = new Random(seed * 31 + root.relativize(file).toString().hashCode() * 0x9e37_79b9_7f4a_7c15L);
+        int dice = random.nextInt(4);
+        if (dice == 0 || bytes.length <= synced) {
+            return bytes;
+        }
+        if (dice == 1 && !isSegment(file)) {
+            return null;
+        }
+        return Arrays.copyOf(bytes, (int) (synced + (long) (random.nextDouble() * (bytes.length - synced))));
+    }
+
+    List<Path> files() throws IOException {
+        try (Stream<Path> files = Files.walk(root)) {
+            return files.filter(Files::isRegularFile).sorted().toList();
+        }
+    }
+
+    /** Removes all files, for the next life. */
+    void clear() throws IOException {
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.sorted((one, other) -> other.compareTo(one)).toList()) {
+                Files.delete(file);
+            }
+        }
+        Files.createDirectories(root);
+        syncedBytes.clear();
+        heal();
+        callsToCrash = -1;
+        image = null;
+        failedCalls = 0;
+    }
+
+    void heal() {
+        fault = null;
+        isFull = false;
+        failsNextSnapshot = false;
+    }
+
+    static boolean isOfAgent(Path file) {
+        return file.getFileName().toString().contains("tollgate");
+    }
+
+    static boolean isSnapshot(Path file) {
+        return file.toString().endsWith(".snapshot");
+    }
+
+    static boolean isSegment(Path file) {
+        return file.toString().endsWith(".log");
+    }
+
+    /** It comes before each call. */
+    void before(Call call, Path file) throws IOException {
+        boolean isOfAgent = isOfAgent(file);
+        // The agent writes a snapshot in other pieces than Kafka.
+        boolean isOfKafka = call != Call.READ && (isSegment(file) || isSnapshot(file) && call != Call.WRITE);
+        if (callsToCrash >= 0 && (isOfKafka || isOfAgent && countsAgent && call != Call.READ)) {
+            if (callsToCrash-- == 0) {
+                takeImage();
+            } else if (isOfKafka) {
+                kafkaCalls++;
+            }
+        }
+        if (isOfAgent && fault != null && fault.fails(call)) {
+            failedCalls++;
+            failsNextSnapshot = isFull && !file.toString().endsWith(".tmp");
+            throw new IOException("the test lets this " + call + " fail");
+        }
+        if (failsNextSnapshot && isSnapshot(file) && call == Call.WRITE) {
+            failsNextSnapshot = false;
+            throw new IOException("No space left on device");
+        }
+    }
+
+    /** The file has so many bytes just before a write. */
+    void written(Path file, long bytesBefore) {
+        if (isSegment(file)) {
+            syncedBytes.putIfAbsent(file, bytesBefore);
+        } else if (isSnapshot(file) || isOfAgent(file)) {
+            syncedBytes.put(file, 0L);
+        }
+    }
+
+    void truncated(Path file, long bytes) {
+        syncedBytes.computeIfPresent(file, (same, synced) -> Math.min(synced, bytes));
+    }
+
+    void synced(Path file) {
+        syncedBytes.remove(file);
+    }
+
+    /** A crash must not cost the snapshot whose file this one replaces. docs/design.md has the header. */
+    private void checkReplacement(Path file) throws IOException {
+        ByteBuffer header = ByteBuffer.wrap(Files.readAllBytes(file));
+        boolean isPacked = header.get(0) == 'T';
+        Path base = file.resolveSibling("%020d.tollgate".formatted(isPacked ? header.getLong(BASE_AT) : -1));
+        boolean isThatBase = Files.exists(base)
+                && Files.size(base) > BASE_AT
+                && ByteBuffer.wrap(Files.readAllBytes(base)).getInt(NUMBER_AT) == header.getInt(BASE_AT + Long.BYTES);
+        if (!isSynced(file) || isThatBase && !isSynced(base)) {
+            throw new AssertionError(file + " replaces a file before it and its base are synced");
+        }
+    }
+
+    // Kafka and the agent call these in place of the JDK's methods.
+
+    public static FileChannel open(Path file, OpenOption... options) throws IOException {
+        Disk disk = of(file);
+        if (disk == null) {
+            return new WatchedChannel(FileChannel.open(file, options), file, null);
+        }
+        boolean writes =
+                List.of(options).contains(StandardOpenOption.WRITE) && !(isSegment(file) && Files.exists(file));
+        disk.before(writes ? Call.CREATE : Call.READ, file);
+        return new WatchedChannel(FileChannel.open(file, options), file, disk);
+    }
+
+    public static Path move(Path from, Path to, CopyOption... options) throws IOException {
+        Disk disk = of(from);
+        if (disk != null) {
+            disk.before(Call.RENAME, from);
+            if (isOfAgent(from) && Files.exists(to)) {
+                disk.checkReplacement(from);
+            }
+        }
+        Files.move(from, to, options);
+        if (disk != null) {
+            disk.syncedBytes.remove(to);
+            Long synced = disk.syncedBytes.remove(from);
+            if (synced != null) {
+                disk.syncedBytes.put(to, synced);
+            }
+        }
+        return to;
+    }
+
+    public static boolean deleteIfExists(Path file) throws IOException {
+        Disk disk = of(file);
+        if (disk != null && Files.exists(file)) {
+            disk.before(Call.DELETE, file);
+            disk.syncedBytes.remove(file);
+        }
+        return Files.deleteIfExists(file);
+    }
+}

@@ -1,0 +1,381 @@
+package io.tollgate.kafka.lives;
+
+import io.tollgate.kafka.lives.Disk.Call;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Draws all that happens to a broker from one seed. The seed also draws how often each kind of event
+ * comes, and leaves some kinds out, so that rare mixes get lives of their own.
+ */
+final class Life {
+    private static final int STEPS = 40;
+    private static final int ENTRY_BYTES = 440;
+    private static final long HOUR_MS = 3_600_000;
+    private static final String PREFIX = "producer.id.quota.";
+
+    private enum Event {
+        REQUESTS(8),
+        FLOOD(5),
+        OLD_FLOOD(1),
+        TIMEOUT(2),
+        ROLL(8),
+        BACKGROUND(8),
+        SNAPSHOT(1),
+        FLUSH(1),
+        TICK(4),
+        EXPIRY(3),
+        CLOCK(1),
+        TRUNCATION(4),
+        RETENTION(2),
+        COMPACTION(1),
+        SETTINGS(2),
+        STOP(3);
+
+        private final int weight;
+
+        Event(int weight) {
+            this.weight = weight;
+        }
+    }
+
+    private final Twins twins;
+    private final Random random;
+    private final Broker broker;
+    private final List<Event> events = new ArrayList<>();
+    /** The unpacked entries that fill the budget. */
+    private final int budgetEntries;
+
+    // How many of a hundred steps or starts have each.
+    private final int crashes;
+    private final int diskErrors;
+    private final int damages;
+    private final int otherSettings;
+    private final int withoutAgent;
+    private final boolean hasSecondThread;
+
+    Life(Twins twins, long seed) throws Exception {
+        this.twins = twins;
+        // Neighbouring seeds would begin with similar numbers.
+        random = new Random(new SplittableRandom(seed).nextLong());
+        budgetEntries = oneOf(10, 15, 30, 100);
+        crashes = oneOf(0, 4, 12);
+        diskErrors = oneOf(0, 0, 15);
+        damages = oneOf(0, 0, 0, 30);
+        otherSettings = oneOf(0, 30, 60);
+        withoutAgent = oneOf(0, 0, 20);
+        hasSecondThread = random.nextInt(8) == 0;
+        for (Event event : Event.values()) {
+            events.addAll(
+                    Collections.nCopies(event.weight * (event.weight > 4 ? oneOf(1, 2) : oneOf(0, 1, 1, 3)), event));
+        }
+        twins.guardedDisk.clear();
+        twins.stockDisk.clear();
+        twins.takeLines();
+        broker = new Broker(twins, random, 4L * budgetEntries * ENTRY_BYTES);
+    }
+
+    List<String> story() {
+        return broker.story;
+    }
+
+    private int oneOf(int... values) {
+        return values[random.nextInt(values.length)];
+    }
+
+    private boolean chance(int percent) {
+        return random.nextInt(100) < percent;
+    }
+
+    private void tell(String kind, Object details) {
+        twins.saw(kind, 1);
+        broker.story.add(kind + " " + details);
+    }
+
+    void run() throws Exception {
+        try {
+            for (int step = 0; step < STEPS; step++) {
+                broker.setClock(broker.nowMs() + random.nextLong(HOUR_MS / 4));
+                Crash crash = chance(crashes)
+                        ? new Crash(random.nextInt(oneOf(4, 16)), chance(75) ? random.nextLong() : null)
+                        : null;
+                if (crash != null) {
+                    tell("crash", crash);
+                } else if (chance(diskErrors)) {
+                    breakDisk();
+                }
+                if (broker.runs()) {
+                    happen(events.get(random.nextInt(events.size())), crash);
+                } else {
+                    start(crash);
+                }
+                twins.guardedDisk.heal();
+            }
+            twins.saw("failed call", twins.guardedDisk.failedCalls);
+            end();
+        } finally {
+            broker.abandon();
+        }
+    }
+
+    /** For one step. An error that only keeps a file from being written must cost nothing. */
+    private void breakDisk() {
+        Disk disk = twins.guardedDisk;
+        AtomicInteger left = new AtomicInteger(random.nextInt(8));
+        String kind =
+                List.of("one call", "all writes", "full", "syncs", "reads").get(random.nextInt(5));
+        disk.isFull = kind.equals("full");
+        disk.fault = call -> {
+            boolean fails = switch (kind) {
+                case "one call" -> left.getAndDecrement() == 0;
+                case "syncs" -> call == Call.SYNC;
+                case "reads" -> call == Call.READ;
+                default -> call == Call.WRITE;
+            };
+            broker.hasBadFile |= fails && (disk.isFull || call == Call.SYNC || call == Call.READ);
+            return fails;
+        };
+        tell("disk error", kind);
+    }
+
+    private void start(Crash crash) throws Exception {
+        if (chance(damages)) {
+            damage(anyPartition());
+        }
+        if (broker.wasSafeToRemove() ? chance(30) : chance(withoutAgent)) {
+            tell(broker.wasSafeToRemove() ? "safe removal" : "removal", "");
+        } else {
+            Map<String, String> settings = chance(otherSettings / 6) ? null : settings();
+            tell("start", settings);
+            broker.startAgent(settings);
+        }
+        List<Partition> order = new ArrayList<>(broker.partitions);
+        Collections.shuffle(order, random);
+        if (broker.agent == null && crash != null) {
+            broker.partitions.forEach(Partition::allowLoss);
+        }
+        broker.load(order, crash);
+    }
+
+    private Map<String, String> settings() {
+        Map<String, String> settings = new HashMap<>(Map.of("log.cleaner.enable", "false"));
+        if (chance(otherSettings)) {
+            String[] other = List.of(
+                            "mode=observe",
+                            "mode=observe",
+                            "mode=off",
+                            "mode=no",
+                            "heap.share=0",
+                            "heap.share=0.05",
+                            "heap.share=0.5",
+                            "heap.share=25%",
+                            "max.throttle.ms=30s")
+                    .get(random.nextInt(9))
+                    .split("=");
+            settings.put(PREFIX + other[0], other[1]);
+        }
+        return settings;
+    }
+
+    /** While the broker is down. */
+    private void damage(Partition partition) throws Exception {
+        List<Path> files = Partition.files(partition.guardedFolder, Disk::isOfAgent);
+        Long latest = Partition.snapshots(partition.stockFolder).pollLast();
+        if (latest != null && chance(25)) {
+            tell("damaged snapshot", partition.name + " " + latest);
+            for (Path folder : List.of(partition.guardedFolder, partition.stockFolder)) {
+                Files.write(Partition.snapshot(folder, latest), new byte[] {1}, StandardOpenOption.APPEND);
+            }
+        } else if (!files.isEmpty()) {
+            Path file = files.get(chance(50) ? files.size() - 1 : random.nextInt(files.size()));
+            byte[] bytes = Files.readAllBytes(file);
+            tell("damaged file", file);
+            broker.hasBadFile = true;
+            if (bytes.length == 0 || chance(30)) {
+                Files.delete(file);
+            } else {
+                // The sixth byte is the version.
+                bytes[Math.min(chance(20) ? 5 : random.nextInt(bytes.length), bytes.length - 1)] ^= 1;
+                Files.write(file, bytes);
+            }
+        }
+    }
+
+    private Partition anyPartition() {
+        return broker.partitions.get(chance(70) ? 0 : 1);
+    }
+
+    private void happen(Event event, Crash crash) throws Exception {
+        Partition partition = anyPartition();
+        Clients clients = partition.clients;
+        long start = partition.stock.checkpoint().startOffset();
+        long end = partition.stock.endOffset();
+        tell(event.name().toLowerCase(), partition.name + " from " + start + " to " + end + " at " + broker.nowMs());
+        switch (event) {
+            case REQUESTS -> requests(partition, crash);
+            case FLOOD ->
+                replicate(
+                        partition,
+                        clients.flood(1 + random.nextInt(oneOf(2, 2, 6, 30) * budgetEntries) % 1_500, 0),
+                        crash);
+            case OLD_FLOOD ->
+                replicate(partition, clients.flood(oneOf(100, 300, 1_200, 2_500), oneOf(23, 25, 48) * HOUR_MS), crash);
+            case TIMEOUT -> replicate(partition, clients.timeout(), crash);
+            case ROLL -> broker.step(partition, Log::roll, crash);
+            case BACKGROUND -> background(partition, crash);
+            case SNAPSHOT -> broker.step(partition, Log::takeSnapshot, crash);
+            case FLUSH -> broker.step(partition, Log::flush, crash);
+            case TICK -> {
+                broker.tick();
+                broker.tidy(crash);
+            }
+            case EXPIRY -> expire(partition, crash);
+            case CLOCK -> broker.setClock(broker.nowMs() + oneOf(-3, 12, 25) * HOUR_MS);
+            case TRUNCATION -> truncate(partition, anyOffset(partition, start, end), crash);
+            case RETENTION -> retention(partition, anyOffset(partition, start, end), crash);
+            case COMPACTION -> broker.step(partition, partition.canBeCompacted() ? Log::compact : Log::flush, crash);
+            case SETTINGS -> changeSettings();
+            case STOP -> broker.stop(crash);
+        }
+    }
+
+    /** Often that of a snapshot, or one near the end. */
+    private long anyOffset(Partition partition, long start, long end) throws Exception {
+        List<Long> snapshots = List.copyOf(Partition.snapshots(partition.stockFolder));
+        if (!snapshots.isEmpty() && chance(40)) {
+            return Math.max(start, Math.min(end, snapshots.get(random.nextInt(snapshots.size()))));
+        }
+        return Math.max(start, end - random.nextLong(chance(50) ? 50 : 1 + end - start));
+    }
+
+    private void requests(Partition partition, Crash crash) throws Exception {
+        AtomicBoolean isOver = new AtomicBoolean();
+        Agent agent = broker.agent;
+        // Only the few lives with this thread can differ between two runs.
+        CompletableFuture<?> packing = hasSecondThread && agent != null && agent.packedEntries() > 0
+                ? CompletableFuture.runAsync(() -> packUntil(agent, isOver), twins.secondThread)
+                : CompletableFuture.completedFuture(null);
+        try {
+            for (int left = random.nextInt(40); left >= 0; left--) {
+                RawBatch batch = partition.clients.request();
+                String answer = broker.request(partition, batch, (short) oneOf(1, 2));
+                twins.saw("answer " + answer.substring(0, answer.indexOf(' ')), 1);
+                if (answer.startsWith("refused")) {
+                    partition.clients.refused(batch);
+                }
+            }
+        } finally {
+            isOver.set(true);
+            packing.join();
+        }
+        replicate(partition, partition.clients.fetched(1 + random.nextInt(20)), crash);
+    }
+
+    private static void packUntil(Agent agent, AtomicBoolean isOver) {
+        while (!isOver.get()) {
+            agent.packAll();
+            Thread.yield();
+        }
+    }
+
+    private void replicate(Partition partition, List<RawBatch> batches, Crash crash) throws Exception {
+        if (batches.isEmpty()) {
+            return;
+        }
+        partition.willWrite(batches);
+        List<String> answers = new ArrayList<>();
+        broker.step(partition, log -> answers.add(log.appendAsFollower(batches)), crash);
+        partition.assertSame("answer to a fetch", answers.get(1), answers.get(0));
+        if (broker.runs() && chance(60)) {
+            broker.tick();
+        }
+    }
+
+    private void background(Partition partition, Crash crash) throws Exception {
+        boolean crashesInKafka = chance(30);
+        broker.step(partition, Log::runBackground, crashesInKafka ? crash : null);
+        if (broker.runs() && chance(70)) {
+            broker.storeCheckpoints();
+        }
+        if (broker.runs()) {
+            broker.tidy(crash);
+        }
+    }
+
+    /** At the very millisecond at which some producer's batch expires, if that is still to come. */
+    private void expire(Partition partition, Crash crash) throws Exception {
+        long dueMs = partition.clients.anyExpiryMs();
+        if (chance(30) && dueMs > broker.nowMs() && dueMs - broker.nowMs() <= Log.EXPIRATION_MS) {
+            broker.setClock(dueMs);
+        }
+        for (Partition one : broker.partitions) {
+            broker.step(one, Log::expire, null);
+        }
+        broker.tidy(crash);
+    }
+
+    private void truncate(Partition partition, long offset, Crash crash) throws Exception {
+        broker.story.add("  to " + offset);
+        if (broker.agent == null) {
+            partition.allowLoss();
+        }
+        broker.step(partition, log -> log.truncateTo(offset), crash);
+    }
+
+    private void retention(Partition partition, long offset, Crash crash) throws Exception {
+        broker.story.add("  before " + offset);
+        broker.step(partition, log -> log.deleteBefore(offset), crash);
+    }
+
+    private void changeSettings() throws Exception {
+        if (broker.agent != null) {
+            Map<String, String> settings = settings();
+            broker.story.add("  " + settings);
+            broker.configure(settings);
+            broker.tick();
+        }
+    }
+
+    /** Each snapshot that is left has to load, or else the files have to go with their entries. */
+    private void end() throws Exception {
+        if (broker.runs()) {
+            broker.stop(null);
+        }
+        tell("start", "for the end");
+        broker.startAgent(Map.of("log.cleaner.enable", "false"));
+        broker.load(broker.partitions, null);
+        broker.tidy(null);
+        for (Partition partition : broker.partitions) {
+            if (partition.clients.areOdd || broker.hasBadFile || chance(80)) {
+                for (long offset : Partition.snapshots(partition.stockFolder).descendingSet()) {
+                    tell("truncation", partition.name);
+                    truncate(
+                            partition,
+                            Math.max(offset, partition.stock.checkpoint().startOffset()),
+                            null);
+                }
+            } else {
+                checkFilesGo(partition);
+            }
+        }
+    }
+
+    private void checkFilesGo(Partition partition) throws Exception {
+        tell("last expiry", partition.name);
+        broker.setClock(broker.nowMs() + 10L * Log.EXPIRATION_MS);
+        broker.step(partition, Log::expire, null);
+        broker.tidy(null);
+        partition.assertSame("the agent's files", List.of(), Partition.files(partition.guardedFolder, Disk::isOfAgent));
+    }
+}

@@ -1,0 +1,59 @@
+package io.tollgate.kafka.lives;
+
+import java.io.File;
+import java.io.PrintStream;
+import java.net.URL;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Runs the lives of neighbouring seeds. It prints each failure with its seed and its story, and
+ * at the end how often each thing has happened.
+ *
+ * <p>Arguments: the class path of Kafka, the agent and these tests; a folder; the first seed; the
+ * most seeds; the most seconds.
+ */
+public final class LivesMain {
+    private static final int MOST_FAILURES = 3;
+
+    private LivesMain() {}
+
+    public static void main(String[] arguments) throws Exception {
+        List<URL> classPath = new ArrayList<>();
+        for (String file : arguments[0].split(File.pathSeparator)) {
+            // Without a logger, Kafka is silent, and the agent writes to standard error.
+            if (!file.matches(".*(log4j-slf4j|slf4j-reload4j)[^/]*")) {
+                classPath.add(Path.of(file).toUri().toURL());
+            }
+        }
+        Twins twins =
+                new Twins(classPath.toArray(URL[]::new), Path.of(arguments[1]).toAbsolutePath());
+        System.setErr(new PrintStream(twins.log, true));
+        long first = Long.parseLong(arguments[2]);
+        long most = Long.parseLong(arguments[3]);
+        long endNs = System.nanoTime() + Long.parseLong(arguments[4]) * 1_000_000_000;
+        int lives = 0;
+        int failures = 0;
+        while (lives < most && failures < MOST_FAILURES && System.nanoTime() - endNs < 0) {
+            failures += passes(twins, first + lives++) ? 0 : 1;
+        }
+        twins.seen.forEach((what, times) -> System.out.println("saw " + what + ": " + times));
+        System.out.println("lives from seed " + first + ": " + (lives - failures) + " passed, " + failures + " failed");
+        System.exit(failures == 0 ? 0 : 1);
+    }
+
+    private static boolean passes(Twins twins, long seed) throws Exception {
+        Life life = new Life(twins, seed);
+        try {
+            life.run();
+            return true;
+        } catch (Exception | AssertionError | LinkageError e) {
+            life.story().forEach(System.out::println);
+            twins.takeLines().forEach(line -> System.out.println("  log: " + line));
+            System.out.println("The life of seed " + seed + " has failed. Repeat it with SEED=" + seed + " SEEDS=1");
+            e.printStackTrace(System.out);
+            return false;
+        }
+    }
+}

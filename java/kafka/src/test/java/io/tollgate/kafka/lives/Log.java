@@ -1,0 +1,73 @@
+package io.tollgate.kafka.lives;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+
+/** An open log of Kafka. Its background tasks wait until {@link #runBackground}. */
+public interface Log {
+    int EXPIRATION_MS = 86_400_000;
+
+    /** What a broker knows of a log beside its files. */
+    record Checkpoint(long startOffset, long recoveryPoint) {
+        Checkpoint min(Checkpoint other) {
+            return new Checkpoint(
+                    Math.min(startOffset, other.startOffset), Math.min(recoveryPoint, other.recoveryPoint));
+        }
+    }
+
+    interface Opener {
+        Log open(Path folder, LongSupplier nowMs, boolean wasClean, Checkpoint checkpoint) throws Exception;
+    }
+
+    /** @return the offsets that the client gets, or its error */
+    String appendAsLeader(RawBatch batch, short transactionVersion) throws Exception;
+
+    String appendAsFollower(List<RawBatch> batches) throws Exception;
+
+    void roll() throws Exception;
+
+    void takeSnapshot() throws Exception;
+
+    void flush() throws Exception;
+
+    void runBackground();
+
+    void expire() throws Exception;
+
+    void truncateTo(long offset) throws Exception;
+
+    void deleteBefore(long offset) throws Exception;
+
+    /** With Kafka's own cleaner. */
+    void compact() throws Exception;
+
+    /** As a broker that stops. */
+    void close() throws Exception;
+
+    /** Leaves the files as they are. */
+    void abandon() throws Exception;
+
+    long endOffset() throws Exception;
+
+    Checkpoint checkpoint() throws Exception;
+
+    /** What consumers and operators see: offsets, and open transactions. */
+    String status() throws Exception;
+
+    /** As the metric ProducerIdCount. */
+    int producerIdCount();
+
+    /** Unpacks nothing. */
+    Map<Long, Entry> entries() throws Exception;
+
+    /** What the log cleaner would get for each of these producers. */
+    List<String> cleanersView(List<Long> producerIds) throws Exception;
+
+    /** For the twin, to follow a difference that is allowed. Null removes the entry. */
+    void set(long producerId, Entry entry) throws Exception;
+
+    /** The same for a snapshot. */
+    void deleteSnapshot(long offset) throws Exception;
+}

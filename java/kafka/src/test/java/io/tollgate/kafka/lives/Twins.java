@@ -1,0 +1,51 @@
+package io.tollgate.kafka.lives;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.URL;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+
+/** What all lives of a JVM share: two copies of Kafka with a disk each, and the agent's log. */
+final class Twins {
+    final Log.Opener guardedKafka;
+    final Log.Opener stockKafka;
+    final Agent.Starter agents;
+    final Disk guardedDisk;
+    final Disk stockDisk;
+    final Executor secondThread = Executors.newSingleThreadExecutor();
+    /** Standard error, to which the agent logs here. */
+    final ByteArrayOutputStream log = new ByteArrayOutputStream();
+    /** How often each thing has happened in all lives. */
+    final Map<String, Long> seen = new TreeMap<>();
+
+    Twins(URL[] classPath, Path folder) throws ReflectiveOperationException, IOException {
+        KafkaLoader guarded = new KafkaLoader(classPath, true);
+        guardedKafka = guarded.make("AnyLog$Opener", Log.Opener.class);
+        agents = guarded.make("AgentRun$Starter", Agent.Starter.class);
+        stockKafka = new KafkaLoader(classPath, false).make("AnyLog$Opener", Log.Opener.class);
+        guardedDisk = new Disk(folder.resolve("guarded"));
+        stockDisk = new Disk(folder.resolve("stock"));
+    }
+
+    void saw(String what, long times) {
+        if (times > 0) {
+            seen.merge(what, times, Long::sum);
+        }
+    }
+
+    /** The agent's lines since the last call. */
+    List<String> takeLines() {
+        List<String> lines = log.toString(StandardCharsets.UTF_8)
+                .lines()
+                .filter(line -> !line.startsWith("SLF4J"))
+                .toList();
+        log.reset();
+        return lines;
+    }
+}

@@ -1,0 +1,144 @@
+package io.tollgate.kafka.lives.inside;
+
+import io.tollgate.kafka.broker.KafkaProducerState;
+import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.BudgetProbe;
+import io.tollgate.kafka.heap.HeapBudget;
+import io.tollgate.kafka.heap.Jvm;
+import io.tollgate.kafka.hooks.HeapCallbacks;
+import io.tollgate.kafka.lives.Agent;
+import io.tollgate.kafka.seen.OldProducers;
+import java.util.ArrayDeque;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
+
+/** The product's own budget behind the hooks, in a small heap and with the life's clock. */
+public final class AgentRun implements Agent, Jvm {
+    public static final class Starter implements Agent.Starter {
+        public Starter() {}
+
+        @Override
+        public Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets) throws Exception {
+            AgentRun run = new AgentRun(heapBytes, wallMs, secrets);
+            Calls.field(HeapCallbacks.class, "BUDGET").set(null, run.probe.budget());
+            return run;
+        }
+    }
+
+    private static final long TICK_MS = 60_000;
+
+    private final Queue<Runnable> tasks = new ArrayDeque<>();
+    private final long heapBytes;
+    private final LongSupplier wallMs;
+    private final LongSupplier secrets;
+    private final BudgetProbe probe;
+    private long nowMs;
+
+    private AgentRun(long heapBytes, LongSupplier wallMs, LongSupplier secrets) {
+        this.heapBytes = heapBytes;
+        this.wallMs = wallMs;
+        this.secrets = secrets;
+        OldProducers oldProducers = new OldProducers(heapBytes, this::nowMs);
+        probe = new BudgetProbe(new HeapBudget(this, AgentRun::stateOf, oldProducers, () -> true));
+        probe.budget().prepareLoads(Settings.readLeniently(Map.of("log.cleaner.enable", "false")));
+    }
+
+    private static ProducerState stateOf(Object manager) {
+        try {
+            return new KafkaProducerState(manager);
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Override
+    public void configure(Map<String, String> settings) {
+        probe.budget().configure(Settings.readLeniently(settings));
+    }
+
+    @Override
+    public void tick() {
+        nowMs += TICK_MS;
+        probe.tick();
+    }
+
+    @Override
+    public void runBackground() {
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
+        }
+    }
+
+    @Override
+    public void packAll() {
+        probe.packAll();
+    }
+
+    @Override
+    public void stop() {
+        probe.budget().stopIfUnused();
+    }
+
+    @Override
+    public long packedEntries() {
+        return probe.packedEntries();
+    }
+
+    @Override
+    public long usedBytes() {
+        return probe.usedBytes();
+    }
+
+    @Override
+    public long unpackings() {
+        return probe.unpackings();
+    }
+
+    @Override
+    public long forgotten() {
+        return probe.forgotten();
+    }
+
+    @Override
+    public long faults() {
+        return probe.faults();
+    }
+
+    @Override
+    public long heapBytes() {
+        return heapBytes;
+    }
+
+    @Override
+    public long workingBytes() {
+        return 0;
+    }
+
+    @Override
+    public Reading afterCollection() {
+        return new Reading(0, 0, heapBytes);
+    }
+
+    @Override
+    public long nowMs() {
+        return nowMs;
+    }
+
+    @Override
+    public long wallMs() {
+        return wallMs.getAsLong();
+    }
+
+    @Override
+    public long secret() {
+        return secrets.getAsLong();
+    }
+
+    @Override
+    public Executor background() {
+        return tasks::add;
+    }
+}

@@ -1,0 +1,69 @@
+package io.tollgate.kafka.lives.inside;
+
+import static io.tollgate.kafka.pack.PackedEntry.FIELDS;
+
+import io.tollgate.kafka.broker.KafkaEntries;
+import io.tollgate.kafka.lives.Entry;
+import io.tollgate.kafka.lives.Entry.Batch;
+import io.tollgate.kafka.pack.PackedEntry;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.apache.kafka.storage.internals.log.BatchMetadata;
+import org.apache.kafka.storage.internals.log.ProducerStateEntry;
+
+/** Turns entries into the form in which the twins are compared. */
+final class EntryCopies {
+    private static final Field SEQUENCE = batchField("lastSeq");
+    private static final Field OFFSET = batchField("lastOffset");
+    private static final Field DELTA = batchField("offsetDelta");
+    private static final Field TIME = batchField("timestamp");
+
+    private EntryCopies() {}
+
+    private static Field batchField(String name) {
+        try {
+            return Calls.field(BatchMetadata.class, name);
+        } catch (NoSuchFieldException e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** It uses no code of the agent, so a fault of that cannot be on both sides. */
+    static Entry of(ProducerStateEntry entry) throws IllegalAccessException {
+        List<Batch> batches = new ArrayList<>();
+        for (BatchMetadata batch : entry.batchMetadata()) {
+            batches.add(
+                    new Batch(SEQUENCE.getInt(batch), OFFSET.getLong(batch), DELTA.getInt(batch), TIME.getLong(batch)));
+        }
+        long transactionOffset = entry.currentTxnFirstOffset().orElse(-1);
+        return new Entry(
+                entry.producerEpoch(), entry.coordinatorEpoch(), entry.lastTimestamp(), transactionOffset, batches);
+    }
+
+    static Entry of(PackedEntry entry) {
+        List<Batch> batches = new ArrayList<>();
+        long[] numbers = entry.batches();
+        for (int at = 0; at < numbers.length; at += FIELDS) {
+            batches.add(new Batch((int) numbers[at], numbers[at + 1], (int) numbers[at + 2], numbers[at + 3]));
+        }
+        return new Entry(
+                entry.epoch(), entry.coordinatorEpoch(), entry.lastTimeMs(), entry.transactionOffset(), batches);
+    }
+
+    static Object forKafka(long producerId, Entry entry) {
+        long[] numbers = entry.batches().stream()
+                .flatMapToLong(batch ->
+                        LongStream.of(batch.lastSequence(), batch.lastOffset(), batch.offsetDelta(), batch.timeMs()))
+                .toArray();
+        PackedEntry packed = new PackedEntry(
+                producerId,
+                entry.epoch(),
+                entry.coordinatorEpoch(),
+                entry.timeMs(),
+                entry.transactionOffset(),
+                numbers);
+        return KafkaEntries.fromPacked(List.of(packed)).get(0);
+    }
+}
