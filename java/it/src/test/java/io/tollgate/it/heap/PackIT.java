@@ -40,6 +40,7 @@ class PackIT {
     private static final int MOST_PACKED_DESCRIBED = 10_000;
     private static final String LOST = "Tollgate has lost packed producers of ";
 
+    private static final String REBUILDS = "Tollgate rebuilds the packed producers of ";
     private static final List<Long> OPEN_TRANSACTIONS = new ArrayList<>();
     private static BrokerBuilder builder;
     private static BrokerProcess broker;
@@ -117,7 +118,7 @@ class PackIT {
 
     @Test
     @Order(5)
-    void a_missing_a_damaged_and_a_stale_file_cost_only_their_own_entries() throws Exception {
+    void after_a_missing_a_damaged_and_a_stale_file_kafka_replays_the_log() throws Exception {
         addProducers(100);
         broker.stop();
         Files.delete(latestPackedFile(1));
@@ -125,26 +126,32 @@ class PackIT {
         damaged[damaged.length / 2] ^= 1;
         Files.write(latestPackedFile(2), damaged);
         Files.write(latestPackedFile(3), stale);
-
         heap.startAgain(PARTITIONS);
-
         for (int partition = 1; partition <= 3; partition++) {
-            heap.assertLine(LOST + FLOODED + "-" + partition, "WARN");
+            heap.assertLine(REBUILDS + FLOODED + "-" + partition, "WARN");
         }
-        assertEquals(3, heap.lines(LOST).size());
-        assertEquals(entriesAdded(), broker.producerIdCount() + heap.get("Forgotten"));
-        long records = heap.records();
-        try (BatchSender client = heap.connect(2)) {
-            assertEquals(0, client.flood(FLOODED, PARTITIONS, nextId - 1, 1));
-            assertEquals(records, heap.records(), "Kafka's own snapshots have the newest");
-            assertEquals(0, client.flood(FLOODED, PARTITIONS, FIRST_ID + PRODUCERS / 3, 1));
-            assertEquals(records + 3, heap.records());
-        }
-        assertEquals(0, heap.get("Faults"));
+        assertEquals(3, heap.lines(REBUILDS).size());
+        assertNothingIsLost();
     }
 
     @Test
     @Order(6)
+    void a_crash_and_a_start_with_a_typo_in_mode_observe_lose_nothing() throws Exception {
+        addProducers(100);
+        broker.kill();
+        Guarded.append(broker, Guarded.MODE, "observe");
+        Guarded.append(broker, Guarded.MAX_THROTTLE, "30s");
+        heap.startAgain(PARTITIONS);
+        heap.assertLine("Tollgate is disabled", "30s: must be");
+        heap.assertLine("Tollgate has loaded ", "INFO", " packed entries of " + FLOODED);
+        assertNothingIsLost();
+        // So that Kafka's last snapshots are those of a broker that packs.
+        heap.set(Guarded.MODE, "enforce");
+        addProducers(100);
+    }
+
+    @Test
+    @Order(7)
     void the_broker_starts_without_the_agent_and_knows_what_is_open_or_new() throws Exception {
         broker.stop();
         builder.agent(null);

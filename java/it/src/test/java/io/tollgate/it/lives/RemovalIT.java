@@ -1,0 +1,129 @@
+package io.tollgate.it.lives;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.it.Release;
+import io.tollgate.it.agent.Eventually;
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.broker.BrokerBuilder;
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.BuildTree;
+import io.tollgate.it.broker.ChildProcess;
+import io.tollgate.it.broker.KafkaTool;
+import io.tollgate.it.broker.Topics;
+import io.tollgate.it.client.BatchSender;
+import io.tollgate.it.client.BatchSender.Stored;
+import io.tollgate.it.client.PartitionFiles;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Follows "Remove" in docs/install.md, after a flood that is still in its partition's open segment. */
+@Release
+class RemovalIT {
+    private static final String TOPIC = "flooded";
+    private static final int PRODUCERS = 1_000_000;
+    private static final String EXPIRATION = "producer.id.expiration.ms";
+
+    private final BrokerBuilder builder = Guarded.broker("removal")
+            .heapMb(128)
+            .property("broker.heartbeat.interval.ms", "300")
+            .property("producer.id.expiration.check.interval.ms", "500");
+
+    private BrokerProcess broker;
+
+    @TempDir
+    private Path folder;
+
+    @Test
+    void a_stock_broker_survives_a_crash_only_after_the_segment_has_rolled() throws Exception {
+        try (BrokerProcess started = builder.start()) {
+            broker = started;
+            floodAndLetItExpire();
+            removeAgentAndCrash();
+            assertThrows(Exception.class, this::start);
+            assertTrue((broker.output() + broker.log()).contains("OutOfMemoryError"));
+            broker.kill();
+
+            builder.agent(BuildTree.agentJar());
+            start();
+            runFromPage("--add-config segment.ms");
+            try (BatchSender client = new BatchSender(broker, "", "127.0.0.1")) {
+                // As if the minute had passed.
+                client.setClockAhead(120_000);
+                assertEquals(new Stored(Errors.NONE, PRODUCERS), client.send(TOPIC, 1, 0));
+            }
+            runFromPage("--delete-config segment.ms");
+            removeAgentAndCrash();
+            start();
+            try (BatchSender client = new BatchSender(broker, "", "127.0.0.1")) {
+                assertEquals(new Stored(Errors.NONE, PRODUCERS), client.send(TOPIC, 1, 0), "a retry");
+                assertEquals(new Stored(Errors.NONE, PRODUCERS + 1), client.send(TOPIC, 2, 0));
+            }
+        }
+    }
+
+    private void floodAndLetItExpire() throws Exception {
+        broker.createTopic(TOPIC, 1);
+        assertEquals(-1, Guarded.total(broker, "RemovalIdleSeconds"));
+        broker.stop();
+        try (PartitionFiles files = new PartitionFiles(broker, TOPIC, 0)) {
+            files.addProducers(PRODUCERS);
+        }
+        start();
+        assertTrue(Guarded.total(broker, "RemovalIdleSeconds") >= 0);
+        broker.stop();
+        // This stands for the day until they expire.
+        Guarded.append(broker, EXPIRATION, "1000");
+        start();
+        Eventually.assertEquals(-1L, () -> Guarded.total(broker, "RemovalIdleSeconds"));
+        Eventually.assertEquals(List.of(), this::packedFiles);
+    }
+
+    private List<Path> packedFiles() throws Exception {
+        try (Stream<Path> files = Files.list(broker.data().resolve(TOPIC + "-0"))) {
+            return files.filter(file -> file.toString().endsWith(".tollgate")).toList();
+        }
+    }
+
+    private void removeAgentAndCrash() throws Exception {
+        broker.stop();
+        builder.agent(null);
+        start();
+        broker.kill();
+    }
+
+    private void start() throws Exception {
+        broker.start();
+        try (Admin admin = broker.admin()) {
+            Topics.awaitLeaders(admin, TOPIC, 1);
+        }
+    }
+
+    /** Runs the page's one command of kafka-configs that has these words. */
+    private void runFromPage(String words) throws Exception {
+        String page = Files.readString(BuildTree.repository().resolve("docs/install.md"));
+        String tool =
+                "'" + String.join("' '", KafkaTool.command(broker.kafkaVersion(), "kafka.admin.ConfigCommand")) + "'";
+        String command = page.replace("\\\n", "")
+                .lines()
+                .filter(line -> line.startsWith("bin/kafka-configs.sh") && line.contains(words))
+                .findFirst()
+                .orElseThrow()
+                .replace("bin/kafka-configs.sh", tool)
+                .replace("localhost:9092", broker.bootstrap())
+                .replace("TOPIC", TOPIC);
+        Path output = folder.resolve("output.txt");
+        ChildProcess shell = ChildProcess.start(List.of("bash", "-c", command), folder, output);
+        assertTrue(shell.waitFor(Duration.ofMinutes(2)));
+        assertEquals(0, shell.exitCode(), Files.readString(output));
+    }
+}
