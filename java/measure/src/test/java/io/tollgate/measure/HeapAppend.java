@@ -61,13 +61,11 @@ class HeapAppend {
 
     private static String text(List<Row> rows, double requestNanos) {
         List<String> added = rows.stream()
-                .map(row -> format(
-                        "%+,.0f ns (%+,.0f to %+,.0f) %s",
-                        row.added().median(), row.added().low(), row.added().high(), row.what()))
+                .map(row -> format("%+,.0f ns %s", row.added().median(), row.what()))
                 .toList();
         return format(
-                "A stock broker takes %,.0f ns for an append, and %,.0f ns for the whole request. The agent changes"
-                        + " that by %s, with 95 %% intervals.",
+                "A stock broker takes %,.0f ns for an append, and %,.0f ns for the whole request. With the agent, an"
+                        + " append differs by %s.",
                 rows.get(0).stock(), requestNanos, DocsPart.list(added));
     }
 
