@@ -173,6 +173,10 @@ rules:
     name: tollgate_ignored_addresses_total
     type: COUNTER
     help: "Times that there was no memory to count a user's new producer IDs by address. One client can then use up the quota of its user."
+  - pattern: '^kafka.server<type=ProducerIds><>DroppedClientCounts:'
+    name: tollgate_dropped_client_counts_total
+    type: COUNTER
+    help: "Times that a user, an application or an address left the counts that name clients."
   - pattern: '^kafka.server<type=ProducerIds><>DelayedNow:'
     name: tollgate_waiting_requests
     type: GAUGE

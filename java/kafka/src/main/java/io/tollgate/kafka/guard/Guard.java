@@ -169,7 +169,7 @@ public final class Guard implements AutoCloseable {
         long nowMs = Clock.nowMs();
         engine.sweep(nowMs);
         users.sweep();
-        clients.sweep(users::contains);
+        clients.sweep(nowMs);
         liveQuotas.retry();
     }
 

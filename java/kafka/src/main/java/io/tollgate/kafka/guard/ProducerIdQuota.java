@@ -69,6 +69,8 @@ final class ProducerIdQuota {
     int charge(String user, Client client, long producerId, long nowMs) {
         long decision = ask(user, nowMs, handle -> {
             if (handle == Tollgate.OVERFLOW) {
+                // The engine calls each ID known that it is told to remember.
+                countClient(user, client, producerId, nowMs);
                 return engine.remember(handle, producerId, nowMs);
             }
             return sharedBySource

@@ -107,10 +107,6 @@ final class Users {
         });
     }
 
-    boolean contains(String name) {
-        return users.containsKey(name);
-    }
-
     int size() {
         return users.size();
     }

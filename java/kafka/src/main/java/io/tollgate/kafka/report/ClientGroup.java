@@ -1,31 +1,58 @@
 package io.tollgate.kafka.report;
 
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.log.AgentLog;
 import java.util.regex.Pattern;
 
 /**
- * Clients that count as one in the log, because only numbers in their IDs differ.
+ * Clients that count as one application in the log, whatever their addresses are. They have the same
+ * library, and their IDs differ only in numbers, UUIDs and the generated parts of a pod's name.
  *
- * @param idPattern their client.id, with {@code *} for each number or UUID
+ * @param idPattern their client.id, with {@code *} for those parts
  * @param library the name and version of their library; empty if it does not send them
  */
-public record ClientGroup(String address, String idPattern, String library) {
+public record ClientGroup(String idPattern, String library) {
     static final int TEXT = 80;
-    /** A UUID, also one that was cut; a long hexadecimal number; a decimal one. */
-    private static final Pattern NUMBER =
-            Pattern.compile("(?i)\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}|\\p{XDigit}{8}-[-\\p{XDigit}]*(?=…)"
-                    + "|(?<![a-z])(?=[a-f]*\\d)\\p{XDigit}{8,}|\\d+");
+    static final ClientGroup ANY = new ClientGroup("*", "");
+
+    private static final String UUID = "\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}";
+    private static final String CUT_UUID = "\\p{XDigit}{8}-[-\\p{XDigit}]*+(?=…)";
+    private static final String CUT_WORD = "(?<!\\p{Alnum})\\p{Alnum}++(?=…)";
+    /** Kubernetes generates names from these characters, so that they spell no word. */
+    private static final String POD = "(?<!\\p{Alnum})[bcdfghj-np-tv-xz24-9]{5,}+(?!\\p{Alnum})";
+
+    private static final String HEXADECIMAL = "(?<!\\p{Alpha})(?=[a-fA-F]*+\\d)\\p{XDigit}{8,}";
+    private static final Pattern VARIABLE =
+            Pattern.compile(String.join("|", UUID, CUT_UUID, CUT_WORD, POD, HEXADECIMAL, "\\d+"));
+    private static final Pattern SEVERAL_STARS = Pattern.compile("\\*([-_.:]?\\*)+");
+    private static final Pattern AFTER_FIRST_WORD = Pattern.compile("(?s)\\P{L}.*|$");
+    private static final Pattern NOT_OF_A_LIBRARY = Pattern.compile("[^-\\w.…]");
 
     static ClientGroup of(Client client) {
-        return new ClientGroup(
-                client.address().getHostAddress(),
-                NUMBER.matcher(idOf(client)).replaceAll("*"),
-                client.software().equals(Client.UNKNOWN) ? "" : cut(client.software() + " " + client.version()));
+        String pattern = VARIABLE.matcher(idOf(client)).replaceAll("*");
+        return new ClientGroup(SEVERAL_STARS.matcher(pattern).replaceAll("*"), libraryOf(client));
+    }
+
+    private static String libraryOf(Client client) {
+        if (client.software().equals(Client.UNKNOWN)) {
+            return "";
+        }
+        return cut(plain(client.software()) + " " + plain(client.version()));
+    }
+
+    /** A library stands outside of quotes, so it must not look like the text around it. */
+    private static String plain(String word) {
+        return NOT_OF_A_LIBRARY.matcher(cut(word)).replaceAll("?");
+    }
+
+    /** The wider group of all IDs that begin with the same word. */
+    ClientGroup byFirstWord() {
+        return new ClientGroup(AFTER_FIRST_WORD.matcher(idPattern).replaceFirst("*"), library);
     }
 
     /** A single client, as the log names it. */
     public static String nameOf(Client client) {
-        return of(client).name(idOf(client));
+        return of(client).name(client.address().getHostAddress(), idOf(client));
     }
 
     /** Cut, because a client may send 32 kB. */
@@ -33,13 +60,17 @@ public record ClientGroup(String address, String idPattern, String library) {
         return cut(client.id());
     }
 
-    /** @param id the pattern, or the ID of the group's only client */
-    String name(String id) {
-        String quoted = '"' + id.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
-        return address + " client.id " + quoted + (library.isEmpty() ? "" : " (" + library + ")");
+    /** @param id the pattern, or the ID that all of the group's clients have */
+    String name(String addresses, String id) {
+        String escaped = AgentLog.oneLine(id.replace("\\", "\\\\").replace("\"", "\\\""));
+        return addresses + " client.id \"" + escaped + '"' + (library.isEmpty() ? "" : " (" + library + ")");
     }
 
     private static String cut(String text) {
-        return text.length() <= TEXT ? text : text.substring(0, TEXT - 1) + "…";
+        if (text.length() <= TEXT) {
+            return text;
+        }
+        boolean splitsPair = Character.isHighSurrogate(text.charAt(TEXT - 2));
+        return text.substring(0, splitsPair ? TEXT - 2 : TEXT - 1) + "…";
     }
 }

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * {@link WaitingClients}.
  *
  * <p>Bounds: each minute at most {@value #LINES} users get a line, those with the most requests
- * first, and one more line sums up the others. It keeps {@value #USERS} users at a time, and only
+ * first, and one more line sums up the others. It keeps as many users as may have a quota, and only
  * counts the requests of further ones.
  *
  * <p>{@link #add} can be called by any number of threads. {@link #tick} is for one thread.
@@ -33,7 +33,6 @@ import java.util.stream.Stream;
  */
 public final class ThrottleLog {
     public static final int LINES = 20;
-    static final int USERS = 1_000;
     static final long MINUTE_MS = 60_000;
     /** How often {@link #tick} is called, and so how much later than a minute a line may come. */
     public static final long TICK_MS = 5_000;
@@ -93,6 +92,7 @@ public final class ThrottleLog {
     private final TopClients clients;
     private final RaiseCommand raise;
     private final Faults faults;
+    private final int maxUsers;
     private final WaitingClients waiting = new WaitingClients();
     private final Map<String, User> users = new ConcurrentHashMap<>();
     /** Unlogged requests of users that are not in the map. */
@@ -108,12 +108,14 @@ public final class ThrottleLog {
         this.clients = clients;
         this.raise = raise;
         this.faults = context.faults();
+        this.maxUsers = context.settings().maxUsers();
+        context.beans().attribute("DroppedClientCounts", () -> clients.dropped() + waiting.dropped());
     }
 
     /** A request of the user was throttled, or would have been. */
     public void add(String userName, Client client, long nowMs) {
         try {
-            waiting.add(userName, client);
+            waiting.add(userName, client, nowMs);
         } catch (Throwable e) {
             faults.add(e);
         }
@@ -132,7 +134,7 @@ public final class ThrottleLog {
     }
 
     /**
-     * One of the user's clients creates producers in a loop. Only a user without a quota needs a
+     * One of the user's applications creates producers in a loop. Only a user without a quota needs a
      * line. The client may need them all, as Flink does. So the proposed quota is above its rate.
      */
     public void addFlood(String userName, long nowMs) {
@@ -148,8 +150,17 @@ public final class ThrottleLog {
         }
     }
 
+    /** An application may have a user for each pod. A quota for each user hardly slows it. */
+    private void warnOfSpreadFlood(long nowMs) {
+        if (clients.takeSpreadFlood(nowMs)) {
+            AgentLog.warn("Tollgate sees a flood of new producer IDs from several users. Together they brought "
+                    + clients.describe(TopClients.ALL_USERS, nowMs)
+                    + ". They fill the broker's heap. Let the client keep its producers open");
+        }
+    }
+
     private void addFirst(String userName, long nowMs) {
-        if (users.size() >= USERS) {
+        if (users.size() >= maxUsers) {
             othersUnlogged.incrementAndGet();
             return;
         }
@@ -197,6 +208,7 @@ public final class ThrottleLog {
             } else {
                 othersUnlogged.addAndGet(othersRequests);
             }
+            warnOfSpreadFlood(nowMs);
         } catch (Throwable e) {
             faults.add(e);
         }
@@ -245,7 +257,7 @@ public final class ThrottleLog {
                 requests == 1 ? " (1 request)" : " (" + requests + " requests in " + (overMs + 999) / 1_000 + " s)";
         String who = clients.describe(userName, nowMs);
         String tried = who.isEmpty() ? "" : ". It tried " + who;
-        String waiters = waiting.take(userName, clients.onlyClient(userName));
+        String waiters = waiting.take(userName, clients.onlyClient(userName, nowMs));
         if (!waiters.isEmpty()) {
             tried += (mode.enforces() ? ". Waiting: " : ". Would wait: ") + waiters;
         }

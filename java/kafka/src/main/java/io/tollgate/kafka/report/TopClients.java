@@ -1,251 +1,157 @@
 package io.tollgate.kafka.report;
 
 import io.tollgate.kafka.broker.Client;
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Map;
+import io.tollgate.kafka.report.GroupCounts.Member;
+import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Function;
-import java.util.function.Predicate;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The clients that bring most of a user's new producer IDs, as a text for the log and for JMX. It
- * shows an operator which application to look at.
+ * The applications that bring most of a user's new producer IDs, as a text for the log and for JMX.
+ * It shows an operator where to look. Requests of known producers never get here.
  *
- * <p>Clients whose IDs differ only in numbers count as one: {@code producer-*}. A producer ID that
- * is tried again is not counted again, unless thousands of others came in between.
+ * <p>Counts cover the current period of {@value #MINUTES} minutes and the one before. A producer ID
+ * that is tried again is not counted again, unless {@value #REMEMBERED_IDS} others came in between.
  *
- * <p>Bounds: {@value #USERS} users, {@value #CLIENTS} clients per user, {@value ClientGroup#TEXT}
- * characters per text. A new client replaces the one with the fewest producer IDs. Counts cover the
- * current period of {@value #MINUTES} minutes and the one before.
- *
- * <p>{@link #add} does not wait for a user's lock. If another thread holds it, the call counts
- * nothing, which leaves the shares as they are.
+ * <p>Bounds: the users' counts take {@value #MOST_BYTES} bytes, which is enough for over 2,000 users
+ * with one client each. Those of all users together take up to 2 MB more. Each call takes one lock.
  */
 public final class TopClients {
-    static final int USERS = 1_000;
-    static final int CLIENTS = 16;
+    /** In place of a name: all users together. */
+    public static final String ALL_USERS = null;
+
     static final int MINUTES = 30;
-    /**
-     * A client that brings so many producer IDs within a period creates them in a loop. Restarts of
-     * all clients and jobs that run each minute stay well below it: TopClientsTest simulates such
-     * days. In 20 partitions, a day at this rate takes 400 MB of the broker's heap.
-     */
-    static final int FLOOD = 1_000;
+    static final int MOST_BYTES = 6 << 20;
+    private static final int REMEMBERED_IDS = 8_192;
+    private static final long PERIOD_MS = MINUTES * 60_000L;
 
-    private static final int LISTED = 3;
-    private static final int SEEN_BITS = 1 << 14;
+    /** Two tallies that overlap, so that none ever has to be merged with another. */
+    private final class Periods {
+        private Tally current;
+        /** Since the start of the period before. It is the current one if there was none. */
+        private Tally both;
 
-    private static final class Count {
-        private final String firstId;
-        private final long sinceMs;
-        private boolean hasOtherIds;
-        private long producerIds;
-
-        Count(String firstId, long sinceMs) {
-            this.firstId = firstId;
-            this.sinceMs = sinceMs;
-        }
-    }
-
-    private static final class Period {
-        private final long startMs;
-        private final Map<ClientGroup, Count> counts = new HashMap<>();
-        private long producerIds;
         private boolean hasFlood;
+        /** Only for all users together. */
+        private boolean isFloodReported;
 
-        Period(long startMs) {
-            this.startMs = startMs;
-        }
-    }
-
-    /** Its own lock. */
-    private static final class User extends ReentrantLock {
-        private static final long serialVersionUID = 1L;
-
-        private transient Period current;
-        /** The period before, or the current one if there is none. */
-        private transient Period previous;
-        /** A bit for each producer ID that was counted, by its lowest bits. */
-        private final transient long[] seen = new long[SEEN_BITS / Long.SIZE];
-
-        private transient int seenCount;
-
-        User(long nowMs) {
-            current = new Period(nowMs);
-            previous = current;
-        }
-
-        /** @return true once a period, if a client has brought {@link #FLOOD} producer IDs */
-        boolean count(long producerId, Client client, long nowMs) {
-            if (!isNew(producerId)) {
-                return false;
-            }
-            String id = ClientGroup.idOf(client);
-            ClientGroup group = ClientGroup.of(client);
-            Count count = current.counts.get(group);
-            if (count == null) {
-                if (current.counts.size() >= CLIENTS) {
-                    current.counts.entrySet().stream()
-                            .min(Comparator.comparingLong(entry -> entry.getValue().producerIds))
-                            .ifPresent(fewest -> current.counts.remove(fewest.getKey()));
-                }
-                count = new Count(id, nowMs);
-                current.counts.put(group, count);
-            }
-            count.hasOtherIds |= !count.firstId.equals(id);
-            count.producerIds++;
-            current.producerIds++;
-            boolean isFirstFlood = count.producerIds >= FLOOD && !current.hasFlood;
-            current.hasFlood |= isFirstFlood;
-            return isFirstFlood;
-        }
-
-        private boolean isNew(long producerId) {
-            int bit = (int) producerId & (SEEN_BITS - 1);
-            if ((seen[bit / Long.SIZE] & 1L << bit) != 0) {
-                return false;
-            }
-            if (seenCount >= SEEN_BITS / 2) {
-                clearSeen();
-            }
-            seenCount++;
-            seen[bit / Long.SIZE] |= 1L << bit;
-            return true;
-        }
-
-        private void clearSeen() {
-            Arrays.fill(seen, 0);
-            seenCount = 0;
+        Periods(long nowMs) {
+            current = new Tally(nowMs, dropped);
+            both = current;
         }
 
         /** Starts a new period if the current one is over. */
-        void advance(long nowMs) {
-            long periods = (nowMs - current.startMs) / (MINUTES * 60_000L);
+        Periods advance(long nowMs) {
+            long periods = (nowMs - current.startMs()) / PERIOD_MS;
             if (periods > 0) {
-                Period last = current;
-                current = new Period(nowMs);
-                previous = periods == 1 ? last : current;
-                clearSeen();
+                Tally last = current;
+                current = new Tally(nowMs, dropped);
+                both = periods == 1 ? last : current;
+                hasFlood = false;
+                isFloodReported = false;
             }
+            return this;
         }
 
-        String describe(long nowMs) {
-            long all = current.producerIds;
-            Map<ClientGroup, Long> sums = new HashMap<>();
-            current.counts.forEach((group, count) -> sums.merge(group, count.producerIds, Long::sum));
-            if (previous != current) {
-                all += previous.producerIds;
-                previous.counts.forEach((group, count) -> sums.merge(group, count.producerIds, Long::sum));
+        /** @return true once a period, if there is a flood */
+        boolean add(Member member, long nowMs) {
+            long ofGroup = current.add(member, nowMs);
+            if (both != current) {
+                both.add(member, nowMs);
             }
-            if (all == 0) {
-                return "";
-            }
-            List<Map.Entry<ClientGroup, Long>> most = new ArrayList<>(sums.entrySet());
-            most.sort(Map.Entry.<ClientGroup, Long>comparingByValue().reversed());
-            StringBuilder text = new StringBuilder();
-            for (Map.Entry<ClientGroup, Long> entry : most.subList(0, Math.min(LISTED, most.size()))) {
-                long percent = Math.round(100.0 * entry.getValue() / all);
-                if (text.isEmpty() || percent > 0) {
-                    text.append(text.isEmpty() ? "" : ", ")
-                            .append(percent)
-                            .append(" % from ")
-                            .append(name(entry.getKey()));
-                }
-            }
-            long minutes = Math.max(1, (nowMs - previous.startMs + 59_999) / 60_000);
-            return all + " new producer IDs in " + minutes + " min: " + text;
+            boolean groupFloods = ofGroup >= Tally.FLOOD
+                    && Portion.exact(ofGroup, both.producerIds()).isLarge();
+            // From here on, the counters' error could hide a flood.
+            boolean userFloods = current.producerIds() >= Tally.FLOOD * Tally.GROUPS;
+            boolean isFirstFlood = (groupFloods || userFloods) && !hasFlood;
+            hasFlood |= isFirstFlood;
+            return isFirstFlood;
         }
 
-        private String name(ClientGroup group) {
-            Count now = current.counts.getOrDefault(group, previous.counts.get(group));
-            Count before = previous.counts.getOrDefault(group, now);
-            boolean severalIds = now.hasOtherIds || before.hasOtherIds || !now.firstId.equals(before.firstId);
-            return group.name(severalIds ? group.idPattern() : now.firstId);
+        long bytes() {
+            return current.bytes() + (both == current ? 0 : both.bytes());
         }
     }
 
-    private final Map<String, User> users = new ConcurrentHashMap<>();
+    private final LongAdder dropped = new LongAdder();
+    private final RecentUsers<Periods> users = new RecentUsers<>(MOST_BYTES, dropped);
+    /** The latest last. */
+    private final Set<Long> counted = new LinkedHashSet<>();
+    /** Null before the first producer ID. */
+    private Periods allUsers;
 
     /**
      * The client brought a producer ID that is new to the user's quota, admitted or not.
      *
-     * @return true once a period for a user, if one of its clients has brought {@link #FLOOD}
+     * @return true once a period for a user, if it floods
      */
-    public boolean add(String userName, long producerId, Client client, long nowMs) {
-        User user = users.get(userName);
-        if (user == null) {
-            if (users.size() >= USERS) {
-                return false;
-            }
-            user = users.computeIfAbsent(userName, name -> new User(nowMs));
-        }
-        if (user.tryLock()) {
-            try {
-                user.advance(nowMs);
-                return user.count(producerId, client, nowMs);
-            } finally {
-                user.unlock();
-            }
-        }
-        return false;
+    public boolean add(String user, long producerId, Client client, long nowMs) {
+        return add(user, producerId, Member.of(client), nowMs);
     }
 
-    /** The clients that brought most, with their shares; empty if none is known. */
-    public String describe(String userName, long nowMs) {
-        return read(userName, "", user -> {
-            user.advance(nowMs);
-            return user.describe(nowMs);
-        });
+    private synchronized boolean add(String user, long producerId, Member member, long nowMs) {
+        if (!isNew(user, producerId)) {
+            return false;
+        }
+        allUsers = orNew(ALL_USERS, nowMs);
+        allUsers.add(member, nowMs);
+        Periods periods = orNew(user, nowMs);
+        boolean isFirstFlood = periods.add(member, nowMs);
+        users.put(user, periods, periods.bytes());
+        return isFirstFlood;
+    }
+
+    private boolean isNew(String user, long producerId) {
+        Long key = producerId ^ (long) user.hashCode() << Integer.SIZE;
+        boolean isNew = !counted.remove(key);
+        counted.add(key);
+        if (counted.size() > REMEMBERED_IDS) {
+            counted.remove(counted.iterator().next());
+        }
+        return isNew;
+    }
+
+    private Periods orNew(String user, long nowMs) {
+        Periods periods = user == ALL_USERS ? allUsers : users.get(user);
+        return periods == null ? new Periods(nowMs) : periods.advance(nowMs);
+    }
+
+    /**
+     * The applications that brought most, with their shares; empty if none is known.
+     *
+     * @param user a name, or {@link #ALL_USERS}
+     */
+    public synchronized String describe(String user, long nowMs) {
+        return orNew(user, nowMs).both.describe(nowMs);
+    }
+
+    /** @return true once a period, if all users together flood, and none of them does alone */
+    synchronized boolean takeSpreadFlood(long nowMs) {
+        Periods all = orNew(ALL_USERS, nowMs);
+        if (!all.hasFlood || all.isFloodReported) {
+            return false;
+        }
+        all.isFloodReported = true;
+        return users.values().allMatch(user -> user.advance(nowMs).both.producerIds() < Tally.FLOOD);
     }
 
     /** The user's new producer IDs per hour, or those of a flood that began later, if more. */
-    double perHour(String userName, long nowMs) {
-        return read(userName, 0.0, user -> {
-            double perHour = perHour(user.current.producerIds, nowMs - user.current.startMs);
-            for (Count count : user.current.counts.values()) {
-                if (count.producerIds >= FLOOD) {
-                    perHour = Math.max(perHour, perHour(count.producerIds, nowMs - count.sinceMs));
-                }
-            }
-            return perHour;
-        });
-    }
-
-    private static double perHour(long producerIds, long withinMs) {
-        return producerIds * 3_600_000.0 / Math.max(withinMs, 1_000);
+    synchronized double perHour(String user, long nowMs) {
+        return orNew(user, nowMs).current.perHour(nowMs);
     }
 
     /** The client that brought all of the user's producer IDs; null if there are several. */
-    ClientGroup onlyClient(String userName) {
-        return read(userName, null, user -> {
-            Set<ClientGroup> all = new HashSet<>(user.current.counts.keySet());
-            all.addAll(user.previous.counts.keySet());
-            return all.size() == 1 ? all.iterator().next() : null;
-        });
+    synchronized Member onlyClient(String user, long nowMs) {
+        return orNew(user, nowMs).both.only();
     }
 
-    private <T> T read(String userName, T ifUnknown, Function<User, T> reader) {
-        User user = users.get(userName);
-        if (user == null) {
-            return ifUnknown;
-        }
-        user.lock();
-        try {
-            return reader.apply(user);
-        } finally {
-            user.unlock();
-        }
+    /** How often a user, a group or an address has lost its counter. */
+    long dropped() {
+        return dropped.sum();
     }
 
-    /** Forgets the users that are gone. */
-    public void sweep(Predicate<String> exists) {
-        users.keySet().removeIf(exists.negate());
+    /** Forgets the users that have brought nothing for two periods. */
+    public synchronized void sweep(long nowMs) {
+        users.removeIf((user, periods) -> periods.advance(nowMs).both.producerIds() == 0);
     }
 }

@@ -1,53 +1,38 @@
 package io.tollgate.kafka.report;
 
 import io.tollgate.kafka.broker.Client;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashMap;
+import io.tollgate.kafka.report.GroupCounts.Member;
 import java.util.List;
-import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
  * The clients of each user that were refused since its last line in the log. They are often others
- * than those that use the quota, and they are the applications that stand still.
+ * than those that use the quota, and they are the applications that stand still. So they are named
+ * however small their share is.
  *
- * <p>Bounded: {@value ThrottleLog#USERS} users, and {@value #CLIENTS} clients of each. A new client
- * replaces the one with the fewest refusals.
+ * <p>Bounded: {@value #MOST_BYTES} bytes, and {@value #GROUPS} groups of each user.
  */
 final class WaitingClients {
-    private static final int CLIENTS = 32;
+    static final int MOST_BYTES = 2 << 20;
+    private static final int GROUPS = 32;
     private static final int LISTED = 8;
 
-    private static final class Refusals {
-        private String id;
-        private long count;
+    private final LongAdder dropped = new LongAdder();
+    private final RecentUsers<GroupCounts> users = new RecentUsers<>(MOST_BYTES, dropped);
 
-        Refusals(String id) {
-            this.id = id;
-        }
+    void add(String user, Client client, long nowMs) {
+        add(user, Member.of(client), nowMs);
     }
 
-    private final Map<String, Map<ClientGroup, Refusals>> users = new HashMap<>();
-
-    void add(String user, Client client) {
-        add(user, ClientGroup.of(client), ClientGroup.idOf(client));
-    }
-
-    private synchronized void add(String user, ClientGroup group, String id) {
-        if (users.size() >= ThrottleLog.USERS && !users.containsKey(user)) {
-            return;
+    private synchronized void add(String user, Member member, long nowMs) {
+        GroupCounts refusals = users.get(user);
+        if (refusals == null) {
+            refusals = new GroupCounts(GROUPS, dropped);
         }
-        Map<ClientGroup, Refusals> clients = users.computeIfAbsent(user, any -> new HashMap<>());
-        if (clients.size() >= CLIENTS && !clients.containsKey(group)) {
-            clients.remove(Collections.min(clients.entrySet(), byCount()).getKey());
-        }
-        Refusals refusals = clients.computeIfAbsent(group, any -> new Refusals(id));
-        refusals.count++;
-        if (!refusals.id.equals(id)) {
-            refusals.id = group.idPattern();
-        }
+        refusals.add(member, nowMs);
+        users.put(user, refusals, refusals.bytes());
     }
 
     /**
@@ -55,24 +40,24 @@ final class WaitingClients {
      *
      * @param obvious a client that needs no name if nobody else waits; may be null
      */
-    synchronized String take(String user, ClientGroup obvious) {
-        Map<ClientGroup, Refusals> clients = users.remove(user);
-        if (clients == null || clients.size() == 1 && clients.containsKey(obvious)) {
+    synchronized String take(String user, Member obvious) {
+        GroupCounts refusals = users.remove(user);
+        if (refusals == null || obvious != null && obvious.equals(refusals.only())) {
             return "";
         }
-        List<String> names = clients.entrySet().stream()
-                .sorted(byCount().reversed())
-                .map(client -> client.getKey().name(client.getValue().id))
+        List<String> names = refusals.heaviest().stream()
+                .map(group -> group.value().name(group.value().addresses().list()))
                 .toList();
         String more = names.size() > LISTED ? ", and others" : "";
         return names.stream().limit(LISTED).collect(Collectors.joining(", ", "", more));
     }
 
     synchronized void retain(Predicate<String> isThrottled) {
-        users.keySet().removeIf(isThrottled.negate());
+        users.removeIf((user, refusals) -> !isThrottled.test(user));
     }
 
-    private static Comparator<Map.Entry<ClientGroup, Refusals>> byCount() {
-        return Comparator.comparingLong(client -> client.getValue().count);
+    /** How often a user, a group or an address has lost its counter. */
+    long dropped() {
+        return dropped.sum();
     }
 }

@@ -24,6 +24,9 @@ import org.junit.jupiter.api.Test;
 
 class ThrottleLogTest {
     private static final long MINUTE = ThrottleLog.MINUTE_MS;
+    /** The default of producer.id.quota.max.users. */
+    private static final int USERS = 10_000;
+
     private final Lines lines = new Lines();
     private final LiveQuotas quotas = new LiveQuotas();
     private final Context context = Contexts.with(Setting.MODE, "enforce");
@@ -175,18 +178,18 @@ class ThrottleLogTest {
 
     @Test
     void the_number_of_named_users_is_bounded_and_others_are_counted() {
-        for (int i = 0; i < 50 * ThrottleLog.USERS; i++) {
+        for (int i = 0; i < 50 * USERS; i++) {
             log.add("user-" + i, 0);
         }
-        assertEquals(ThrottleLog.USERS, log.size());
+        assertEquals(USERS, log.size());
         log.tick(5_000);
         log.tick(MINUTE);
         List<String> second =
                 lines.soFar().subList(ThrottleLog.LINES, lines.soFar().size());
         assertEquals(21, second.size(), second.toString());
-        int others = ThrottleLog.USERS - 2 * ThrottleLog.LINES;
+        int others = USERS - 2 * ThrottleLog.LINES;
         assertEquals(
-                "Tollgate throttled at least " + (others + 1) + " more users (" + (others + 49 * ThrottleLog.USERS)
+                "Tollgate throttled at least " + (others + 1) + " more users (" + (others + 49 * USERS)
                         + " requests in the last minute)",
                 second.get(20));
     }
@@ -269,6 +272,61 @@ class ThrottleLogTest {
             assertTrue(Stream.of("billing", "search", "mail").allMatch(line::contains), line);
         }
         assertFalse(said.get(5).contains("billing"), "it no longer waits");
+    }
+
+    @Test
+    void a_flood_behind_thousands_of_throttled_users_is_named_with_those_who_wait() {
+        quotas.setDefault(1.0);
+        for (int user = 0; user < 5_000; user++) {
+            clients.add("user-" + user, user, client("billing"), 0);
+            log.add("user-" + user, client("billing"), 0);
+        }
+        for (int pod = 0; pod < 10_000; pod++) {
+            Client client = FloodsTest.client(pod, "checkout-" + pod);
+            clients.add("alice", pod, client, 0);
+            log.add("alice", client, 0);
+            if (pod == 5_000) {
+                log.add("alice", client("search"), 0);
+                log.add("alice", FloodsTest.client(1, "mail"), 0);
+                log.add("alice", FloodsTest.client(2, "mail"), 0);
+            }
+        }
+        log.tick(MINUTE);
+        String pods = "about \\d{4,5} addresses \\(such as [^)]*\\) client.id \"checkout-\\*\" \\([^)]*\\)";
+        String line = lines.soFar().get(ThrottleLog.LINES);
+        assertTrue(
+                line.matches(
+                        "Tollgate throttled user alice .* It tried 10000 new producer IDs in 1 min: 100 % from " + pods
+                                + "\\. Waiting: " + pods
+                                + ", 2 addresses \\(10.0.0.1, 10.0.0.2\\) client.id \"mail\" \\([^)]*\\),"
+                                + " 127.0.0.1 client.id \"search\"\\. Let .*"),
+                line);
+    }
+
+    @Test
+    void a_bystander_with_the_id_of_the_flood_is_named_as_waiting_only() {
+        quotas.setDefault(1.0);
+        for (int id = 0; id < 100; id++) {
+            clients.add("alice", id, FloodsTest.client(id == 0 ? 2 : 1, "rdkafka"), 0);
+        }
+        log.add("alice", FloodsTest.client(2, "rdkafka"), 0);
+        String line = lines.soFar().get(0);
+        assertTrue(line.contains("100 % from 2 addresses (99 % from 10.0.0.1) client.id"), line);
+        assertTrue(line.contains(". Waiting: 10.0.0.2 client.id"), line);
+    }
+
+    @Test
+    void a_flood_with_a_user_for_each_pod_gets_one_early_warning() {
+        for (int id = 0; id < 4_000; id++) {
+            clients.add("pod-" + id / 2, id, FloodsTest.client(id / 2, "checkout"), 0);
+            log.tick(0);
+        }
+        assertEquals(1, lines.soFar().size(), lines.soFar().toString());
+        String line = lines.soFar().get(0);
+        assertTrue(
+                line.matches("Tollgate sees a flood of new producer IDs from several users. Together they brought"
+                        + " 1000 new .* 100 % from about \\d{3} addresses .* client.id \"checkout\" .*"),
+                line);
     }
 
     /** Two subtasks of a Flink job, with a checkpoint every two seconds. */

@@ -24,17 +24,22 @@ class TopClientsTest {
         }
     }
 
+    /** Another application for each number. */
+    private static String name(int number) {
+        return "app" + (char) ('a' + number % 26) + (char) ('a' + number / 26 % 26) + (char) ('a' + number / 676);
+    }
+
     @Test
     void clients_whose_ids_differ_only_in_a_number_count_as_one() throws Exception {
-        for (int i = 1; i <= 97; i++) {
+        for (int i = 1; i <= 70; i++) {
             bring(1, "10.0.0.7", "producer-" + i, 0);
         }
-        bring(2, "10.0.0.8", "billing-2", 0);
-        bring(1, "2001:db8::1", "audit", 0);
+        bring(20, "10.0.0.8", "billing-2", 0);
+        bring(10, "2001:db8::1", "audit", 0);
         assertEquals(
-                "100 new producer IDs in 5 min: 97 % from 10.0.0.7 client.id \"producer-*\" (apache-kafka-java 4.4.0),"
-                        + " 2 % from 10.0.0.8 client.id \"billing-2\" (apache-kafka-java 4.4.0),"
-                        + " 1 % from 2001:db8:0:0:0:0:0:1 client.id \"audit\" (apache-kafka-java 4.4.0)",
+                "100 new producer IDs in 5 min: 70 % from 10.0.0.7 client.id \"producer-*\" (apache-kafka-java 4.4.0),"
+                        + " 20 % from 10.0.0.8 client.id \"billing-2\" (apache-kafka-java 4.4.0),"
+                        + " 10 % from 2001:db8:0:0:0:0:0:1 client.id \"audit\" (apache-kafka-java 4.4.0)",
                 clients.describe("alice", 5 * MINUTE));
         assertEquals("", clients.describe("bob", 0));
     }
@@ -81,21 +86,21 @@ class TopClientsTest {
     void the_heaviest_client_stays_listed_beside_a_thousand_light_ones() throws Exception {
         bring(500, "10.0.0.7", "rogue", 0);
         for (int i = 0; i < 1_000; i++) {
-            bring(1, "10.1." + i / 250 + "." + i % 250, "neighbour", 0);
+            bring(1, "10.1." + i / 250 + "." + i % 250, name(i), 0);
         }
         assertTrue(clients.describe("alice", 0)
                 .startsWith("1500 new producer IDs in 1 min: 33 % from 10.0.0.7 client.id \"rogue\""));
     }
 
     /**
-     * 50 hosts with 40 producers each, which are all deployed anew every two hours, twice in a row.
-     * Five jobs on each host start a producer every minute.
+     * 50 applications with 40 producers each, which are all deployed anew every two hours, twice in
+     * a row. Five jobs of each start a producer every minute.
      */
     @Test
     void a_day_with_many_deployments_and_short_jobs_is_no_flood() throws Exception {
         for (int minute = 0; minute < 24 * 60; minute++) {
             for (int host = 0; host < 50; host++) {
-                bring(minute % 120 == 0 || minute % 120 == 15 ? 45 : 5, "10.0.0." + host, "shop", minute * MINUTE);
+                bring(minute % 120 == 0 || minute % 120 == 15 ? 45 : 5, "10.0.0." + host, name(host), minute * MINUTE);
             }
         }
         assertEquals(0, floods);

@@ -1,0 +1,44 @@
+package io.tollgate.kafka.report;
+
+/**
+ * Estimates how many different values it has seen. This is HyperLogLog, by Flajolet and others. With
+ * {@value #REGISTERS} registers of one byte, its standard error is 4.6 %. Not thread-safe.
+ */
+final class DistinctCount {
+    static final int REGISTERS = 512;
+    private static final int INDEX_BITS = Integer.numberOfTrailingZeros(REGISTERS);
+    private static final double BIAS = 0.7213 / (1 + 1.079 / REGISTERS);
+
+    private final byte[] registers = new byte[REGISTERS];
+
+    void add(byte[] value) {
+        long hash = 0;
+        for (byte part : value) {
+            hash = mix(hash + part);
+        }
+        int index = (int) (hash >>> (Long.SIZE - INDEX_BITS));
+        int rank = Long.numberOfLeadingZeros(hash << INDEX_BITS) + 1;
+        registers[index] = (byte) Math.max(registers[index], rank);
+    }
+
+    /** One step of SplitMix64. */
+    private static long mix(long value) {
+        long bits = value + 0x9e3779b97f4a7c15L;
+        bits = (bits ^ bits >>> 30) * 0xbf58476d1ce4e5b9L;
+        bits = (bits ^ bits >>> 27) * 0x94d049bb133111ebL;
+        return bits ^ bits >>> 31;
+    }
+
+    long estimate() {
+        double sum = 0;
+        int empty = 0;
+        for (byte rank : registers) {
+            sum += Math.scalb(1.0, -rank);
+            empty += rank == 0 ? 1 : 0;
+        }
+        double estimate = BIAS * REGISTERS * REGISTERS / sum;
+        // For few values, the number of empty registers tells more.
+        boolean isFew = estimate <= 2.5 * REGISTERS && empty > 0;
+        return Math.round(isFew ? REGISTERS * Math.log((double) REGISTERS / empty) : estimate);
+    }
+}
