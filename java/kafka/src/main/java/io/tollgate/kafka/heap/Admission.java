@@ -4,6 +4,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Counts the bytes that each user and address added within a window, and decides who may add more
@@ -42,7 +43,7 @@ final class Admission {
         static final long ANY = Long.MAX_VALUE;
     }
 
-    /** A user and what it added. */
+    /** A user and what it added. The user is null for all those that share one account. */
     record Share(String user, long bytes) {}
 
     /** The part of the reserve that pays for a producer. */
@@ -181,8 +182,9 @@ final class Admission {
 
     /** What each user added within the window, the heaviest first. */
     synchronized List<Share> shares(long windowMs, long nowMs) {
-        return users.entrySet().stream()
-                .map(user -> new Share(user.getKey(), user.getValue().added.get(nowMs, windowMs)))
+        Stream<Share> named = users.entrySet().stream()
+                .map(user -> new Share(user.getKey(), user.getValue().added.get(nowMs, windowMs)));
+        return Stream.concat(named, Stream.of(new Share(null, furtherUsers.added.get(nowMs, windowMs))))
                 .filter(share -> share.bytes > 0)
                 .sorted(Comparator.comparingLong(Share::bytes).reversed())
                 .toList();

@@ -1,6 +1,8 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.heap.Admission.Share;
+import io.tollgate.kafka.report.Portion;
+import io.tollgate.kafka.report.TopClients;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
@@ -53,11 +55,12 @@ final class StepMessages {
 
     /**
      * The users that added most. A user is named only if this broker's clients caused a good part
-     * of the growth. Otherwise a follower would blame whoever started a producer lately.
+     * of the growth. Otherwise a follower would blame whoever started a producer lately. If no
+     * user has a large share, it names the applications of all users, because each pod may have one.
      *
      * @param shares the heaviest first
      * @param leastBytes what all users together must have added
-     * @param clients describes the clients of a user
+     * @param clients describes the clients of a user, or of {@link TopClients#ALL_USERS}
      */
     static String culprits(List<Share> shares, long leastBytes, UnaryOperator<String> clients) {
         long all = shares.stream().mapToLong(Share::bytes).sum();
@@ -65,16 +68,27 @@ final class StepMessages {
             return "This broker's clients added little of it lately: it is older, or came from a start or from"
                     + " other leaders, whose logs name the clients.";
         }
-        String most = shares.stream()
+        List<Share> large = shares.stream()
+                .filter(share -> share.user() != null)
                 .limit(LISTED)
-                .takeWhile(share -> share.bytes() * 10 >= shares.get(0).bytes())
+                .filter(share -> Portion.exact(share.bytes(), all).isLarge())
+                .toList();
+        boolean hasFurtherUsers = shares.stream().anyMatch(share -> share.user() == null);
+        String ofUsers = "Of " + (hasFurtherUsers ? "at least " : "") + shares.size() + " users, ";
+        long explained = large.stream().mapToLong(Share::bytes).sum();
+        if (!Portion.exact(explained, all).explainsEnough()) {
+            String together = clients.apply(TopClients.ALL_USERS);
+            return ofUsers
+                    + (hasFurtherUsers ? "none is known to stand out." : "none stands out.")
+                    + (together.isEmpty() ? "" : " Together they brought " + together + ".");
+        }
+        String most = large.stream()
                 .map(share -> {
                     String its = clients.apply(share.user());
                     return "user " + share.user() + " (" + percent(share.bytes(), all)
                             + (its.isEmpty() ? "" : "; " + its) + ")";
                 })
                 .collect(Collectors.joining(", "));
-        return (shares.size() > LISTED ? "Of " + shares.size() + " users, most" : "Most") + " was added lately by "
-                + most + ".";
+        return (shares.size() > LISTED ? ofUsers + "most" : "Most") + " was added lately by " + most + ".";
     }
 }

@@ -1,0 +1,50 @@
+package io.tollgate.kafka.heap;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tollgate.kafka.heap.Admission.Terms;
+import io.tollgate.kafka.report.TopClients;
+import org.junit.jupiter.api.Test;
+
+/** Whom the warnings about packing, forgetting and refusing name. */
+class StepMessagesTest {
+    private static final Terms TERMS = new Terms(60_000, Terms.ANY, 0);
+    private final Admission admission = new Admission();
+
+    private void add(String user, int addresses, long bytesEach) {
+        for (int address = 0; address < addresses; address++) {
+            admission.admit(user, address, bytesEach, TERMS, 0);
+        }
+    }
+
+    private String culprits() {
+        return StepMessages.culprits(
+                admission.shares(TERMS.windowMs(), 0),
+                0,
+                user -> user == TopClients.ALL_USERS ? "IDs of all" : "IDs of " + user);
+    }
+
+    @Test
+    void a_user_with_a_small_share_is_not_named_beside_a_flood() {
+        add("flood", 10_000, 9);
+        add("billing", 1, 9_500);
+        assertEquals("Most was added lately by user flood (90 %; IDs of flood).", culprits());
+    }
+
+    @Test
+    void if_each_pod_has_a_user_the_line_names_their_application() {
+        add("billing", 1, 40);
+        for (int pod = 0; pod < 2_000; pod++) {
+            add("pod-" + pod, 1, 1);
+        }
+        assertEquals("Of 2001 users, none stands out. Together they brought IDs of all.", culprits());
+    }
+
+    @Test
+    void a_flood_that_finds_no_account_is_not_blamed_on_those_who_have_one() {
+        add("billing", Admission.ACCOUNTS / 2, 1);
+        add("search", Admission.ACCOUNTS / 2, 1);
+        add("flood", 1, 1_000_000);
+        assertEquals("Of at least 3 users, none is known to stand out. Together they brought IDs of all.", culprits());
+    }
+}
