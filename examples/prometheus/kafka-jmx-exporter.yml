@@ -273,3 +273,9 @@ rules:
     help: "The mode in force: enforce, observe or off."
     labels: { mode: '$1' }
     value: 1
+  - pattern: '^kafka.server<type=ProducerIds><>Version: (.*)'
+    name: tollgate_version
+    type: GAUGE
+    help: "The agent's version."
+    labels: { version: '$1' }
+    value: 1

@@ -174,6 +174,7 @@
           <argLine>-Xmx1g -XX:TieredStopAtLevel=1</argLine>
           <systemPropertyVariables>
             <junit.jupiter.execution.timeout.default>${it.test.timeout.s}</junit.jupiter.execution.timeout.default>
+            <tollgate.version>${project.version}</tollgate.version>
           </systemPropertyVariables>
         </configuration>
         <executions>

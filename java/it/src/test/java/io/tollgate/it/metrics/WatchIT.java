@@ -145,6 +145,7 @@ class WatchIT {
                 (double) RATE, samples.get(Exporter.ofUser("tollgate_user_admitted_producer_ids_total", label(EVE))));
         assertEquals(2.0, samples.get(Exporter.ofUser("tollgate_user_throttled_requests_total", label(EVE))));
         assertEquals((double) broker.producerIdCount(), samples.get("kafka_server_replicamanager_produceridcount"));
+        assertEquals(1.0, samples.get("tollgate_version{version=\"" + System.getProperty("tollgate.version") + "\"}"));
         assertEquals(0.0, samples.get("jmx_scrape_error"));
     }
 

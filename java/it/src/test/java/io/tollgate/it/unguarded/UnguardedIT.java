@@ -52,8 +52,11 @@ class UnguardedIT {
     private static final String UNGUARDED =
             "Tollgate is disabled, so producer ID quotas are not enforced on this broker: ";
     private static final String UNBOUNDED = ". Producer state can fill the heap";
-    private static final String STILL_PACKS = ". Only packing and forgetting go on (heap budget 128 MB). Nobody is"
-            + " refused, so transactions can fill the heap, and a large flood can cost active producers their entries";
+    private static final String VERSION = System.getProperty("tollgate.version");
+    private static final String STILL_PACKS =
+            ". Only packing and forgetting go on (heap budget 128 MB, version " + VERSION + "). Nobody is"
+                    + " refused, so transactions can fill the heap, and a large flood can cost active producers"
+                    + " their entries";
     private static final String ADVICE = "remove this setting to use the library inside the jar";
     private static final int AARCH64 = 183;
     private static final int X86_64 = 62;
@@ -107,6 +110,7 @@ class UnguardedIT {
     private static void assertServesWithoutEngine(BrokerProcess broker, String topic) throws Exception {
         assertAllAreStored(broker, topic);
         assertEquals("engine", broker.attribute(Guarded.TOTALS, "PartsOffNames"));
+        assertEquals(VERSION, broker.attribute(Guarded.TOTALS, "Version"));
         assertEquals(0, Guarded.total(broker, "Faults"));
     }
 
@@ -301,6 +305,7 @@ class UnguardedIT {
                         .startsWith("INFO Tollgate guards this broker: mode enforce,"
                                 + " default quota 1 new producer IDs per hour"),
                 lines.get(0));
+        assertTrue(lines.get(0).endsWith(", version " + VERSION + " (io.tollgate.kafka)"), lines.get(0));
         try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
             assertEquals(Errors.NONE, raw.send("files", 1, ++lastPid).error());
             assertEquals(

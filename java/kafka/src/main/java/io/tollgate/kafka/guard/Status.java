@@ -8,6 +8,7 @@ import io.tollgate.kafka.heap.BudgetMember;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
+import io.tollgate.kafka.report.Version;
 
 /** What each kind of guard says of itself, in JMX and in the log. */
 final class Status {
@@ -19,6 +20,7 @@ final class Status {
         beans.attribute("PartsOff", Part::countThoseOff);
         beans.attribute("PartsOffNames", Part::namesOfThoseOff);
         beans.attribute("Mode", () -> context.mode().get().word());
+        beans.attribute("Version", () -> Version.NUMBER);
     }
 
     static void changeMode(CurrentMode mode, Settings settings) {

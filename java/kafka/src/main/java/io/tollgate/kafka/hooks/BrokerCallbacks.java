@@ -15,6 +15,7 @@ import io.tollgate.kafka.guard.Guard;
 import io.tollgate.kafka.guard.PackingGuard;
 import io.tollgate.kafka.hooks.Feature.Group;
 import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.report.Version;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Arrays;
@@ -119,7 +120,8 @@ public final class BrokerCallbacks {
             AgentLog.notice("Tollgate guards this broker: " + settings
                     + (broker.node.isEmpty()
                             ? ", " + HeapCallbacks.BUDGET
-                            : broker.node + ", JMX " + broker.guard.jmxName()));
+                            : broker.node + ", JMX " + broker.guard.jmxName())
+                    + ", version " + Version.NUMBER);
         }
         reportWrong(broker, settings, heap != null);
     }
@@ -163,7 +165,7 @@ public final class BrokerCallbacks {
         }
         QuotaCallbacks.of(broker.quotaManagers).disable();
         broker.withoutEngine = new PackingGuard(settings, HeapCallbacks.BUDGET, heap);
-        AgentLog.withoutEngine(why.getMessage() + broker.node, HeapCallbacks.BUDGET.toString());
+        AgentLog.withoutEngine(why.getMessage() + broker.node, HeapCallbacks.BUDGET + ", version " + Version.NUMBER);
         reportWrong(broker, settings, true);
     }
 
