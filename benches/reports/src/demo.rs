@@ -273,7 +273,7 @@ fn method(samples: &Samples) -> Vec<String> {
              the entries that were used least recently. A look-up unpacks them, so nothing is lost.",
             thousands(samples.budget_entries)
         ),
-        "All clients are one user. Each has an address of its own.".to_owned(),
+        "All clients are one user. Each has an address of its own, and the flood comes from 100 pods.".to_owned(),
         "The well-behaved client has a few producers that live throughout. The restarting service starts an instance each second, \
          with a new producer that sends one message."
             .to_owned(),

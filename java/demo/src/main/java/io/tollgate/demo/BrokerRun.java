@@ -108,8 +108,8 @@ final class BrokerRun {
     }
 
     /**
-     * All clients share one user, so the agent tells them apart by address. All of the rogue's
-     * clients have the same one.
+     * All clients share one user. The rogue's real producers have one address, and the raw clients
+     * have those of their {@link Pods}.
      */
     private static String addressOf(String clientId) {
         if (clientId.startsWith(Restarts.CLIENT_ID_PREFIX)) {
@@ -191,10 +191,17 @@ final class BrokerRun {
     private RawFlood.Totals rawFlood() throws InterruptedException {
         double from = now();
         double rate = scenario.rawRate() / RAW_CLIENTS;
+        long most = (long) (rate * scenario.rawS());
         List<RawFlood> clients = IntStream.rangeClosed(1, RAW_CLIENTS)
-                .mapToObj(i ->
-                        new RawFlood(broker, ROGUE, EVENTS, scenario.roguePartitions(), i * FIRST_RAW_PID, rate, (long)
-                                (rate * scenario.rawS())))
+                .mapToObj(i -> new RawFlood(
+                        broker,
+                        ROGUE,
+                        Pods.part(i - 1, RAW_CLIENTS),
+                        EVENTS,
+                        scenario.roguePartitions(),
+                        i * FIRST_RAW_PID,
+                        rate,
+                        most))
                 .toList();
         try {
             rogue = () -> describe(sum(clients));

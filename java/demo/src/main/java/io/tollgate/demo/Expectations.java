@@ -4,11 +4,17 @@ import io.tollgate.it.broker.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** What the demo must show on every machine. */
 final class Expectations {
     /** How much the guarded heap may grow between two full collections, in budgets. */
     private static final double MOST_GROWTH = 2.5;
+
+    private static final Pattern NAMES_PODS_FIRST =
+            Pattern.compile("min: \\d+ % from " + Pods.COUNT + " addresses \\(such as " + Pattern.quote(Pods.NETWORK)
+                    + "[^)]*\\) client.id \"" + Pattern.quote(Pods.PATTERN));
 
     private Expectations() {}
 
@@ -40,8 +46,11 @@ final class Expectations {
                     guarded.heapAtStartMb(), guarded.heapAfterGcMb()));
         }
         List<String> words = List.of(guarded.warning().split("[^\\w.]+|\\.(\\s|$)"));
-        if (!words.contains(BrokerRun.ROGUE_ADDRESS) || !words.contains(BrokerRun.EVENTS)) {
-            failures.add("the guarded broker's log does not name the flood's address and topic: " + guarded.warning());
+        if (!NAMES_PODS_FIRST.matcher(guarded.warning()).find() || !words.contains(BrokerRun.EVENTS)) {
+            failures.add("the guarded broker's log does not name the flood's pods and topic: " + guarded.warning());
+        }
+        if (Stream.of(BrokerRun.WELL_BEHAVED, Restarts.CLIENT_ID_PREFIX).anyMatch(guarded.warning()::contains)) {
+            failures.add("the guarded broker's log blames a well-behaved client: " + guarded.warning());
         }
     }
 

@@ -31,7 +31,8 @@ class ExpectationsTest {
         long retries;
         int started = 70;
         long retriesOfService;
-        String warning = "Tollgate packs producers: topic events (99 %), from 127.0.0.1.";
+        String warning = "Tollgate packs producers: topic events (99 %), in 1 min: 98 % from 100 addresses"
+                + " (such as 127.1.0.7) client.id \"checkout-*\".";
         BrokerRestart afterRestart = new BrokerRestart(900_000, 9_070, true);
 
         RunResult result() {
@@ -134,7 +135,10 @@ class ExpectationsTest {
     @Test
     void itsLogMustNameTheFlood() {
         assertGuardedFails("does not name", run -> run.warning = "");
-        assertGuardedFails("does not name", run -> run.warning = run.warning.replace("127.0.0.1", "127.0.0.12"));
+        assertGuardedFails("does not name", run -> run.warning = run.warning.replace("127.1.0.7", "127.0.0.2"));
+        assertGuardedFails("does not name", run -> run.warning = run.warning.replace("100 addr", "16 addr"));
+        assertGuardedFails("does not name", run -> run.warning = run.warning.replace("checkout-*", "checkout-7d"));
+        assertGuardedFails("blames", run -> run.warning += ", 2 % from 127.0.0.2 client.id \"well-behaved-*\"");
         assertGuardedFails("does not name", run -> run.warning = run.warning.replace("events", "orders"));
     }
 

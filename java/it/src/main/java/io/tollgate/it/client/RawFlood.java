@@ -3,12 +3,14 @@ package io.tollgate.it.client;
 import io.tollgate.it.broker.BrokerProcess;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The worst client: one connection that sends Produce requests at a steady rate, each to all
- * partitions of a topic and with a new producer ID. If the broker mutes the connection for longer
+ * The worst client: it sends Produce requests at a steady rate, each to all partitions of a topic
+ * and with a new producer ID. Its pods take turns. If the broker mutes a pod's connection for longer
  * than {@value #PATIENCE_MS} ms, the client opens another one. Rate and number are limited.
  */
 public final class RawFlood implements AutoCloseable {
@@ -24,7 +26,11 @@ public final class RawFlood implements AutoCloseable {
      */
     public record Totals(long sent, long accepted, long refused, long connections) {}
 
+    /** @param address in 127.0.0.0/8; null for any */
+    public record Pod(String address, String clientId) {}
+
     private final BrokerProcess broker;
+    private final List<Pod> pods;
     private final String user;
     private final String topic;
     private final int partitions;
@@ -40,8 +46,28 @@ public final class RawFlood implements AutoCloseable {
      * @param perSecond requests per second
      * @param most number of requests after which the flood ends
      */
-    public RawFlood(BrokerProcess broker, String user, String topic, int partitions, long firstPid, double perSecond, long most) {
+    public RawFlood(
+            BrokerProcess broker,
+            String user,
+            String topic,
+            int partitions,
+            long firstPid,
+            double perSecond,
+            long most) {
+        this(broker, user, List.of(new Pod(null, "raw")), topic, partitions, firstPid, perSecond, most);
+    }
+
+    public RawFlood(
+            BrokerProcess broker,
+            String user,
+            List<Pod> pods,
+            String topic,
+            int partitions,
+            long firstPid,
+            double perSecond,
+            long most) {
         this.broker = broker;
+        this.pods = pods;
         this.user = user;
         this.topic = topic;
         this.partitions = partitions;
@@ -50,32 +76,35 @@ public final class RawFlood implements AutoCloseable {
     }
 
     private void run(long firstPid, double perSecond, long most) {
-        RawProducer connection = null;
+        RawProducer[] open = new RawProducer[pods.size()];
         long due = System.nanoTime();
         while (!ending && sent.sum() < most) {
             // The rate is an upper bound, so do not catch up after a delay.
             due = Math.max(due + (long) (1e9 / perSecond), System.nanoTime() - 50_000_000);
             LockSupport.parkNanos(due - System.nanoTime());
+            int turn = (int) (sent.sum() % open.length);
             try {
-                if (connection == null) {
-                    connection = new RawProducer(broker, user, PATIENCE_MS);
+                if (open[turn] == null) {
+                    open[turn] = new RawProducer(
+                            broker, user, PATIENCE_MS, pods.get(turn).address());
+                    open[turn].setClientId(pods.get(turn).clientId());
                     connections.increment();
                 }
                 long pid = firstPid + sent.sum();
                 sent.increment();
-                if (connection.send(topic, partitions, pid).error().code() == 0) {
+                if (open[turn].send(topic, partitions, pid).error().code() == 0) {
                     accepted.increment();
                 } else {
                     refused.increment();
                 }
             } catch (SocketTimeoutException e) {
-                connection = drop(connection);
+                open[turn] = drop(open[turn]);
             } catch (IOException e) {
-                connection = drop(connection);
+                open[turn] = drop(open[turn]);
                 LockSupport.parkNanos(RECONNECT_PAUSE_MS * 1_000_000L);
             }
         }
-        drop(connection);
+        Arrays.stream(open).forEach(RawFlood::drop);
     }
 
     private static RawProducer drop(RawProducer connection) {
