@@ -28,7 +28,7 @@ final class Life {
     private enum Event {
         REQUESTS(8),
         FLOOD(5),
-        OLD_FLOOD(1),
+        LARGE_FLOOD(2),
         TIMEOUT(2),
         ROLL(8),
         BACKGROUND(8),
@@ -37,6 +37,7 @@ final class Life {
         TICK(4),
         EXPIRY(3),
         CLOCK(1),
+        QUIET_DAY(2),
         TRUNCATION(4),
         RETENTION(2),
         COMPACTION(1),
@@ -105,6 +106,9 @@ final class Life {
 
     void run() throws Exception {
         try {
+            if (chance(30)) {
+                floodBeforeInstall();
+            }
             for (int step = 0; step < STEPS; step++) {
                 broker.setClock(broker.nowMs() + random.nextLong(HOUR_MS / 4));
                 Crash crash = chance(crashes)
@@ -127,6 +131,15 @@ final class Life {
         } finally {
             broker.abandon();
         }
+    }
+
+    /** Many operators install the agent because of a flood, of which Kafka has whole snapshots. */
+    private void floodBeforeInstall() throws Exception {
+        tell("flood before the install", "");
+        broker.load(broker.partitions, null);
+        Partition partition = anyPartition();
+        replicate(partition, partition.clients.flood(oneOf(300, 2_500), 0), null);
+        broker.stop(null);
     }
 
     /** For one step. An error that only keeps a file from being written must cost nothing. */
@@ -153,7 +166,7 @@ final class Life {
         if (chance(damages)) {
             damage(anyPartition());
         }
-        if (broker.wasSafeToRemove() ? chance(30) : chance(withoutAgent)) {
+        if (broker.wasSafeToRemove() ? chance(40) : chance(withoutAgent)) {
             tell(broker.wasSafeToRemove() ? "safe removal" : "removal", "");
         } else {
             Map<String, String> settings = chance(otherSettings / 6) ? null : settings();
@@ -213,7 +226,7 @@ final class Life {
     }
 
     private Partition anyPartition() {
-        return broker.partitions.get(chance(70) ? 0 : 1);
+        return broker.partitions.get(chance(60) ? 0 : 1);
     }
 
     private void happen(Event event, Crash crash) throws Exception {
@@ -229,8 +242,7 @@ final class Life {
                         partition,
                         clients.flood(1 + random.nextInt(oneOf(2, 2, 6, 30) * budgetEntries) % 1_500, 0),
                         crash);
-            case OLD_FLOOD ->
-                replicate(partition, clients.flood(oneOf(100, 300, 1_200, 2_500), oneOf(23, 25, 48) * HOUR_MS), crash);
+            case LARGE_FLOOD -> largeFlood(partition, crash);
             case TIMEOUT -> replicate(partition, clients.timeout(), crash);
             case ROLL -> broker.step(partition, Log::roll, crash);
             case BACKGROUND -> background(partition, crash);
@@ -242,6 +254,7 @@ final class Life {
             }
             case EXPIRY -> expire(partition, crash);
             case CLOCK -> broker.setClock(broker.nowMs() + oneOf(-3, 12, 25) * HOUR_MS);
+            case QUIET_DAY -> quietDay(partition, crash);
             case TRUNCATION -> truncate(partition, anyOffset(partition, start, end), crash);
             case RETENTION -> retention(partition, anyOffset(partition, start, end), crash);
             case COMPACTION -> broker.step(partition, partition.canBeCompacted() ? Log::compact : Log::flush, crash);
@@ -299,6 +312,32 @@ final class Life {
         partition.assertSame("answer to a fetch", answers.get(1), answers.get(0));
         if (broker.runs() && chance(60)) {
             broker.tick();
+        }
+    }
+
+    /** A new replica may fetch one that has long expired. Segments roll during a flood. */
+    private void largeFlood(Partition partition, Crash crash) throws Exception {
+        List<RawBatch> batches =
+                partition.clients.flood(oneOf(100, 300, 1_200, 2_500), oneOf(0, 0, 23, 25, 48) * HOUR_MS);
+        replicate(partition, batches, crash);
+        if (broker.runs() && chance(50)) {
+            broker.step(partition, Log::roll, null);
+        }
+    }
+
+    /** Each flood has ended and expires. Then a few producers write, and the broker may stop. */
+    private void quietDay(Partition partition, Crash crash) throws Exception {
+        broker.tick();
+        for (Partition one : broker.partitions) {
+            if (one.hasOpenTransaction()) {
+                replicate(one, one.clients.timeout(), null);
+            }
+        }
+        broker.setClock(broker.nowMs() + 25 * HOUR_MS);
+        expire(partition, null);
+        replicate(partition, partition.clients.flood(1 + random.nextInt(budgetEntries / 2), 0), null);
+        if (chance(70)) {
+            broker.stop(crash);
         }
     }
 

@@ -68,6 +68,10 @@ final class Partition {
         }
     }
 
+    boolean hasOpenTransaction() throws Exception {
+        return stock.entries().values().stream().anyMatch(entry -> entry.transactionOffset() >= 0);
+    }
+
     /** Kafka's own cleaner fails on a negative time. */
     boolean canBeCompacted() {
         return written.values().stream().allMatch(times -> times.oldestMs >= -1);
