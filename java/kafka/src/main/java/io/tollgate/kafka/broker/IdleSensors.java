@@ -62,8 +62,7 @@ final class IdleSensors {
         String group;
         synchronized (sensor) {
             List<KafkaMetric> metrics = metricsOf(sensor);
-            // A sensor without a metric is being made.
-            if (metrics.isEmpty()
+            if (!isComplete(metrics)
                     || !metrics.stream().allMatch(metric -> isOfClient(metric.metricName()))
                     || registry.getSensor(sensor.name()) != sensor) {
                 return 0;
@@ -87,6 +86,17 @@ final class IdleSensors {
         Sensor ofThrottles =
                 registry.getSensor(group + IN_THROTTLE_NAME + sensor.name().substring(group.length()));
         return 1 + (ofThrottles == null ? 0 : removeIfIdle(ofThrottles, wallMs));
+    }
+
+    /**
+     * Kafka registers a sensor first, and then adds its metrics one by one. A metric that it adds to
+     * a removed sensor stays for ever, and makes each later sensor of that client fail. Only a metric
+     * with a quota can tell that a quota's sensor is idle, so we wait for that one.
+     */
+    private static boolean isComplete(List<KafkaMetric> metrics) {
+        return metrics.stream()
+                .anyMatch(metric -> metric.config().quota() != null
+                        || metric.metricName().name().equals(THROTTLE_TIME));
     }
 
     private static List<KafkaMetric> metricsOf(Sensor sensor) throws ReflectiveOperationException {

@@ -6,11 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetAddress;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Supplier;
+import org.apache.kafka.common.metrics.KafkaMetric;
+import org.apache.kafka.common.metrics.MeasurableStat;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.metrics.Quota;
+import org.apache.kafka.common.metrics.Sensor;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.network.Session;
@@ -113,6 +117,28 @@ class IdleSensorsTest {
             removed += idle.remove(random.nextInt(100), nowMs).removed();
         }
         assertTrue(removed > 5_000 && throttled > 5_000, removed + " removed, " + throttled + " throttled");
+    }
+
+    @Test
+    void a_sensor_stays_while_kafka_adds_its_metrics() throws Exception {
+        IdleSensors idle = new IdleSensors(swept.metrics);
+        String name = "ControllerMutation-:admin";
+        stock.mutate("admin", 1);
+        List<KafkaMetric> steps =
+                List.copyOf(metricsOf(stock.metrics.getSensor(name)).values());
+        assertEquals(2, steps.size());
+
+        Sensor sensor = swept.metrics.sensor(name);
+        for (KafkaMetric step : steps) {
+            // However long Kafka's thread stands still between two steps.
+            assertEquals(0, idle.remove(1_000, nowMs + 60_000).removed(), "before " + step.metricName());
+            sensor.add(step.metricName(), (MeasurableStat) step.measurable(), step.config());
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    private static Map<?, KafkaMetric> metricsOf(Sensor sensor) throws ReflectiveOperationException {
+        return (Map<?, KafkaMetric>) Reflection.get(sensor, "metrics");
     }
 
     @Test
