@@ -38,6 +38,12 @@ class PackagesTest {
         assertEquals(Set.of("hooks"), packagesWith("^import (static )?net.bytebuddy\\."));
     }
 
+    /** The native library and the quota's settings do not depend on Kafka. */
+    @Test
+    void only_the_table_of_misfits_switches_a_part_off_for_this_kafka() throws IOException {
+        assertEquals(Set.of("config"), packagesWith("Part(::|\\.(?!ENGINE|QUOTAS)\\w+\\.)switchOff"));
+    }
+
     private static Set<String> packagesWith(String regex) throws IOException {
         Pattern pattern = Pattern.compile(regex, Pattern.MULTILINE);
         Set<String> packages = new TreeSet<>();

@@ -1,7 +1,7 @@
 package io.tollgate.kafka.broker;
 
+import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.log.AgentLog;
 import java.util.Collection;
 import java.util.Optional;
 import kafka.cluster.Partition;
@@ -67,12 +67,7 @@ final class KafkaMetadata {
         try {
             return Part.METADATA.isOff() || question.ask(Reflection.get(apis, "metadataCache"));
         } catch (ReflectiveOperationException | ClassCastException | LinkageError e) {
-            Part.METADATA.switchOff();
-            AgentLog.error(
-                    "Tollgate cannot read the cluster's metadata: unsupported Kafka version (" + e
-                            + "). A follower may take producers for idle while too few replicas are in sync, and a"
-                            + " transaction may be charged for partitions that do not exist",
-                    null);
+            Misfit.METADATA.report(e);
             return true;
         }
     }

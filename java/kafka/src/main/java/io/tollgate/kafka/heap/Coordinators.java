@@ -4,8 +4,7 @@ import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.Coordinator.Bytes;
 import io.tollgate.kafka.broker.Coordinator.Count;
 import io.tollgate.kafka.broker.ObjectSizes;
-import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.config.Misfit;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -87,11 +86,7 @@ final class Coordinators {
             }
         } catch (ReflectiveOperationException | ClassCastException e) {
             hasFailed = true;
-            Part.TRANSACTIONAL_IDS_IN_BUDGET.switchOff();
-            AgentLog.error(
-                    "Tollgate does not count transactional IDs for the heap's budget: unsupported Kafka version (" + e
-                            + "). Only a quota limits them",
-                    null);
+            Misfit.TRANSACTIONAL_IDS_IN_BUDGET.report(e);
         }
     }
 

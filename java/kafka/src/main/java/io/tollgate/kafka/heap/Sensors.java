@@ -2,9 +2,8 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.QuotaSensors;
 import io.tollgate.kafka.broker.QuotaSensors.Swept;
-import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.heap.StepReporter.Step;
-import io.tollgate.kafka.log.AgentLog;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -47,11 +46,7 @@ final class Sensors {
             sensors.watch(this::add);
             watched.add(sensors);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
-            Part.CLIENT_SENSORS.switchOff();
-            AgentLog.error(
-                    "Tollgate does not bound the sensors of client quotas: unsupported Kafka version (" + e
-                            + "). With a quota by client ID, a flood of producers can fill the heap with them",
-                    null);
+            Misfit.CLIENT_SENSORS.report(e);
         }
     }
 

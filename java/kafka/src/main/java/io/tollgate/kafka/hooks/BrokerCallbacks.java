@@ -6,6 +6,7 @@ import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.Generation;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.config.Setting;
@@ -229,11 +230,7 @@ public final class BrokerCallbacks {
         try {
             broker.listen(settings, changed);
         } catch (Throwable e) {
-            Part.DYNAMIC_SETTINGS.switchOff();
-            AgentLog.error(
-                    "Tollgate cannot hear of changed settings. They need a restart of this broker."
-                            + " Please report this error",
-                    e);
+            Misfit.DYNAMIC_SETTINGS.report(e);
         }
     }
 

@@ -1,165 +1,52 @@
 package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.Generation;
-import io.tollgate.kafka.config.LiveQuotas;
-import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.config.Setting;
-import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.config.Misfit;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 
 /**
- * The table of what the agent does in Kafka, and the one place that knows what fits this Kafka. A
- * row has the feature that it builds on, its hooks, and the consequences if one of them does not
- * fit: the {@link Part parts} that JMX then shows as off, and one line for the log. That line also
- * speaks for the features that build on this one.
+ * The table of what the agent does in Kafka, and the one place that finds which hooks fit this Kafka.
+ * A row has the feature that it builds on, its hooks, and the {@link Misfit} that is reported if one
+ * of them does not fit. That report also speaks for the features that build on this one.
  *
  * <p>{@link HookTransformer} records the outcome of each hook. A new broker calls {@link #check}.
  */
 enum Feature {
-    REQUESTS(
-            Group.REQUESTS,
-            null,
-            List.of(new ProduceHook()),
-            List.of(),
-            why -> AgentLog.disabled(
-                    "unsupported Kafka version. Use a Tollgate release that supports it (" + why + ")")),
+    REQUESTS(Group.REQUESTS, null, List.of(new ProduceHook()), Misfit.REQUESTS),
 
-    TRANSACTIONS(
-            Group.REQUESTS,
-            REQUESTS,
-            List.of(new TransactionHook()),
-            List.of(Part.TRANSACTIONS, Part.TRANSACTIONAL_IDS),
-            why -> logError(
-                    "Tollgate does not check transactions: unsupported Kafka version",
-                    why,
-                    "Produce requests are checked, but users can exceed their quota by aborting transactions")),
+    TRANSACTIONS(Group.REQUESTS, REQUESTS, List.of(new TransactionHook()), Misfit.TRANSACTIONS),
 
-    TRANSACTIONAL_IDS(
-            Group.REQUESTS,
-            TRANSACTIONS,
-            List.of(new TransactionalIdHook()),
-            List.of(Part.TRANSACTIONAL_IDS),
-            why -> logError(
-                    "Tollgate does not check new transactional IDs: unsupported Kafka version",
-                    why,
-                    "They are charged only when their producers write")),
+    TRANSACTIONAL_IDS(Group.REQUESTS, TRANSACTIONS, List.of(new TransactionalIdHook()), Misfit.TRANSACTIONAL_IDS),
 
-    AUTHORIZATION(
-            Group.REQUESTS,
-            REQUESTS,
-            List.of(new AdapterHook(Generation::acls)),
-            List.of(Part.AUTHORIZATION),
-            why -> logError(
-                    "Tollgate does not ask the authorizer: unsupported Kafka version",
-                    why,
-                    "Requests that Kafka denies count against the quota, and may get the agent's answer")),
+    AUTHORIZATION(Group.REQUESTS, REQUESTS, List.of(new AdapterHook(Generation::acls)), Misfit.AUTHORIZATION),
 
-    DELAYS(
-            Group.REQUESTS,
-            REQUESTS,
-            List.of(new AdapterHook(Generation::requests)),
-            List.of(Part.DELAYS),
-            why -> logError(
-                    "Tollgate does not let requests wait: unsupported Kafka version",
-                    why,
-                    Setting.MAX_DELAY.key + " has no effect")),
+    DELAYS(Group.REQUESTS, REQUESTS, List.of(new AdapterHook(Generation::requests)), Misfit.DELAYS),
 
-    QUOTA_NAME(
-            Group.QUOTAS,
-            null,
-            List.of(new QuotaNameHook()),
-            List.of(Part.QUOTA_NAME),
-            why -> logError(
-                    "Tollgate cannot make the quota " + LiveQuotas.KEY + " known to Kafka: unsupported Kafka version",
-                    why,
-                    "It cannot be set, and " + Setting.RATE.key + " applies to all users")),
+    QUOTA_NAME(Group.QUOTAS, null, List.of(new QuotaNameHook()), Misfit.QUOTA_NAME),
 
-    QUOTA_VALUES(
-            Group.QUOTAS,
-            null,
-            List.of(new QuotaValueHook()),
-            List.of(Part.QUOTA_VALUES),
-            why -> logError(
-                    "Tollgate cannot check values of the quota " + LiveQuotas.KEY + ": unsupported Kafka version",
-                    why,
-                    "Kafka accepts values that have no effect, such as NaN")),
+    QUOTA_VALUES(Group.QUOTAS, null, List.of(new QuotaValueHook()), Misfit.QUOTA_VALUES),
 
-    KRAFT_QUOTAS(
-            Group.QUOTAS,
-            null,
-            List.of(new KraftQuotaHook()),
-            List.of(Part.USER_QUOTAS),
-            why -> logError(
-                    "Tollgate ignores the quota " + LiveQuotas.KEY + ": unsupported Kafka version",
-                    why,
-                    Setting.RATE.key + " applies to all users")),
+    KRAFT_QUOTAS(Group.QUOTAS, null, List.of(new KraftQuotaHook()), Misfit.KRAFT_QUOTAS),
 
-    ZOOKEEPER_QUOTAS(
-            Group.QUOTAS,
-            null,
-            List.of(new ZooKeeperQuotaHook()),
-            List.of(Part.USER_QUOTAS),
-            why -> logError(
-                    "Tollgate ignores the quota " + LiveQuotas.KEY + ": unsupported Kafka version with ZooKeeper",
-                    why,
-                    Setting.RATE.key + " applies to all users")),
+    ZOOKEEPER_QUOTAS(Group.QUOTAS, null, List.of(new ZooKeeperQuotaHook()), Misfit.ZOOKEEPER_QUOTAS),
 
-    OLD_PRODUCERS(
-            Group.LOGS,
-            null,
-            List.of(new NewEntryHook(), new LogManagerHook()),
-            List.of(Part.OLD_PRODUCERS, Part.HEAP_BUDGET),
-            why -> logError(
-                    "Tollgate does not bound the heap on this broker: unsupported Kafka version",
-                    why,
-                    "Only a quota limits producer state. After a restart or a leader move, it charges a running"
-                            + " producer again unless a partition of its request has its ID. Use a Tollgate release"
-                            + " that supports this version")),
+    OLD_PRODUCERS(Group.LOGS, null, List.of(new NewEntryHook(), new LogManagerHook()), Misfit.OLD_PRODUCERS),
 
     HEAP_BUDGET(
             Group.LOGS,
             OLD_PRODUCERS,
             List.of(new ProducerStateHook(), new LogHook(), new ReplayHook()),
-            List.of(Part.HEAP_BUDGET),
-            why -> logError(
-                    "Tollgate does not bound the heap on this broker: unsupported Kafka version",
-                    why,
-                    "Only a quota limits producer state. Use a Tollgate release that supports this version")),
+            Misfit.HEAP_BUDGET),
 
-    EXPIRED_PRODUCERS(
-            Group.LOGS,
-            HEAP_BUDGET,
-            List.of(new ExpiryHook()),
-            List.of(Part.EXPIRED_PRODUCERS),
-            why -> logError(
-                    "Tollgate does not recognise producers that Kafka drops at a start: unsupported Kafka version",
-                    why,
-                    "Producers whose records have old times are charged again")),
+    EXPIRED_PRODUCERS(Group.LOGS, HEAP_BUDGET, List.of(new ExpiryHook()), Misfit.EXPIRED_PRODUCERS),
 
-    BACKGROUND_SYNC(
-            Group.LOGS,
-            HEAP_BUDGET,
-            List.of(new FlushHook()),
-            List.of(Part.BACKGROUND_SYNC),
-            why -> logError(
-                    "Tollgate does not sync its files in the background: unsupported Kafka version",
-                    why,
-                    "While entries are packed, a write that rolls a segment waits for the disk")),
-    CLEANER_BUFFER(
-            Group.LOGS,
-            HEAP_BUDGET,
-            List.of(new CleanerHook()),
-            List.of(Part.CLEANER_BUFFER),
-            why -> logError(
-                    "Tollgate does not keep room for the log cleaner's buffer: unsupported Kafka version",
-                    why,
-                    "With less than 512 MB of heap, a start after a flood can run out of memory"));
+    BACKGROUND_SYNC(Group.LOGS, HEAP_BUDGET, List.of(new FlushHook()), Misfit.BACKGROUND_SYNC),
+    CLEANER_BUFFER(Group.LOGS, HEAP_BUDGET, List.of(new CleanerHook()), Misfit.CLEANER_BUFFER);
 
     /** The features that are checked together. */
     enum Group {
@@ -185,21 +72,15 @@ enum Feature {
     private final Feature base;
 
     private final List<Hook> hooks;
-    private final List<Part> parts;
-    private final Consumer<String> logLine;
+    private final Misfit misfit;
     /** Has no hook whose class the JVM has not loaded yet. */
     private final Map<Class<?>, Outcome> outcomes = new ConcurrentHashMap<>();
 
-    Feature(Group group, Feature base, List<Hook> hooks, List<Part> parts, Consumer<String> logLine) {
+    Feature(Group group, Feature base, List<Hook> hooks, Misfit misfit) {
         this.group = group;
         this.base = base;
         this.hooks = hooks;
-        this.parts = parts;
-        this.logLine = logLine;
-    }
-
-    private static void logError(String what, String why, String meaning) {
-        AgentLog.error(what + " (" + why + "). " + meaning, null);
+        this.misfit = misfit;
     }
 
     /**
@@ -219,7 +100,7 @@ enum Feature {
             if (lack == null) {
                 fitting.add(feature);
             } else if (!(group.reportsAtLoad && feature.isLeftOut())) {
-                feature.report(lack);
+                feature.misfit.report(lack);
             }
         }
         return fitting;
@@ -266,11 +147,6 @@ enum Feature {
         return Objects.toString(properties.get("process.roles"), "").isBlank();
     }
 
-    private void report(String lack) {
-        parts.forEach(Part::switchOff);
-        logLine.accept(lack);
-    }
-
     List<Hook> hooks() {
         return hooks;
     }
@@ -287,7 +163,7 @@ enum Feature {
     void recordLeftOut(Hook hook, String why) {
         outcomes.put(hook.getClass(), new Outcome(why));
         if (group.reportsAtLoad) {
-            report(why);
+            misfit.report(why);
         }
     }
 

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.log.AgentLog;
 
 /**
@@ -46,11 +46,9 @@ final class HookWatch {
                 Thread.sleep(LOOK_EVERY_MS);
                 boolean isLostNow = !BrokerCallbacks.isHooked();
                 if (isLostNow && !isLost) {
-                    Part.REQUESTS.switchOff();
-                    AgentLog.disabled("another tool has replaced kafka.server.KafkaApis. Undo that in the tool,"
-                            + " or restart the broker");
+                    Misfit.REPLACED_HOOKS.report("another tool has replaced kafka.server.KafkaApis");
                 } else if (!isLostNow && isLost) {
-                    Part.REQUESTS.switchOn();
+                    Misfit.REPLACED_HOOKS.withdraw();
                     AgentLog.notice("Tollgate guards this broker again: its hooks are back in kafka.server.KafkaApis");
                 }
                 isLost = isLostNow;
