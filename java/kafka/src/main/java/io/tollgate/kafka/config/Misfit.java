@@ -64,6 +64,10 @@ public enum Misfit {
             List.of(Part.BACKGROUND_SYNC),
             "Tollgate does not sync its files in the background: unsupported Kafka version",
             "While entries are packed, a write that rolls a segment waits for the disk"),
+    DESCRIBE_PRODUCERS(
+            List.of(Part.DESCRIBE_PRODUCERS),
+            "Tollgate does not shorten the answer to DescribeProducers: unsupported Kafka version",
+            "It lists all packed entries, so describing a flooded partition can fill the heap"),
     CLEANER_BUFFER(
             List.of(Part.CLEANER_BUFFER),
             "Tollgate does not keep room for the log cleaner's buffer: unsupported Kafka version",

@@ -28,6 +28,7 @@ public enum Part {
     CLEANER_BUFFER,
     BACKGROUND_SYNC,
     METADATA,
+    DESCRIBE_PRODUCERS,
     /** Off if one of their settings is wrong. */
     QUOTAS,
     /** Off if the native library does not load. */

@@ -46,6 +46,7 @@ enum Feature {
     EXPIRED_PRODUCERS(Group.LOGS, HEAP_BUDGET, List.of(new ExpiryHook()), Misfit.EXPIRED_PRODUCERS),
 
     BACKGROUND_SYNC(Group.LOGS, HEAP_BUDGET, List.of(new FlushHook()), Misfit.BACKGROUND_SYNC),
+    DESCRIBE_PRODUCERS(Group.LOGS, HEAP_BUDGET, List.of(new DescribeHook()), Misfit.DESCRIBE_PRODUCERS),
     CLEANER_BUFFER(Group.LOGS, HEAP_BUDGET, List.of(new CleanerHook()), Misfit.CLEANER_BUFFER);
 
     /** The features that are checked together. */

@@ -31,6 +31,9 @@ public final class HeapCallbacks {
     static final OldProducers OLD_PRODUCERS = new OldProducers(JVM.heapBytes(), JVM::nowMs);
     static final HeapBudget BUDGET = new HeapBudget(JVM, HeapCallbacks::stateOf, OLD_PRODUCERS, HeapCallbacks::canPack);
 
+    /** Set while a thread answers DescribeProducers. */
+    private static final ThreadLocal<Boolean> DESCRIBES = new ThreadLocal<>();
+
     /** Ties a map to the manager that has it. */
     record MapOwner(Object manager) implements ProducerMap.Owner {
         @Override
@@ -44,7 +47,9 @@ public final class HeapCallbacks {
 
         @Override
         public int mostListed() {
-            return BUDGET.snapshots().mostListed();
+            return DESCRIBES.get() == null
+                    ? Integer.MAX_VALUE
+                    : BUDGET.snapshots().mostListed();
         }
     }
 
@@ -193,6 +198,14 @@ public final class HeapCallbacks {
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }
+    }
+
+    public static void willDescribe() {
+        DESCRIBES.set(true);
+    }
+
+    public static void hasDescribed() {
+        DESCRIBES.remove();
     }
 
     /**

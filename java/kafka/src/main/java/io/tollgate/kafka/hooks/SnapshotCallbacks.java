@@ -12,7 +12,6 @@ import io.tollgate.kafka.pack.ProducerMap;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -37,8 +36,7 @@ public final class SnapshotCallbacks {
         } catch (RuntimeException | LinkageError e) {
             BUDGET.addFault(e);
             // This snapshot misses most packed entries, but the log can go on.
-            Map<Object, Object> listed = new HashMap<>();
-            entries.forEach(listed::put);
+            Map<Long, ?> listed = map.copy(BUDGET.snapshots().mostListed());
             if (listed.size() < entries.size()) {
                 AgentLog.warn("Tollgate has lost packed producers in " + file + ": it could not write them (" + e
                         + "). They are forgotten if Kafka loads this snapshot. Please report this error");

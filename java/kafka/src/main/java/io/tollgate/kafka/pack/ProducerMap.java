@@ -4,11 +4,16 @@ import io.tollgate.kafka.pack.PackedEntries.Range;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
@@ -20,8 +25,7 @@ import java.util.function.Predicate;
  * the log's lock may {@link #pack}. The map has a monitor, too, because tiered storage clears it
  * without that lock.
  *
- * <p>An iteration does not show all packed entries, because its caller would hold them all at once.
- * Whoever needs all of them calls {@link #freeze}.
+ * <p>A walk over the map shows the packed entries, too, and leaves them packed ({@link Walk}).
  *
  * @param <E> Kafka's entry
  */
@@ -43,7 +47,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         /** A look-up is about to unpack an entry. The owner may pack others now. */
         void willUnpack();
 
-        /** How many packed entries an iteration shows. */
+        /** How many packed entries a walk by this thread shows. Only DescribeProducers has a limit. */
         int mostListed();
     }
 
@@ -296,51 +300,83 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return leftOut;
     }
 
-    /** All unpacked entries, and the packed ones with the highest IDs. Needs the log's lock. */
     @Override
     public Set<Entry<Long, E>> entrySet() {
-        Set<Entry<Long, E>> ofUnpacked = unpackedEntries();
-        if (isExpiring || packed.isEmpty()) {
-            return ofUnpacked;
-        }
-        List<Entry<Long, E>> listed = new ArrayList<>(ofUnpacked);
-        int most = listed.size() + owner.mostListed();
-        List<Block> blocks = packed.blocks();
-        for (int block = blocks.size() - 1; block >= 0 && listed.size() < most; block--) {
-            List<PackedEntry> entries = blocks.get(block).entries();
-            for (int i = entries.size() - 1; i >= 0 && listed.size() < most; i--) {
-                listed.add(Map.entry(entries.get(i).producerId(), codec.fromPacked(entries.get(i))));
-            }
-        }
-        return readOnlySet(List.copyOf(listed));
+        return isExpiring ? unpacked().entrySet() : new View<>(Function.identity());
     }
 
-    private synchronized Set<Entry<Long, E>> unpackedEntries() {
-        return unpacked.entrySet();
-    }
-
-    /** As {@link #entrySet}. Up to version 3.7, Kafka's expiry removes entries through this set. */
+    /** Up to version 3.7, Kafka's expiry removes entries through this set. */
     @Override
     public Set<Long> keySet() {
-        synchronized (this) {
-            if (isExpiring || packed.isEmpty()) {
-                return unpacked.keySet();
-            }
-        }
-        return readOnlySet(entrySet().stream().map(Entry::getKey).toList());
+        return isExpiring
+                ? unpacked().keySet()
+                : new View<>(Entry::getKey) {
+                    @Override
+                    public boolean contains(Object key) {
+                        return containsKey(key);
+                    }
+                };
     }
 
-    private static <T> Set<T> readOnlySet(List<T> distinct) {
-        return new AbstractSet<>() {
-            @Override
-            public Iterator<T> iterator() {
-                return distinct.iterator();
-            }
+    @Override
+    public Collection<E> values() {
+        return isExpiring ? unpacked().values() : new View<>(Entry::getValue);
+    }
 
-            @Override
-            public int size() {
-                return distinct.size();
-            }
-        };
+    /** A copy with all unpacked entries, and so many packed ones. Needs the log's lock. */
+    public Map<Long, E> copy(int mostPacked) {
+        Map<Long, E> copy = new HashMap<>();
+        walk(mostPacked).forEachRemaining(entry -> copy.put(entry.getKey(), entry.getValue()));
+        return copy;
+    }
+
+    private synchronized Map<Long, E> unpacked() {
+        return unpacked;
+    }
+
+    private synchronized Walk<E> walk(int mostPacked) {
+        return new Walk<>(this, codec, new ArrayList<>(unpacked.entrySet()), packed, mostPacked);
+    }
+
+    /** Each use of it needs the log's lock. */
+    private class View<T> extends AbstractSet<T> {
+        private final Function<Entry<Long, E>, T> shown;
+
+        View(Function<Entry<Long, E>, T> shown) {
+            this.shown = shown;
+        }
+
+        @Override
+        public Iterator<T> iterator() {
+            Walk<E> walk = walk(owner.mostListed());
+            return new Iterator<>() {
+                @Override
+                public boolean hasNext() {
+                    return walk.hasNext();
+                }
+
+                @Override
+                public T next() {
+                    return shown.apply(walk.next());
+                }
+
+                @Override
+                public void remove() {
+                    walk.remove();
+                }
+            };
+        }
+
+        /** A stream must not rely on the size, because packed entries expire without the log's lock. */
+        @Override
+        public Spliterator<T> spliterator() {
+            return Spliterators.spliteratorUnknownSize(iterator(), 0);
+        }
+
+        @Override
+        public int size() {
+            long listed = Math.min(packed.count(), owner.mostListed());
+            return (int) Math.min(Integer.MAX_VALUE, unpackedCount() + listed);
+        }
     }
 }

@@ -8,10 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.pack.LastBatches.LastBatch;
 import io.tollgate.kafka.pack.PackedEntries.Range;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 
 class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owner {
@@ -19,6 +22,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
 
     private long copiesUntilFault = Long.MAX_VALUE;
     private int packedBeforeUnpacking;
+    private IntSupplier mostListed = () -> Integer.MAX_VALUE;
 
     @Override
     public PackedEntry toPacked(PackedEntry entry) {
@@ -41,7 +45,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
 
     @Override
     public int mostListed() {
-        return 3;
+        return mostListed.getAsInt();
     }
 
     private void putAll(List<PackedEntry> entries) {
@@ -132,7 +136,48 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Test
-    void an_iteration_shows_the_unpacked_entries_and_the_highest_packed_ones() {
+    void a_walk_shows_all_entries_and_copies_each_only_when_it_gets_there() {
+        putAll(Entries.plainOnes(0, 1_000));
+        Map<Long, PackedEntry> all = Map.copyOf(map);
+        map.pack(990);
+        assertEquals(all, new HashMap<>(map));
+        assertEquals(all.keySet(), Set.copyOf(map.keySet()));
+        assertEquals(Set.copyOf(all.values()), Set.copyOf(map.values().stream().toList()));
+        assertEquals(10, map.unpackedCount());
+
+        copiesUntilFault = 5;
+        assertEquals(15, map.values().stream().limit(15).toList().size());
+    }
+
+    @Test
+    void a_walker_may_look_up_replace_and_remove_entries() {
+        putAll(Entries.plainOnes(0, 400));
+        Map<Long, PackedEntry> model = new HashMap<>(map);
+        map.pack(300);
+        packedBeforeUnpacking = 2;
+        for (Map<Long, PackedEntry> walked : List.of(model, map)) {
+            assertEquals(
+                    400, walked.keySet().stream().map(walked::get).distinct().count());
+            walked.values().removeIf(entry -> entry.producerId() % 3 == 0);
+            walked.replaceAll((id, entry) -> Entries.plain(id, 7));
+        }
+        assertEquals(List.copyOf(new TreeMap<>(model).values()), Entries.of(map.freeze()));
+    }
+
+    @Test
+    void a_stream_survives_entries_that_expire_while_it_begins() {
+        map.addPacked(Entries.plainOnes(0, 10));
+        mostListed = () -> {
+            long highest = map.packed().count() - 1;
+            map.removePacked(List.of(highest));
+            return (int) map.packed().count();
+        };
+        assertFalse(map.values().stream().toList().isEmpty());
+    }
+
+    @Test
+    void a_shortened_walk_shows_the_unpacked_entries_and_the_highest_packed_ones() {
+        mostListed = () -> 3;
         map.addPacked(Entries.plainOnes(10, 129));
         map.put(1L, Entries.open(1, 0));
         assertEquals(Set.of(1L, 136L, 137L, 138L), Set.copyOf(map.keySet()));

@@ -1,0 +1,85 @@
+package io.tollgate.kafka.pack;
+
+import java.util.AbstractMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+
+/**
+ * One walk over the entries that a {@link ProducerMap} had at its beginning: first the unpacked ones,
+ * then the packed ones from the highest ID down. It holds one decoded block at a time. The walker may
+ * look entries up meanwhile, although that reorders, unpacks and packs them.
+ *
+ * <p>A packed entry is shown as a copy, so a change in place does not reach the map.
+ */
+final class Walk<E> implements Iterator<Map.Entry<Long, E>> {
+    private final Map<Long, E> map;
+    private final ProducerMap.Codec<E> codec;
+    private final Iterator<Map.Entry<Long, E>> unpacked;
+
+    // Both lists are used up from their ends.
+    private final List<Block> blocks;
+    private List<PackedEntry> ofBlock = List.of();
+
+    private long packedLeft;
+    /** Null before the first entry, and after a removal. */
+    private Long shownId;
+
+    Walk(
+            Map<Long, E> map,
+            ProducerMap.Codec<E> codec,
+            List<Map.Entry<Long, E>> unpacked,
+            PackedEntries packed,
+            int mostPacked) {
+        this.map = map;
+        this.codec = codec;
+        this.unpacked = unpacked.iterator();
+        this.blocks = packed.blocks();
+        this.packedLeft = Math.min(packed.count(), mostPacked);
+    }
+
+    @Override
+    public boolean hasNext() {
+        return unpacked.hasNext() || packedLeft > 0;
+    }
+
+    @Override
+    public Map.Entry<Long, E> next() {
+        if (unpacked.hasNext()) {
+            Map.Entry<Long, E> entry = unpacked.next();
+            return show(entry.getKey(), entry.getValue());
+        }
+        if (packedLeft == 0) {
+            throw new NoSuchElementException();
+        }
+        if (ofBlock.isEmpty()) {
+            ofBlock = blocks.remove(blocks.size() - 1).entries();
+        }
+        PackedEntry entry = ofBlock.remove(ofBlock.size() - 1);
+        packedLeft--;
+        return show(entry.producerId(), codec.fromPacked(entry));
+    }
+
+    private Map.Entry<Long, E> show(Long producerId, E entry) {
+        shownId = producerId;
+        return new AbstractMap.SimpleEntry<>(producerId, entry) {
+            private static final long serialVersionUID = 1L;
+
+            @Override
+            public E setValue(E other) {
+                map.put(producerId, other);
+                return super.setValue(other);
+            }
+        };
+    }
+
+    @Override
+    public void remove() {
+        if (shownId == null) {
+            throw new IllegalStateException();
+        }
+        map.remove(shownId);
+        shownId = null;
+    }
+}
