@@ -3,6 +3,7 @@ package io.tollgate.kafka.broker;
 import static io.tollgate.kafka.pack.PackedEntry.FIELDS;
 import static io.tollgate.kafka.pack.PackedEntry.LAST_OFFSET;
 import static io.tollgate.kafka.pack.PackedEntry.LAST_SEQUENCE;
+import static io.tollgate.kafka.pack.PackedEntry.NONE;
 import static io.tollgate.kafka.pack.PackedEntry.OFFSET_DELTA;
 import static io.tollgate.kafka.pack.PackedEntry.TIME;
 
@@ -23,7 +24,10 @@ import org.apache.kafka.storage.internals.log.ProducerStateEntry;
  * it has no other fields than those that are copied here.
  */
 public final class KafkaEntries implements ProducerMap.Codec<ProducerStateEntry> {
-    private static final KafkaEntries CODEC = new KafkaEntries();
+    static final KafkaEntries CODEC = new KafkaEntries();
+
+    /** An entry that keeps so many batches is taken to keep all. */
+    private static final int ENDLESS_BATCHES = 10_000;
 
     // The constructor of an entry differs between Kafka versions. These members do not, but they
     // are not public in all of them.
@@ -31,6 +35,7 @@ public final class KafkaEntries implements ProducerMap.Codec<ProducerStateEntry>
     private static final MethodHandle ADD_BATCH =
             method("addBatch", void.class, short.class, int.class, long.class, int.class, long.class);
     private static final MethodHandle UPDATE = method("update", void.class, short.class, int.class, long.class);
+    private static final MethodHandle MERGE = method("update", void.class, ProducerStateEntry.class);
     private static final MethodHandle OPEN_TRANSACTION = method("setCurrentTxnFirstOffset", void.class, long.class);
     private static final MethodHandle SEQUENCE_OF = batchField("lastSeq", int.class);
     private static final MethodHandle OFFSET_OF = batchField("lastOffset", long.class);
@@ -78,7 +83,7 @@ public final class KafkaEntries implements ProducerMap.Codec<ProducerStateEntry>
                 entry.producerEpoch(),
                 entry.coordinatorEpoch(),
                 entry.lastTimestamp(),
-                entry.currentTxnFirstOffset().orElse(PackedEntry.NONE),
+                entry.currentTxnFirstOffset().orElse(NONE),
                 batches);
     }
 
@@ -101,6 +106,30 @@ public final class KafkaEntries implements ProducerMap.Codec<ProducerStateEntry>
         } catch (Throwable e) {
             throw unchecked(e);
         }
+    }
+
+    /**
+     * Does what Kafka does for a write: it collects the change in an entry of its own, and merges
+     * that into the one of the log.
+     */
+    static void append(ProducerStateEntry entry, PackedEntry change) {
+        try {
+            MERGE.invokeExact(entry, CODEC.fromPacked(change));
+        } catch (Throwable e) {
+            throw unchecked(e);
+        }
+    }
+
+    /** How many batches an entry of this Kafka keeps. A constant might not tell, so it tries. */
+    static int batchesKept() {
+        ProducerStateEntry entry = CODEC.fromPacked(new PackedEntry(0, (short) 0, NONE, 0, NONE, new long[0]));
+        for (int kept = 0; kept < ENDLESS_BATCHES; kept++) {
+            append(entry, new PackedEntry(0, (short) 0, NONE, 0, NONE, new long[] {kept, kept, 0, 0}));
+            if (entry.batchMetadata().size() <= kept) {
+                return kept;
+            }
+        }
+        throw new IllegalStateException("an entry keeps " + ENDLESS_BATCHES + " batches or more");
     }
 
     /** None of the handles has a checked exception. */

@@ -6,7 +6,7 @@ import java.lang.management.ManagementFactory;
  * The bytes of Kafka's objects, with their places in Kafka's maps. RealSizesIT compares them with
  * class histograms.
  *
- * @param entry with five batches, which is the most that Kafka keeps
+ * @param entry with as many batches as Kafka keeps
  * @param openTransaction such an entry, and what its log keeps for the transaction
  * @param transactionalId without its name
  * @param partition of an open transaction, on its coordinator
@@ -19,7 +19,29 @@ public record ObjectSizes(
     public static final ObjectSizes UNCOMPRESSED = new ObjectSizes(8, 528, 720, 160, 560, 104, 2_100);
 
     /** A larger alignment pads the objects, by about as much as larger pointers take. */
-    public static final ObjectSizes HERE = compressesPointers() && hasUsualAlignment() ? COMPRESSED : UNCOMPRESSED;
+    public static final ObjectSizes HERE =
+            (compressesPointers() && hasUsualAlignment() ? COMPRESSED : UNCOMPRESSED).withBatches(batchesKept());
+
+    /** What Kafka keeps up to version 4.4. The measured sizes include them. */
+    private static final int USUAL_BATCHES = 5;
+
+    private static final int BATCH_BYTES = 40;
+
+    private ObjectSizes withBatches(int batches) {
+        // A batch's queue grows by doubling, so it has up to two places for each.
+        int more = Math.max(0, batches - USUAL_BATCHES) * (BATCH_BYTES + 2 * pointer);
+        return new ObjectSizes(
+                pointer, entry + more, openTransaction + more, verification, transactionalId, partition, sensor);
+    }
+
+    private static int batchesKept() {
+        try {
+            return KafkaEntries.batchesKept();
+        } catch (RuntimeException | LinkageError e) {
+            // Packing does not fit this Kafka then, so no entry is counted.
+            return USUAL_BATCHES;
+        }
+    }
 
     private static boolean compressesPointers() {
         // HotSpot sets this property only then.

@@ -76,6 +76,7 @@ final class ProducerStateHook implements Hook {
         entry.staticMethod("empty", "(J)" + CompatibilityCheck.descriptor(ENTRY));
         entry.method("addBatch", "(SIJIJ)V");
         entry.method("update", "(SIJ)V");
+        entry.method("update", "(" + CompatibilityCheck.descriptor(ENTRY) + ")V");
         entry.method("setCurrentTxnFirstOffset", "(J)V");
         entry.onlyFields(
                 "producerId",

@@ -104,7 +104,7 @@ public final class PackedEntries {
     public PackedEntries with(List<PackedEntry> added) {
         for (PackedEntry entry : added) {
             if (!entry.canBePacked()) {
-                throw new IllegalArgumentException("an entry has an open transaction, or too many batches");
+                throw new IllegalArgumentException("an entry has an open transaction");
             }
         }
         List<PackedEntry> sorted = new ArrayList<>(added);

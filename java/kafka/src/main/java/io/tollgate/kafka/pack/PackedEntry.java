@@ -13,7 +13,6 @@ import java.util.Comparator;
 public record PackedEntry(
         long producerId, short epoch, int coordinatorEpoch, long lastTimeMs, long transactionOffset, long[] batches) {
     public static final int NONE = -1;
-    public static final int MOST_BATCHES = 5;
 
     // The numbers of a batch.
     public static final int LAST_SEQUENCE = 0;
@@ -75,7 +74,7 @@ public record PackedEntry(
 
     /** An open transaction stays unpacked, so that DescribeProducers and each snapshot have it. */
     boolean canBePacked() {
-        return !hasOpenTransaction() && batchCount() <= MOST_BATCHES;
+        return !hasOpenTransaction();
     }
 
     /** What a snapshot of Kafka keeps: only the last batch, with the time of the entry. */

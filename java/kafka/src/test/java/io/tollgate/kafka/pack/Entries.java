@@ -38,7 +38,7 @@ public final class Entries {
 
     /** It can be packed, and each of its fields may have any value of its type. */
     static PackedEntry extreme(long producerId, Random random) {
-        long[] batches = new long[random.nextInt(PackedEntry.MOST_BATCHES + 1) * PackedEntry.FIELDS];
+        long[] batches = new long[random.nextInt(6) * PackedEntry.FIELDS];
         for (int at = 0; at < batches.length; at += PackedEntry.FIELDS) {
             batches[at + PackedEntry.LAST_SEQUENCE] = anyInt(random);
             batches[at + PackedEntry.LAST_OFFSET] = anyLong(random);
