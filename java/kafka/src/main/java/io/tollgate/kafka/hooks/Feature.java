@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /**
  * The table of what the agent does in Kafka, and the one place that finds which hooks fit this Kafka.
@@ -112,11 +113,18 @@ enum Feature {
         return (base == null || base.fits(kafka, properties)) && lack(kafka, properties) == null;
     }
 
-    /** @return what this Kafka lacks for the feature's own hooks, or null. Loads their classes */
+    /** @return what this Kafka lacks for the feature's own hooks, or null. Loads and tries their classes */
     String lack(ClassLoader kafka, Map<String, ?> properties) {
-        return hooks.stream()
+        List<Hook> needed = hooks.stream()
                 .filter(hook -> hook.isNeeded(hasZooKeeper(properties)))
-                .map(hook -> lack(hook, kafka))
+                .toList();
+        String missing = first(needed, hook -> lack(hook, kafka));
+        return missing != null ? missing : first(needed, Hook::difference);
+    }
+
+    private static String first(List<Hook> hooks, Function<Hook, String> objection) {
+        return hooks.stream()
+                .map(objection)
                 .filter(Objects::nonNull)
                 .findFirst()
                 .orElse(null);

@@ -16,6 +16,7 @@ import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.seen.OldProducers;
 import java.io.File;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.Map;
 
 /**
@@ -99,13 +100,18 @@ public final class HeapCallbacks {
     /** In any mode, because the broker may have packed before. */
     static void prepareLoads(ClassLoader kafka, Map<String, ?> properties, Settings settings) {
         BUDGET.prepareLoads(settings);
-        if (Feature.CLEANER_BUFFER.fits(kafka, properties)) {
+        // Only its own hook counts here, so that a broker in mode off runs no proof unless it has packed.
+        if (Feature.CLEANER_BUFFER.lack(kafka, properties) == null) {
             BUDGET.cleanerBuffer().expectCleaner();
         }
     }
 
     /** @return the map in which a new manager is to keep its entries */
     public static Map<?, ?> created(Object manager, File directory) {
+        if (ProofRun.isCurrentThread()) {
+            // The proof asks what Kafka does without the agent.
+            return new HashMap<>();
+        }
         try {
             BUDGET.disks().willLoad(directory.toPath());
             BUDGET.cleanerBuffer().hold();
@@ -166,7 +172,7 @@ public final class HeapCallbacks {
 
     public static void expired(Object manager, Object entry) {
         try {
-            if (BUDGET.isInUse()) {
+            if (BUDGET.isInUse() && !ProofRun.isCurrentThread()) {
                 BUDGET.events().expired(manager, KafkaEntries.producerIdOf(entry));
             }
         } catch (Throwable e) {

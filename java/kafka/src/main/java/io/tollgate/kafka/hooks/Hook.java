@@ -41,6 +41,15 @@ interface Hook {
         return List.of();
     }
 
+    /**
+     * Tries Kafka's own code, once all hooks of the feature are applied.
+     *
+     * @return how it behaves differently from what the hook assumes, or null
+     */
+    default String difference() {
+        return null;
+    }
+
     /** @param wasLoaded whether the JVM runs the class already */
     default void onApplied(KafkaClassFile owner, boolean wasLoaded) throws Unsupported {}
 }

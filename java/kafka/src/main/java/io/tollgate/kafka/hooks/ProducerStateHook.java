@@ -62,6 +62,11 @@ final class ProducerStateHook implements Hook {
         return advice;
     }
 
+    @Override
+    public String difference() {
+        return ProofRun.difference();
+    }
+
     /** Its further parameters differ between versions. */
     private static ElementMatcher<MethodDescription> verification(KafkaClassFile manager) throws Unsupported {
         ElementMatcher<MethodDescription> method = named(VERIFY).and(takesArgument(0, long.class));

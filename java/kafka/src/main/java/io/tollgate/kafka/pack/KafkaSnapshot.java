@@ -60,6 +60,10 @@ record KafkaSnapshot(Path path, int count, Link link) {
         }
     }
 
+    static long bytesOf(int entries) {
+        return ENTRIES_AT + (long) entries * ENTRY_BYTES;
+    }
+
     /** Reads only the beginning. Returns null if the file has a format that only Kafka knows. */
     static KafkaSnapshot open(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
@@ -80,7 +84,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
     void check() throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             long size = file.size();
-            if (count < 0 || ENTRIES_AT + (long) count * ENTRY_BYTES > size) {
+            if (count < 0 || bytesOf(count) > size) {
                 throw new DamagedException(size + " bytes cannot have " + count + " entries");
             }
             int stored = FileParts.read(file, CHECKSUM_AT, Integer.BYTES).getInt();

@@ -9,5 +9,7 @@
  *
  * <p>On disk, {@link PackedFolder} writes a {@link SplitSnapshot} and its {@link PackedFile}. {@link
  * Tidying} shrinks the older files, and {@link Chains} reads them.
+ *
+ * <p>{@link PackingProof} tries what all this assumes about Kafka.
  */
 package io.tollgate.kafka.pack;

@@ -1,0 +1,126 @@
+package io.tollgate.kafka.hooks;
+
+import io.tollgate.kafka.broker.KafkaForProof;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.pack.PackingProof;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Runs the {@link PackingProof}, once in a JVM, so that it cannot stop a start.
+ *
+ * <p>It has a thread of its own. So a start need not wait for a disk that hangs, and the hooks can
+ * tell the proof's calls from those of a log.
+ *
+ * <p>Only Kafka's behaviour can fail the proof. If the machine keeps it from ending, packing stays on:
+ * otherwise a full disk or heap would cost the packed producers, and the heap its protection.
+ */
+final class ProofRun extends Thread {
+    private static final long PATIENCE_MS = 5_000;
+
+    private static ProofRun ofThisJvm;
+    private static String verdict;
+
+    private final List<String> folders;
+    private final long patienceMs;
+
+    private volatile String difference;
+    /** Null once the proof is complete. */
+    private volatile String obstacle = "it takes too long";
+
+    /** @param folders the first in which it can write gets one small file, for a moment */
+    ProofRun(List<String> folders, long patienceMs) {
+        super("tollgate-proof");
+        setDaemon(true);
+        this.folders = folders;
+        this.patienceMs = patienceMs;
+    }
+
+    /** @return how this Kafka differs from what packing assumes, or null. Always the same */
+    static synchronized String difference() {
+        if (ofThisJvm == null) {
+            // Memory comes first, because older versions of Kafka sync each snapshot.
+            ofThisJvm = new ProofRun(List.of("/dev/shm", System.getProperty("java.io.tmpdir")), PATIENCE_MS);
+            verdict = ofThisJvm.await();
+        }
+        return verdict;
+    }
+
+    static boolean isCurrentThread() {
+        return currentThread() instanceof ProofRun;
+    }
+
+    String await() {
+        try {
+            start();
+            join(patienceMs);
+        } catch (InterruptedException e) {
+            currentThread().interrupt();
+            obstacle = "the start was interrupted";
+        } catch (OutOfMemoryError noThread) {
+            obstacle = noThread.toString();
+        }
+        String unproven = obstacle;
+        String found = difference;
+        if (found == null && unproven != null) {
+            AgentLog.warn("Tollgate could not finish its test of packing on this Kafka: " + unproven
+                    + ". It packs all the same. That is safe on a Kafka version that this release supports");
+        }
+        return found;
+    }
+
+    @Override
+    public void run() {
+        try {
+            PackingProof<?> proof = KafkaForProof.newProof();
+            proof.checkEntries();
+            obstacle = checkSnapshots(proof);
+        } catch (PackingProof.Difference e) {
+            difference = e.getMessage();
+        } catch (OutOfMemoryError e) {
+            obstacle = e.toString();
+        } catch (Throwable e) {
+            difference = "the test of packing fails with " + e;
+        }
+    }
+
+    /** @return why it could not, or null */
+    private String checkSnapshots(PackingProof<?> proof) throws PackingProof.Difference {
+        for (String name : folders) {
+            Path folder = Path.of(name).toAbsolutePath();
+            if (!isInLogDirectory(folder) && checkSnapshots(proof, folder)) {
+                return null;
+            }
+        }
+        return "it needs a temporary file outside of Kafka's log directories, and can write none in " + folders;
+    }
+
+    /** @return false if the folder takes no file */
+    private static boolean checkSnapshots(PackingProof<?> proof, Path folder) throws PackingProof.Difference {
+        try {
+            Path file = Files.createTempFile(folder, "tollgate-proof", null);
+            try {
+                proof.checkSnapshots(file);
+                return true;
+            } finally {
+                // Unlike Files.delete, it cannot hide a difference behind an exception of its own.
+                file.toFile().delete();
+            }
+        } catch (IOException | SecurityException e) {
+            return false;
+        }
+    }
+
+    /** An unguarded broker has not told its settings, so this looks for Kafka's own files. */
+    private static boolean isInLogDirectory(Path folder) {
+        for (Path above = folder; above != null; above = above.getParent()) {
+            if (Files.exists(above.resolve("meta.properties"))
+                    || Files.exists(above.resolve("recovery-point-offset-checkpoint"))) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,219 @@
+package io.tollgate.kafka.hooks;
+
+import static io.tollgate.kafka.hooks.ChangedKafka.call;
+import static io.tollgate.kafka.hooks.ChangedKafka.constant;
+import static io.tollgate.kafka.hooks.ChangedKafka.pause;
+import static io.tollgate.kafka.hooks.ChangedKafka.removed;
+import static io.tollgate.kafka.hooks.ProducerStateHook.ENTRY;
+import static io.tollgate.kafka.hooks.ProducerStateHook.MANAGER;
+import static io.tollgate.kafka.pack.PackedEntry.NONE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.params.provider.Arguments.argumentSet;
+
+import io.tollgate.kafka.broker.KafkaEntries;
+import io.tollgate.kafka.broker.ObjectSizes;
+import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.log.Lines;
+import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.ProducerMap;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import net.bytebuddy.jar.asm.MethodVisitor;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.storage.internals.log.ProducerStateEntry;
+import org.apache.kafka.storage.internals.log.ProducerStateManager;
+import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * On a Kafka that behaves differently, the agent keeps its promises or says what is off. {@link
+ * ProducerStateHookTest} has the Kafkas with further fields.
+ */
+class ChangedKafkaTest {
+    private final Lines lines = new Lines();
+
+    @TempDir
+    private Path folder;
+
+    @AfterEach
+    void close() {
+        lines.close();
+    }
+
+    static Stream<Arguments> changesThatBreakPacking() {
+        return Stream.of(
+                argumentSet("snapshots of version 2", MANAGER, "writeSnapshot", constant(1, 2), "another version"),
+                argumentSet("no reader for version 1", MANAGER, "readSnapshot", constant(1, 2), "unknown file version"),
+                argumentSet(
+                        "a snapshot has the first offset",
+                        MANAGER,
+                        "writeSnapshot",
+                        call("lastDataOffset", "firstDataOffset"),
+                        "Kafka writes other values"),
+                argumentSet(
+                        "the reader takes another field",
+                        MANAGER,
+                        "readSnapshot",
+                        call("lastSequence", "offsetDelta"),
+                        "Kafka reads other values"),
+                argumentSet(
+                        "the reader throws an Error",
+                        MANAGER,
+                        "readSnapshot",
+                        call("crc", "gone"),
+                        "NoSuchMethodError"),
+                argumentSet(
+                        "the newest batch comes first",
+                        ENTRY,
+                        "addBatchMetadata",
+                        call("add", "offerFirst"),
+                        "other values than were written"),
+                argumentSet("no batch ever goes", ENTRY, "addBatchMetadata", constant(5, -1), "10000 batches"),
+                argumentSet(
+                        "another rule for expiry",
+                        MANAGER,
+                        "isProducerExpired",
+                        call("isEmpty", "isPresent"),
+                        "expire by another rule"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("changesThatBreakPacking")
+    void packing_is_off_and_the_log_says_why(String owner, String method, UnaryOperator<MethodVisitor> edit, String why)
+            throws Exception {
+        new ChangedKafka(owner, method, edit).run(Inside.class, "packingIsOff", folder);
+        assertOneLine("Tollgate does not bound the heap", why);
+    }
+
+    @Test
+    void a_broker_without_a_guard_then_logs_the_loss_of_packed_entries() throws Exception {
+        new ChangedKafka(MANAGER, "isProducerExpired", call("lastTimestamp", "lastDataOffset"))
+                .run(Inside.class, "loadSplitSnapshot", folder);
+        assertOneLine("Tollgate has lost packed producers of orders-0", "lacks what packing needs");
+    }
+
+    @Test
+    void entries_with_twenty_batches_are_counted_packed_and_all_seen_by_a_new_reader() throws Exception {
+        new ChangedKafka(ENTRY, "addBatchMetadata", constant(5, 20)).run(Inside.class, "packTwentyBatches", folder);
+        assertEquals(List.of(), lines.soFar());
+    }
+
+    @Test
+    void another_way_to_describe_producers_leaves_packing_on() throws Exception {
+        new ChangedKafka("kafka.cluster.Partition", "activeProducerState", removed())
+                .run(Inside.class, "onlyDescribingIsOff", folder);
+        assertOneLine("Tollgate does not shorten the answer to DescribeProducers", "activeProducerState");
+    }
+
+    @Test
+    void a_start_does_not_wait_for_a_disk_that_hangs() throws Exception {
+        new ChangedKafka(MANAGER, "writeSnapshot", pause(60_000)).run(Inside.class, "proveImpatiently", folder);
+        assertOneLine("Tollgate could not finish its test of packing", "it takes too long");
+    }
+
+    @Test
+    void the_proof_takes_the_first_folder_that_works_and_leaves_nothing_there() throws IOException {
+        assertNull(new ProofRun(List.of(folder + "/missing", folder.toString()), 60_000).await());
+        assertEquals(List.of(), lines.soFar());
+        assertEquals(List.of(), List.of(folder.toFile().list()));
+    }
+
+    @Test
+    void it_writes_into_no_log_directory_and_packing_stays_on_without_a_file() throws IOException {
+        Files.createFile(folder.resolve("meta.properties"));
+        Path inside = Files.createDirectory(folder.resolve("tmp"));
+        assertNull(new ProofRun(List.of(folder.toString(), inside.toString()), 60_000).await());
+        assertOneLine("Tollgate could not finish its test of packing", "temporary file");
+    }
+
+    private void assertOneLine(String beginning, String part) {
+        List<String> said = lines.soFar();
+        assertTrue(
+                said.size() == 1
+                        && said.get(0).startsWith(beginning)
+                        && said.get(0).contains(part),
+                said.toString());
+    }
+
+    /** Runs in a changed Kafka. */
+    static final class Inside {
+        private static final long NOW_MS = 1_800_000_000_000L;
+
+        private Inside() {}
+
+        static void packingIsOff(Path folder) {
+            assertEquals("heap-budget", partsOffAfterStart());
+        }
+
+        static void onlyDescribingIsOff(Path folder) {
+            assertEquals("describe-producers", partsOffAfterStart());
+        }
+
+        static void proveImpatiently(Path folder) throws InterruptedException {
+            ProofRun run = new ProofRun(List.of(folder.toString()), 100);
+            assertNull(run.await());
+            run.interrupt();
+            run.join();
+        }
+
+        static void loadSplitSnapshot(Path folder) throws IOException {
+            PackedEntry link = new PackedEntry(NONE, (short) NONE, NONE, 0, NONE, new long[] {1, NOW_MS, 500, 0});
+            ProducerStateManager.writeSnapshot(
+                    folder.resolve("00000000000000000010.snapshot").toFile(), Map.of(-1L, entryOf(link)), false);
+            manager(folder).truncateAndReload(0, 10, NOW_MS);
+        }
+
+        static void packTwentyBatches(Path folder) throws IOException {
+            assertEquals("none", partsOffAfterStart());
+            // Each further batch is an object of 40 bytes.
+            assertTrue(ObjectSizes.HERE.entry() >= ObjectSizes.COMPRESSED.entry() + 15 * 40);
+            assertTrue(ObjectSizes.HERE.openTransaction() >= ObjectSizes.COMPRESSED.openTransaction() + 15 * 40);
+
+            ProducerStateManager manager = manager(folder);
+            int producers = 10_100;
+            long[] batches = LongStream.range(0, 20 * PackedEntry.FIELDS).toArray();
+            for (long id = 0; id < producers; id++) {
+                manager.loadProducerEntry(entryOf(new PackedEntry(id, (short) 0, NONE, NOW_MS, NONE, batches)));
+            }
+            List<?> before = List.copyOf(manager.activeProducers().get(7L).batchMetadata());
+            assertEquals(20, before.size());
+            ProducerMap<?> map = HeapCallbacks.BUDGET.events().stateOf(manager).producers();
+            assertEquals(producers, map.pack(producers));
+
+            assertEquals(producers, new HashMap<>(manager.activeProducers()).size());
+            HeapCallbacks.willDescribe();
+            assertTrue(new HashMap<>(manager.activeProducers()).size() <= 10_000);
+            HeapCallbacks.hasDescribed();
+            assertEquals(before, List.copyOf(manager.lastEntry(7).orElseThrow().batchMetadata()));
+        }
+
+        private static String partsOffAfterStart() {
+            Feature.check(Feature.Group.LOGS, Inside.class.getClassLoader(), Map.of("process.roles", "broker"));
+            return Part.namesOfThoseOff();
+        }
+
+        private static ProducerStateManager manager(Path folder) throws IOException {
+            ProducerStateManagerConfig config = new ProducerStateManagerConfig(86_400_000, false);
+            return new ProducerStateManager(new TopicPartition("orders", 0), folder.toFile(), 1, config, Time.SYSTEM);
+        }
+
+        private static ProducerStateEntry entryOf(PackedEntry packed) {
+            return (ProducerStateEntry) KafkaEntries.fromPacked(List.of(packed)).get(0);
+        }
+    }
+}
