@@ -102,6 +102,14 @@ class EachVersionIT {
         return fail("none of 1,000 new producers was refused");
     }
 
+    /** A proof that fails switches a part off, and one that cannot end writes a line. */
+    @Test
+    void the_proof_of_packing_passes() throws Exception {
+        assertEquals("none", broker.attribute(Guarded.TOTALS, "PartsOffNames"));
+        String lines = Guarded.lines(broker).toString();
+        assertFalse(lines.contains("test of packing"), lines);
+    }
+
     @Test
     void a_flood_stays_within_the_quota_and_known_producers_pass() throws Exception {
         broker.createTopic("flood", 1);
