@@ -53,7 +53,8 @@ final class Removal {
         if (leastMs != Long.MAX_VALUE) {
             idleMs = leastMs;
         } else {
-            idleMs = snapshots.keepsAll() ? 0 : FORGETS_NOBODY;
+            boolean isKnown = !snapshots.keepsAll() && logs.all().stream().noneMatch(TrackedLog::isLoading);
+            idleMs = isKnown ? FORGETS_NOBODY : 0;
         }
     }
 

@@ -98,6 +98,17 @@ class RemovalTest extends Simulation {
     }
 
     @Test
+    void it_promises_nothing_while_a_flood_is_being_loaded() {
+        FakeLog loading = new FakeLog("flooded");
+        for (int id = 0; id < BUDGET; id++) {
+            loading.append(id, machine.wallMs());
+            budget.events().added(loading, id);
+        }
+        idle(2 * MINUTE);
+        assertEquals(0, budget.removal.idleMs());
+    }
+
+    @Test
     void below_the_budget_no_snapshot_is_split_whatever_older_ones_hold() throws IOException {
         FakeLog gone = onDisk("gone");
         budget.shares.set(gone, 0, 10 * UNPACKED);
