@@ -185,8 +185,8 @@ public final class Disks {
     void reportStillSplit(ProducerState state, IOException cause) {
         warn(
                 stillSplit,
-                "Tollgate cannot put all producers into the latest snapshot in " + state.directory() + " (" + cause
-                        + "). A start without the agent would forget some");
+                "Tollgate cannot put more producers into the latest snapshot in " + state.directory() + " (" + cause
+                        + "). A start without the agent would forget more than it must");
     }
 
     private void warn(Lasting trouble, String line) {

@@ -16,6 +16,9 @@ import java.util.stream.Collectors;
  * because Kafka writes its last snapshots after that.
  */
 final class SnapshotShares {
+    /** A stop writes a split snapshot anew if it can get this many times its entries. */
+    static final int ENLARGE_FACTOR = 2;
+
     /**
      * A split snapshot takes at most this part of what is free, so that some is left for others.
      */
@@ -133,8 +136,8 @@ final class SnapshotShares {
             long granted = isWhole ? size.entries() : Math.min(level, free / FREE_DIVISOR);
             Latest latest = latestOf(log.state());
             // Kafka takes no further snapshot of a log that has had no write.
-            if (latest.offset == log.state().endOffset() && (size.packedEntries() > 0 || sharesRoom)) {
-                granted = Math.min(granted, latest.entries);
+            if (latest.offset == log.state().endOffset() && granted < size.entries()) {
+                granted = Math.min(granted, Math.max(latest.entries, granted / ENLARGE_FACTOR));
             }
             if (granted < size.entries()) {
                 least.put(log, granted);

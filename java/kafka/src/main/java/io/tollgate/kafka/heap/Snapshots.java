@@ -158,31 +158,34 @@ public final class Snapshots {
 
     /**
      * Kafka is about to close a log, and takes no further snapshot unless it has had a write. Its
-     * latest one may have been split at a time of need, and a start without the agent would lose
-     * entries that are not packed.
+     * latest one may have got little room, in a flood or at a start. A start without the agent would
+     * then forget more than it must.
      */
     public void closing(Object manager) {
         TrackedLog log = logs.ifOpen(manager);
-        if (log == null
-                || !log.folder().mayHaveFiles()
-                || !log.state().producers().packed().isEmpty()) {
+        if (log == null || !log.folder().mayHaveFiles()) {
             return;
         }
         log.withLock(() -> {
             try {
-                makeWhole(log);
+                enlargeLatest(log);
             } catch (IOException e) {
                 disks.reportStillSplit(log.state(), e);
             }
         });
     }
 
-    private void makeWhole(TrackedLog log) throws IOException {
+    private void enlargeLatest(TrackedLog log) throws IOException {
         ProducerState state = log.state();
         SplitSnapshot latest = log.folder().snapshotAt(state.endOffset());
-        if (latest != null && latest.needsFile(jvm.wallMs(), state.expirationMs()) && !sharesRoom()) {
-            log.folder().makeWhole(latest, state.producers().freeze());
-            shares.set(state, state.endOffset(), state.producers().size());
+        if (latest == null || !latest.needsFile(jvm.wallMs(), state.expirationMs())) {
+            return;
+        }
+        long most = grant(state, false);
+        if (most >= state.producers().size() || most > SnapshotShares.ENLARGE_FACTOR * latest.entriesInSnapshot()) {
+            log.folder().replace(latest, new Selection(state.producers().freeze(), most), (int) jvm.secret());
+        } else {
+            shares.set(state, latest.offset(), latest.entriesInSnapshot());
         }
     }
 }

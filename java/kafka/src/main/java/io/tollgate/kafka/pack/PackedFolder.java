@@ -51,7 +51,11 @@ public final class PackedFolder {
 
     /** Looks for the files of earlier runs. */
     public boolean findFiles() throws IOException {
-        return !view().listing().packed().isEmpty();
+        try {
+            return !view().listing().packed().isEmpty();
+        } catch (NoSuchFileException renamed) {
+            return false;
+        }
     }
 
     /** As far as this object has written or found any. */
@@ -67,11 +71,15 @@ public final class PackedFolder {
      * @param sync if false, the caller has to {@link #sync} before the log's recovery point moves
      */
     public synchronized void write(Path snapshot, Selection selection, int number, boolean sync) throws IOException {
+        write(snapshot, Listing.offsetOf(snapshot), selection, number, sync);
+    }
+
+    private void write(Path snapshot, long offset, Selection selection, int number, boolean sync) throws IOException {
         if (selection.leftOut() == 0) {
             KafkaSnapshot.write(snapshot, null, selection.chosen(), sync);
             return;
         }
-        FileId id = new FileId(Listing.offsetOf(snapshot), number);
+        FileId id = new FileId(offset, number);
         Path file = Listing.packed(snapshot.getParent(), id.offset());
         mayHaveFiles = true;
         freeName(file);
@@ -141,14 +149,14 @@ public final class PackedFolder {
         return Files.exists(snapshot) ? SplitSnapshot.open(snapshot) : null;
     }
 
-    /** Replaces a snapshot by one that has all entries. After a crash, one of the two is there. */
-    public synchronized void makeWhole(SplitSnapshot snapshot, Frozen entries) throws IOException {
+    /** Writes a snapshot anew. After a crash, the old one or the new one is there, with its file. */
+    public synchronized void replace(SplitSnapshot snapshot, Selection selection, int number) throws IOException {
         Path temporary = Listing.temporary(snapshot.path().getParent());
         // A tidying may still have the old one open.
         version++;
         Files.deleteIfExists(temporary);
         try {
-            writeWhole(temporary, entries, true);
+            write(temporary, snapshot.offset(), selection, number, true);
             Files.move(temporary, snapshot.path(), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             deleteQuietly(temporary, e);
