@@ -145,9 +145,6 @@ class PackIT {
         heap.assertLine("Tollgate is disabled", "30s: must be");
         heap.assertLine("Tollgate has loaded ", "INFO", " packed entries of " + FLOODED);
         assertNothingIsLost();
-        // So that Kafka's last snapshots are those of a broker that packs.
-        heap.set(Guarded.MODE, "enforce");
-        addProducers(100);
     }
 
     @Test

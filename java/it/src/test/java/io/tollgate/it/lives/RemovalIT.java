@@ -77,6 +77,7 @@ class RemovalIT {
         broker.stop();
         try (PartitionFiles files = new PartitionFiles(broker, TOPIC, 0)) {
             files.addProducers(PRODUCERS);
+            files.snapshot();
         }
         start();
         assertTrue(Guarded.total(broker, "RemovalIdleSeconds") >= 0);
