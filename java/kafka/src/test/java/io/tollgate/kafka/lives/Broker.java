@@ -1,5 +1,6 @@
 package io.tollgate.kafka.lives;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,6 +27,7 @@ final class Broker {
             Pattern.compile("Tollgate rebuilds the packed producers of (\\S+):.* from offset (\\d+)");
     private static final Pattern LOST = Pattern.compile("Tollgate has lost packed producers of (\\S+):");
     private static final String SHARE = "producer.id.quota.heap.share";
+    private static final int FIRST_ENTRY_AT = 10;
     private static final int OPEN_TRANSACTIONS_BYTES = 100 * 600;
 
     final List<Partition> partitions = new ArrayList<>();
@@ -151,7 +153,11 @@ final class Broker {
         for (long offset :
                 Partition.snapshots(partition.guardedFolder).subSet(before, false, Math.max(before, after), true)) {
             Path file = partition.guardedFolder.resolve("%020d.tollgate".formatted(offset));
-            if (!twins.guardedDisk.isSynced(file)) {
+            // The link is the first entry. A whole snapshot may have a stale file beside it.
+            ByteBuffer snapshot =
+                    ByteBuffer.wrap(Files.readAllBytes(Partition.snapshot(partition.guardedFolder, offset)));
+            boolean isSplit = snapshot.limit() > FIRST_ENTRY_AT + Long.BYTES && snapshot.getLong(FIRST_ENTRY_AT) == -1;
+            if (isSplit && !twins.guardedDisk.isSynced(file)) {
                 throw new AssertionError("the recovery point has moved to " + after + " before the sync of " + file);
             }
         }
