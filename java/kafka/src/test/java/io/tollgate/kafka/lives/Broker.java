@@ -238,6 +238,7 @@ final class Broker {
             return;
         }
         twins.stockDisk.takeImage();
+        twins.stockDisk.syncSnapshotsLike(twins.guardedDisk);
         abandon();
         torn.addAll(twins.guardedDisk.crash(crash.lossSeed()));
         twins.stockDisk.crash(crash.lossSeed());

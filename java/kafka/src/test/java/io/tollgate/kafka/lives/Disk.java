@@ -96,6 +96,16 @@ public final class Disk {
         }
     }
 
+    /** At a clean stop, the agent may write a snapshot again and sync it. The twin must keep its own, too. */
+    void syncSnapshotsLike(Disk other) {
+        image.syncedBytes.keySet().removeIf(file -> {
+            Path twin = other.root.resolve(root.relativize(file));
+            return isSnapshot(file)
+                    && other.image.files.containsKey(twin)
+                    && !other.image.syncedBytes.containsKey(twin);
+        });
+    }
+
     boolean isSynced(Path file) {
         return !syncedBytes.containsKey(file);
     }
