@@ -88,8 +88,12 @@ public final class HeapBudget {
 
     public synchronized void startThread() {
         if (ticker == null) {
-            ticker = new Ticker(tick::run, faults::add);
+            tickWith(new TickerThread(tick::run, faults::add));
         }
+    }
+
+    synchronized void tickWith(Ticker ticker) {
+        this.ticker = ticker;
     }
 
     synchronized void join(GuardedBroker broker) {

@@ -1,56 +1,9 @@
 package io.tollgate.kafka.heap;
 
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.LongSupplier;
+/** Runs the {@link Tick} when it is due. Tests bring their own, with a simulated clock. */
+interface Ticker {
+    /** Asks for a tick before it is due. Any thread may call it. */
+    void wake();
 
-/**
- * The budget's thread. It is not the guard's scheduler, because it waits for the locks of logs, and
- * because a flood must be able to wake it.
- */
-final class Ticker implements AutoCloseable {
-    private static final long AFTER_FAULT_MS = 1_000;
-    /** A flood may wake it all the time. It then leaves the processor to the clients in between. */
-    private static final long LEAST_PAUSE_MS = 5;
-
-    private final Semaphore wakeUps = new Semaphore(0);
-    private volatile boolean closed;
-
-    /** @param tick returns the milliseconds until it is due again */
-    Ticker(LongSupplier tick, Consumer<Throwable> faults) {
-        Thread thread = new Thread(() -> run(tick, faults), "tollgate-heap");
-        thread.setDaemon(true);
-        thread.start();
-    }
-
-    private void run(LongSupplier tick, Consumer<Throwable> faults) {
-        long waitMs = 0;
-        while (true) {
-            try {
-                wakeUps.tryAcquire(waitMs, TimeUnit.MILLISECONDS);
-                wakeUps.drainPermits();
-                if (closed) {
-                    return;
-                }
-                waitMs = tick.getAsLong() - LEAST_PAUSE_MS;
-                Thread.sleep(LEAST_PAUSE_MS);
-            } catch (Throwable e) {
-                waitMs = AFTER_FAULT_MS;
-                faults.accept(e);
-            }
-        }
-    }
-
-    void wake() {
-        if (wakeUps.availablePermits() == 0) {
-            wakeUps.release();
-        }
-    }
-
-    @Override
-    public void close() {
-        closed = true;
-        wakeUps.release();
-    }
+    void close();
 }

@@ -33,8 +33,7 @@ class SensorsTest extends Simulation {
         for (int i = 0; i < producers; i++) {
             refused += produceAs("leak", "producer-" + clients++) ? 0 : 1;
         }
-        // A real sensor wakes the budget's thread.
-        budget.tick.run();
+        ticker.tickIfDue();
         return refused;
     }
 

@@ -34,6 +34,7 @@ abstract class Simulation {
 
     final FakeMachine machine = new FakeMachine();
     final HeapBudget budget = machine.budget();
+    final FakeTicker ticker = new FakeTicker(budget);
     final BudgetMember member;
     final HeapGuard guard;
     final List<FakeLog> logs = new ArrayList<>();
@@ -50,7 +51,6 @@ abstract class Simulation {
     private final Lines lines = new Lines();
     private final Map<FakeLog, Map<Long, Long>> usedMs = new HashMap<>();
     private long nextProducerId = 1_000_000;
-    private long dueMs;
 
     Simulation() {
         Settings settings = settings(Map.of());
@@ -137,13 +137,9 @@ abstract class Simulation {
     /** Calls the clients once a second, with the second's number. */
     void run(long durationMs, LongConsumer clients) {
         for (long second = 0; second < durationMs / SECOND; second++) {
-            long before = held();
             clients.accept(second);
             peak = Math.max(peak, held());
-            // Fast growth wakes the budget's thread.
-            if (machine.nowMs >= dueMs || held() - before > BUDGET / 32) {
-                dueMs = machine.nowMs + budget.tick.run();
-            }
+            ticker.tickIfDue();
             peakBytes = Math.max(peakBytes, budget.usage.all());
             machine.nowMs += SECOND;
         }
