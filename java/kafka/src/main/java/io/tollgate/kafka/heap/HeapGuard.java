@@ -96,9 +96,10 @@ public final class HeapGuard {
     }
 
     public void admitTransactionalId(Applicant applicant, String id, long nowMs) {
-        Policy policy = current.policy();
+        Thresholds thresholds = current.get();
+        Policy policy = thresholds.policy();
         if (policy.isOn()) {
-            refuser.admitTransactionalId(policy, applicant, bytesOf(id), nowMs);
+            refuser.admitTransactionalId(thresholds, applicant, bytesOf(id), nowMs);
             counter.expectTransactionalId(policy, bytesOf(id));
         }
     }

@@ -13,13 +13,18 @@ import java.util.List;
  * Accounts} whether a client is within them.
  *
  * <p>A refusal can cost a transactional producer records. So it passes while idle entries could
- * make room for it, and the {@link Forgetter} is asked for that room.
+ * make room for it, and the {@link Forgetter} is asked for that room. It also gets its turn first.
+ *
+ * <p>All producer state shares the room between step 2 and the last resort. So new transactions and
+ * transactional IDs count in the account of the entries, too. Their own accounts only cap them.
  */
 final class Refuser {
     /** A kind of state that cannot go is refused only if it takes this part of the budget. */
     private static final int BLAME_DIVISOR = 8;
     /** The same for the transactions of known producers. */
     private static final int BLAME_KNOWN_DIVISOR = 4;
+    /** A transactional producer may take its turn this part of the window early. */
+    private static final int EARLY_TURN_DIVISOR = 16;
 
     private final Jvm jvm;
     private final CurrentThresholds current;
@@ -136,16 +141,18 @@ final class Refuser {
 
     private long waitMsForState(Thresholds thresholds, Applicant who, int count, long nowMs) {
         Terms terms = forEntries(thresholds);
-        long waitMs = accounts.entries().waitMs(who.user(), who.source(), packedBytes(count), terms, nowMs);
+        long bytes = lastingBytes(thresholds.policy(), who.isTransactional(), count);
+        long waitMs = accounts.entries().waitMs(who.user(), who.source(), bytes, terms, nowMs);
         if (!who.isTransactional()) {
             return waitMs;
         }
         if (waitMs > 0) {
             forgetter.requestRoom();
         }
+        long toTurnMs = forgetter.isOutOfIdleEntries() ? waitMs - terms.windowMs() / EARLY_TURN_DIVISOR : 0;
         terms = forTransactions(thresholds.policy());
         long forTransaction = accounts.transactions().waitMs(who.user(), who.source(), openBytes(count), terms, nowMs);
-        return Math.max(forTransaction, forgetter.isOutOfIdleEntries() ? waitMs : 0);
+        return Math.max(forTransaction, toTurnMs);
     }
 
     private long reported(Policy policy, long waitMs, long nowMs) {
@@ -161,8 +168,8 @@ final class Refuser {
         if (!policy.isOn()) {
             return;
         }
-        Ticket forEntries =
-                accounts.entries().admit(who.user(), who.source(), packedBytes(count), forEntries(thresholds), nowMs);
+        long bytes = lastingBytes(policy, who.isTransactional(), count);
+        Ticket forEntries = accounts.entries().admit(who.user(), who.source(), bytes, forEntries(thresholds), nowMs);
         Ticket forTransactions = who.isTransactional()
                 ? accounts.transactions()
                         .admit(who.user(), who.source(), openBytes(count), forTransactions(policy), nowMs)
@@ -171,7 +178,9 @@ final class Refuser {
         admitSensors(policy, who, nowMs);
     }
 
-    void admitTransactionalId(Policy policy, Applicant who, long idBytes, long nowMs) {
+    void admitTransactionalId(Thresholds thresholds, Applicant who, long idBytes, long nowMs) {
+        Policy policy = thresholds.policy();
+        accounts.entries().admit(who.user(), who.source(), idBytes, forEntries(thresholds), nowMs);
         long bytes = usage.withTakeover(idBytes);
         accounts.transactionalIds().admit(who.user(), who.source(), bytes, forTransactionalIds(policy), nowMs);
         admitSensors(policy, who, nowMs);
@@ -195,7 +204,8 @@ final class Refuser {
         }
         int replicas = brokers.replicasIfLeader(log.state());
         long nowMs = jvm.nowMs();
-        accounts.entries().add(producer.forEntries(), packedBytes(replicas), forEntries(thresholds), nowMs);
+        long bytes = lastingBytes(thresholds.policy(), producer.forTransactions() != null, replicas);
+        accounts.entries().add(producer.forEntries(), bytes, forEntries(thresholds), nowMs);
         if (producer.forTransactions() != null) {
             Terms terms = forTransactions(thresholds.policy());
             accounts.transactions().add(producer.forTransactions(), openBytes(replicas), terms, nowMs);
@@ -219,8 +229,14 @@ final class Refuser {
         paid.sweep(policy.kafka().transactionMs(), nowMs);
     }
 
-    private long packedBytes(int entries) {
-        return entries * usage.bytesPerEntry();
+    /** Most transactions end at once. So they count as open only while open ones pile up. */
+    private long lastingBytes(Policy policy, boolean isTransactional, int entries) {
+        boolean mayStayOpen = isTransactional && isToBlame(policy.limits(), usage.ofTransactions());
+        return mayStayOpen ? openBytes(entries) : entries * usage.bytesPerEntry();
+    }
+
+    private static boolean isToBlame(Limits limits, long bytesOfKind) {
+        return bytesOfKind >= limits.budget() / BLAME_DIVISOR;
     }
 
     private static long openBytes(int entries) {
@@ -246,7 +262,7 @@ final class Refuser {
      * This state is never packed or forgotten. So no rate of it is allowed once it is too much.
      */
     private Terms forFixed(Limits limits, long bytesOfKind, long windowMs) {
-        boolean isTooMuch = limits.isTooMuch(usage.fixedAhead()) && bytesOfKind >= limits.budget() / BLAME_DIVISOR;
+        boolean isTooMuch = limits.isTooMuch(usage.fixedAhead()) && isToBlame(limits, bytesOfKind);
         return new Terms(windowMs, isTooMuch ? 0 : Terms.ANY, limits.reserve() / 2);
     }
 

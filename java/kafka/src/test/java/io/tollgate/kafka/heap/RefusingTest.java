@@ -257,5 +257,16 @@ class RefusingTest extends Simulation {
             atRate(second, BUDGET / 220.0, () -> assertTrue(newTransactionalId("flink")));
         });
         assertEquals(1, lines("Tollgate refuses new producers").size());
+        assertNoLastResort();
+    }
+
+    @Test
+    void floods_of_entries_and_of_transactional_ids_together_do_not_reach_the_last_resort() {
+        run(30 * MINUTE, second -> {
+            atRate(second, 3 * BUDGET, () -> produce("leak", 1, one));
+            atRate(second, 1.2 * BUDGET / 11, () -> newTransactionalId("flink"));
+            neighbourStartsAProducer(second, "neighbour");
+        });
+        assertEquals(0, budget.forgetter.early());
     }
 }
