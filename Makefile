@@ -21,7 +21,7 @@ CI_COMPUTES := lint-scripts lint-benches lint-clients test-rust-long test-c-all 
 CI_WAITS := test-cluster-ci test-java-rest test-generations test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
-ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-cluster test-clients test-frameworks test-platforms test-flood test-release
+ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
 # All targets are commands, except the two files that are built.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
@@ -230,6 +230,12 @@ test-lives: engine-jni
 		-Dlives.seconds=$(or $(SECONDS),$(if $(SEEDS),86400,300)) -Dit.timeout.s=0 -Dit.test.timeout.s=100000 \
 		$(if $(KAFKA),-Dkafka.versions=$(KAFKA))
 	@grep -h ' passed, ' java/it/target/failsafe-reports/*.LivesIT-output.txt
+
+# Simulated floods from 300 fresh seeds, in about three minutes. SEEDS=n sets another number, and
+# SEED=n names the first.
+test-policy: engine-jni
+	scripts/maven test -am -pl kafka $(ANY_TESTS) -Dtest=RandomFloodsTest \
+		-Dfloods.seed=$(or $(SEED),$$(date +%s)00000) -Dfloods.seeds=$(or $(SEEDS),300)
 
 # A clone in another folder must give the same bytes. It gets uncommitted changes, too.
 test-release: release

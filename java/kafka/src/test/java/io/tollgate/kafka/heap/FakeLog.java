@@ -43,6 +43,7 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     LongConsumer afterRemoval;
 
     private final String topic;
+    private final int partition;
     private final ProducerMap<PackedEntry> entries = new ProducerMap<>(this, this);
     private final Set<Long> open = new HashSet<>();
     /** When the budget last asked for the map, as it does just before it removes something. */
@@ -50,6 +51,23 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     public FakeLog(String topic) {
         this.topic = topic;
+        this.partition = System.identityHashCode(this);
+    }
+
+    FakeLog(String topic, int partition) {
+        this.topic = topic;
+        this.partition = partition;
+    }
+
+    /** The budget visits the logs in the order of this number, and a seed has to decide that. */
+    @Override
+    public int hashCode() {
+        return partition;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return this == other;
     }
 
     /** @return whether the entry is new */
@@ -114,7 +132,7 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     @Override
     public int partition() {
-        return System.identityHashCode(this);
+        return partition;
     }
 
     @Override

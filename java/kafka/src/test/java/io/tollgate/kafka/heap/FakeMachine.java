@@ -9,6 +9,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * A JVM and a broker around {@link FakeLog}s. Its heap has a budget of {@value #BUDGET} packed
@@ -36,9 +37,21 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     int measurements;
 
     final FakeSensors sensors = new FakeSensors();
-    public final OldProducers oldProducers = new OldProducers(HEAP_BYTES, this::nowMs);
+    public final OldProducers oldProducers;
 
+    private final long heapBytes;
+    private final LongSupplier secrets;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+
+    public FakeMachine() {
+        this(HEAP_BYTES, SECRETS::incrementAndGet);
+    }
+
+    FakeMachine(long heapBytes, LongSupplier secrets) {
+        this.heapBytes = heapBytes;
+        this.secrets = secrets;
+        this.oldProducers = new OldProducers(heapBytes, this::nowMs);
+    }
 
     public HeapBudget budget() {
         return new HeapBudget(this, manager -> (FakeLog) manager, oldProducers, () -> true);
@@ -58,12 +71,12 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     @Override
     public long secret() {
-        return SECRETS.incrementAndGet();
+        return secrets.getAsLong();
     }
 
     @Override
     public long heapBytes() {
-        return HEAP_BYTES;
+        return heapBytes;
     }
 
     @Override
@@ -74,7 +87,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     @Override
     public Reading afterCollection() {
         long live = liveBytes + nowMs / 1_000 % 2;
-        return staleReading != null ? staleReading : new Reading(live, live, HEAP_BYTES);
+        return staleReading != null ? staleReading : new Reading(live, live, heapBytes);
     }
 
     @Override

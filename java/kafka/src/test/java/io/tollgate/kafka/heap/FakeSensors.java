@@ -23,6 +23,11 @@ final class FakeSensors implements QuotaSensors {
         }
     }
 
+    /** The broker starts anew. */
+    void clear() {
+        usedMs.clear();
+    }
+
     int count() {
         return usedMs.size();
     }

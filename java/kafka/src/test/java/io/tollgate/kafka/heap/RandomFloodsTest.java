@@ -1,0 +1,43 @@
+package io.tollgate.kafka.heap;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * The budget keeps its promises in floods that nobody has written down. The system properties
+ * floods.seed and floods.seeds choose other floods, as {@code make test-policy} does.
+ */
+class RandomFloodsTest {
+    static LongStream seeds() {
+        long first = Long.getLong("floods.seed", 1);
+        return LongStream.range(first, first + Long.getLong("floods.seeds", 10));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void the_state_is_bounded_harm_comes_in_order_and_bystanders_pass(long seed) {
+        run(seed);
+    }
+
+    @Test
+    void a_seed_gives_the_same_run_each_time() {
+        assertEquals(run(8), run(8));
+    }
+
+    private static FloodRun.Outcome run(long seed) {
+        try (FloodRun run = new FloodRun(seed)) {
+            try {
+                return run.run();
+            } catch (AssertionError | RuntimeException e) {
+                throw new AssertionError(
+                        "%s, %s.%nRepeat it with make test-policy SEED=%d SEEDS=1%n%s"
+                                .formatted(e.getMessage(), run.moment(), seed, run.scenario),
+                        e);
+            }
+        }
+    }
+}
