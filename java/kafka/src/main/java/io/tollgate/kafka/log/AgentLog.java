@@ -26,13 +26,16 @@ public final class AgentLog {
     private static final String DISABLED =
             "Tollgate is disabled, so producer ID quotas are not enforced on this broker: ";
 
-    private static final Sink SINK = sink();
+    /** Only a line starts the logger. The program's main must get to configure it first. */
+    private static final class Lazy {
+        static final Sink SINK = sink();
+    }
 
     private AgentLog() {}
 
     public static void info(String line) {
         try {
-            SINK.info(oneLine(line));
+            Lazy.SINK.info(oneLine(line));
         } catch (Throwable ignored) {
             // There is no other place to log it.
         }
@@ -44,10 +47,10 @@ public final class AgentLog {
      */
     public static void notice(String line) {
         try {
-            if (SINK.showsInfo()) {
-                SINK.info(oneLine(line));
+            if (Lazy.SINK.showsInfo()) {
+                Lazy.SINK.info(oneLine(line));
             } else {
-                SINK.warn(oneLine(line));
+                Lazy.SINK.warn(oneLine(line));
             }
         } catch (Throwable ignored) {
             // There is no other place to log it.
@@ -56,7 +59,7 @@ public final class AgentLog {
 
     public static void warn(String line) {
         try {
-            SINK.warn(oneLine(line));
+            Lazy.SINK.warn(oneLine(line));
         } catch (Throwable ignored) {
             // There is no other place to log it.
         }
@@ -95,7 +98,7 @@ public final class AgentLog {
     /** @param cause logged with its stack trace, or null */
     public static void error(String line, Throwable cause) {
         try {
-            SINK.error(oneLine(line), cause);
+            Lazy.SINK.error(oneLine(line), cause);
         } catch (Throwable ignored) {
             // There is no other place to log it.
         }
