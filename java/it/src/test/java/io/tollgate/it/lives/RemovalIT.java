@@ -76,10 +76,14 @@ class RemovalIT {
         assertEquals(-1, Guarded.total(broker, "RemovalIdleSeconds"));
         broker.stop();
         try (PartitionFiles files = new PartitionFiles(broker, TOPIC, 0)) {
-            files.addProducers(PRODUCERS);
+            files.addProducers(PRODUCERS - 1);
             files.snapshot();
         }
         start();
+        try (BatchSender client = new BatchSender(broker, "", "127.0.0.1")) {
+            // Without a write, Kafka's own snapshot stays the latest, and no stock broker can load that.
+            assertEquals(new Stored(Errors.NONE, PRODUCERS - 1), client.send(TOPIC, 3, 0));
+        }
         assertTrue(Guarded.total(broker, "RemovalIdleSeconds") >= 0);
         broker.stop();
         // This stands for the day until they expire.
