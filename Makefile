@@ -231,7 +231,7 @@ test-lives: engine-jni
 		$(if $(KAFKA),-Dkafka.versions=$(KAFKA))
 	@grep -h ' passed, ' java/it/target/failsafe-reports/*.LivesIT-output.txt
 
-# Simulated floods from 300 fresh seeds, in about three minutes. SEEDS=n sets another number, and
+# Simulated floods from 300 fresh seeds, at a few seconds each. SEEDS=n sets another number, and
 # SEED=n names the first.
 test-policy: engine-jni
 	scripts/maven test -am -pl kafka $(ANY_TESTS) -Dtest=RandomFloodsTest \
