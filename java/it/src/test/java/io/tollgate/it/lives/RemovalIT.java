@@ -26,7 +26,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows "Remove" in docs/install.md, after a flood that is still in its partition's open segment. */
+/** Follows "Remove" in docs/install.md, after a flood that is still in an open segment. */
 @Release
 class RemovalIT {
     private static final String TOPIC = "flooded";
@@ -81,7 +81,8 @@ class RemovalIT {
         }
         start();
         try (BatchSender client = new BatchSender(broker, "", "127.0.0.1")) {
-            // Without a write, Kafka's own snapshot stays the latest, and no stock broker can load that.
+            // Kafka takes a new snapshot only after a write. The one from before the agent is too
+            // large for a stock broker.
             assertEquals(new Stored(Errors.NONE, PRODUCERS - 1), client.send(TOPIC, 3, 0));
         }
         assertTrue(Guarded.total(broker, "RemovalIdleSeconds") >= 0);

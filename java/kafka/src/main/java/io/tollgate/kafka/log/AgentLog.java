@@ -83,7 +83,7 @@ public final class AgentLog {
     public static void withDefaults(String reason) {
         error(
                 "Tollgate is disabled in part: it ignores " + reason
-                        + ". The default takes its place, and all else goes on." + " Correct the value",
+                        + ". The default takes its place, and all else goes on. Correct the value",
                 null);
     }
 
