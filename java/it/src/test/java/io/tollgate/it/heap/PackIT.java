@@ -150,10 +150,13 @@ class PackIT {
     @Test
     @Order(7)
     void the_broker_starts_without_the_agent_and_knows_what_is_open_or_new() throws Exception {
+        // Snapshots share two budgets, and the logs that load first after a crash may add one.
+        int most = heap.entriesIn(3);
         broker.stop();
         builder.agent(null);
         heap.startAgain(PARTITIONS);
 
+        assertTrue(broker.producerIdCount() <= most, broker.producerIdCount() + " entries");
         assertEquals(OPEN_TRANSACTIONS, heap.openTransactions());
         assertTrue(heap.producers().keySet().stream().allMatch(id -> id >= 0), "Kafka has kept the marker entry");
         long records = heap.records();

@@ -130,7 +130,9 @@ public final class Snapshots {
     }
 
     private long grant(ProducerState state, boolean isLoading) {
-        if (state.producers().packed().isEmpty() && !sharesRoom()) {
+        // A load packs in any mode. Its logs may then fit one by one, but not together.
+        boolean isShared = sharesRoom() || isLoading && disks.hasPacked() && !hasRoom();
+        if (state.producers().packed().isEmpty() && !isShared) {
             shares.set(state, state.endOffset(), state.producers().size());
             return Long.MAX_VALUE;
         }

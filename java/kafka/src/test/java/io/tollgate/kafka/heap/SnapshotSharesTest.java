@@ -39,6 +39,7 @@ class SnapshotSharesTest {
     private HeapBudget budget;
     private long held;
     private long allowed = BOUND;
+    private String mode = "enforce";
 
     @BeforeEach
     void open(@TempDir Path folder) throws IOException {
@@ -56,7 +57,7 @@ class SnapshotSharesTest {
     private void start() throws IOException {
         machine = new FakeMachine();
         budget = machine.budget();
-        budget.configure(Simulation.settings(Map.of()));
+        budget.configure(Simulation.settings(Map.of("producer.id.quota.mode", mode)));
         for (LogOnDisk log : logs) {
             log.load(budget);
             assertEquals(producers.getOrDefault(log, 0), log.log.entries());
@@ -129,6 +130,15 @@ class SnapshotSharesTest {
         Collections.reverse(logs);
         crash();
         assertTrue(held <= BOUND + Simulation.UNPACKED, "they hold " + held);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"observe", "off"})
+    void a_start_after_a_crash_keeps_the_bound_in_any_mode(String nextMode) throws IOException {
+        logs.forEach(log -> addProducers(log, Simulation.UNPACKED / 2));
+        machine.runBackground();
+        mode = nextMode;
+        crash();
     }
 
     @Test
