@@ -10,7 +10,9 @@ import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.agent.QuotaAdmin;
+import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.Topics;
 import io.tollgate.it.client.RawProducer;
 import java.nio.file.Files;
@@ -88,13 +90,13 @@ class SwitchIT {
 
     @Test
     void stored_settings_that_cannot_apply_do_not_block_the_switch_to_observe() throws Exception {
-        // A wrong setting disables the agent, so this broker stores anything.
-        try (BrokerProcess broker =
-                Guarded.broker("switch-off").property(Guarded.WINDOW, "0").start()) {
+        BrokerBuilder builder = Guarded.broker("switch-off");
+        // Without the agent, this broker stores anything.
+        try (BrokerProcess broker = builder.agent(null).start()) {
             store(broker, Guarded.BURST, "0.5");
             store(broker, Guarded.LAYERS, "many");
             broker.stop();
-            Guarded.append(broker, Guarded.WINDOW, "3600");
+            builder.agent(BuildTree.agentJar());
             broker.start();
             for (String ignored : List.of(Guarded.BURST, Guarded.LAYERS)) {
                 Eventually.assertEquals(true, () -> count(broker, "ignores a change of its settings: " + ignored) > 0);
