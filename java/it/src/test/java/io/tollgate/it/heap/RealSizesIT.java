@@ -30,6 +30,9 @@ class RealSizesIT {
     /** Kafka keeps up to so many samples of each kind of request. */
     private static final int SAMPLES = 1_100;
 
+    /** The agent remembers up to so many new producer IDs, to name their clients. */
+    private static final int REMEMBERED_IDS = 8_192;
+
     private static final int SHORT_IDLE_MS = 1_000;
     private static final String SCALA_TABLE = "[Lscala.collection.mutable.HashSet$Node;";
 
@@ -95,6 +98,7 @@ class RealSizesIT {
             narrow.begin();
             client.send(FLOODED, 1, 99_999, i);
         }
+        assertEquals(0, client.flood(FLOODED, 1, 400_000, REMEMBERED_IDS));
         Histogram.of(heap.broker());
     }
 
