@@ -280,7 +280,8 @@ class HeapVersionsIT {
      * @return the entries that it added
      */
     private static long floodSlowly(BatchSender client) throws Exception {
-        long[] clocksAheadMs = {0, -2 * DAY_MS, DAY_MS};
+        // With a time that is a day old, an entry would have expired by Kafka's own rule.
+        long[] clocksAheadMs = {0, -DAY_MS / 2, DAY_MS};
         long firstBusy = 210_000;
         long firstId = 220_000;
         int rounds = 22;
