@@ -37,9 +37,10 @@ record Produce(Object request, String user, Client client, int version, boolean 
     }
 
     private static List<Write> permittedWrites(BrokerAdapter broker, Object request) {
-        List<Write> writes = new ArrayList<>();
+        List<Batch> batches = broker.batches(request);
+        List<Write> writes = new ArrayList<>(batches.size());
         Map<String, Boolean> permitted = new HashMap<>();
-        for (Batch batch : broker.batches(request)) {
+        for (Batch batch : batches) {
             String topic = broker.topic(batch);
             if (topic != null && permitted.computeIfAbsent(topic, name -> broker.mayWrite(request, name))) {
                 writes.add(new Write(batch, topic, broker.presence(batch)));
@@ -49,7 +50,11 @@ record Produce(Object request, String user, Client client, int version, boolean 
     }
 
     List<Batch> batches() {
-        return writes.stream().map(Write::batch).toList();
+        List<Batch> batches = new ArrayList<>(writes.size());
+        for (Write write : writes) {
+            batches.add(write.batch);
+        }
+        return batches;
     }
 
     /** The writes of each producer ID, in the order of the request. */

@@ -73,6 +73,11 @@ public final class TopClients {
         }
     }
 
+    private record Seen(Client client, Member member) {}
+
+    /** To find a client's group takes longer than all the counting, and a flood repeats its client. */
+    private volatile Seen latest;
+
     private final LongAdder dropped = new LongAdder();
     private final RecentUsers<Periods> users = new RecentUsers<>(MOST_BYTES, dropped);
     /** The latest last. */
@@ -86,7 +91,12 @@ public final class TopClients {
      * @return true once a period for a user, if it floods
      */
     public boolean add(String user, long producerId, Client client, long nowMs) {
-        return add(user, producerId, Member.of(client), nowMs);
+        Seen seen = latest;
+        if (seen == null || !seen.client.equals(client)) {
+            seen = new Seen(client, Member.of(client));
+            latest = seen;
+        }
+        return add(user, producerId, seen.member, nowMs);
     }
 
     private synchronized boolean add(String user, long producerId, Member member, long nowMs) {
