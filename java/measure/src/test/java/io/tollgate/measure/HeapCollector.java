@@ -8,6 +8,7 @@ import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Jmx;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,12 +17,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures the collector's pauses under a flood. Two brokers with the same heap take it in turns.
+ * Measures the processor time and the collector's pauses under a flood. Two brokers with the same heap
+ * take it in turns.
  */
 class HeapCollector {
     private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapCollector");
     private static final int HEAP_MB = 768;
-    private static final int PRODUCERS = 1_500_000;
+    /** Packing begins within these, so the compiler has seen all code afterwards. */
+    private static final int WARM_UP = 1_000_000;
+
+    private static final int PRODUCERS = 1_000_000;
     private static final int IN_TURN = 100_000;
 
     private record Side(GcLog.Pauses pauses, double cpuS, double liveMb) {}
@@ -33,16 +38,14 @@ class HeapCollector {
         List<Side> sides = new ArrayList<>();
         try (BrokerProcess stock = start(BrokerProcess.builder("collector-stock"), stockLog);
                 BrokerProcess guarded = start(Guarded.broker("collector-guarded"), guardedLog);
-                DayFlood stockFlood = new DayFlood(stock, PRODUCERS);
-                DayFlood guardedFlood = new DayFlood(guarded, PRODUCERS)) {
+                DayFlood stockFlood = new DayFlood(stock, WARM_UP + PRODUCERS);
+                DayFlood guardedFlood = new DayFlood(guarded, WARM_UP + PRODUCERS)) {
+            sendInTurns(stockFlood, guardedFlood, WARM_UP);
             stockLog.skipToNow();
             guardedLog.skipToNow();
             double stockCpuS = cpuS(stock);
             double guardedCpuS = cpuS(guarded);
-            for (int sent = 0; sent < PRODUCERS; sent += IN_TURN) {
-                stockFlood.send(IN_TURN);
-                guardedFlood.send(IN_TURN);
-            }
+            sendInTurns(stockFlood, guardedFlood, PRODUCERS);
             sides.add(read(stock, stockLog, stockCpuS));
             sides.add(read(guarded, guardedLog, guardedCpuS));
             assertTrue(Guarded.total(guarded, "PackedEntries") > 0);
@@ -50,6 +53,13 @@ class HeapCollector {
         }
         PART.writeTable(table(sides.get(0), sides.get(1)));
         assertEquals(0, sides.get(1).pauses().full(), "full collections of the guarded broker");
+    }
+
+    private static void sendInTurns(DayFlood one, DayFlood other, int producers) throws IOException {
+        for (int sent = 0; sent < producers; sent += IN_TURN) {
+            one.send(IN_TURN);
+            other.send(IN_TURN);
+        }
     }
 
     private static BrokerProcess start(BrokerBuilder builder, GcLog log) throws Exception {
@@ -62,7 +72,7 @@ class HeapCollector {
     }
 
     private static Side read(BrokerProcess broker, GcLog log, double cpuBeforeS) throws Exception {
-        assertEquals(PRODUCERS, broker.producerIdCount());
+        assertEquals(WARM_UP + PRODUCERS, broker.producerIdCount());
         // Before the histogram, which is a full collection.
         GcLog.Pauses pauses = log.read();
         double cpuS = cpuS(broker) - cpuBeforeS;
@@ -95,7 +105,7 @@ class HeapCollector {
                 format("%,.0f", pauses.quantile(0.5)),
                 format("%,.0f", pauses.quantile(1)),
                 format("%.1f", Arrays.stream(pauses.ms()).sum() / 1_000),
-                format("%,.0f", side.cpuS()),
+                format("%,.1f", side.cpuS()),
                 format("%,.0f", side.liveMb()));
     }
 }
