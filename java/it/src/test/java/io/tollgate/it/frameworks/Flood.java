@@ -2,7 +2,6 @@ package io.tollgate.it.frameworks;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
@@ -11,16 +10,23 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import org.apache.kafka.common.protocol.Errors;
 
-/** One-shot producers from the address of the real clients, so that these have to wait with them. */
+/**
+ * One-shot producers and transactional IDs from the address of the real clients, so that these have
+ * to wait with them.
+ */
 final class Flood implements AutoCloseable {
     private static final String TOPIC = "flooded";
     private static final int PARTITIONS = 20;
     /** A turn with these holds up the others for about a second and a half. */
-    private static final int PARTITIONS_OF_TURN = 4;
+    private static final int PARTITIONS_OF_TURN = 2;
 
     private static final int MOST_PRODUCERS = 20_000;
     /** The flood leaves the turns to a client when that has been refused so often. */
     private static final int ENOUGH_REFUSALS = 2;
+
+    private interface Request {
+        void send() throws Exception;
+    }
 
     private final BrokerProcess broker;
     private final BatchSender sender;
@@ -38,18 +44,17 @@ final class Flood implements AutoCloseable {
 
     /** No entry is idle for a quarter of an hour, so the heap stays in danger for that long. */
     void untilRefused() throws Exception {
-        for (int producers = 0; ownRefusals == 0; producers++) {
-            assertTrue(producers < MOST_PRODUCERS, "the flood is not refused");
-            send(PARTITIONS);
-        }
-        // Transactional producers pass until the budget has looked for idle entries to forget.
         TransactionalIds.await(sender.connection(), "flood");
-        Eventually.assertEquals(Errors.COORDINATOR_LOAD_IN_PROGRESS, () -> {
-            send(PARTITIONS_OF_TURN);
-            return Errors.forCode(
-                    TransactionalIds.ask(sender.connection(), "flood-" + nextId).errorCode());
-        });
-        ownRefusals = Guarded.total(broker, "HeapRefusals");
+        untilRefused(this::askForTransactionalId);
+        untilRefused(() -> send(PARTITIONS));
+    }
+
+    private void untilRefused(Request request) throws Exception {
+        long before = ownRefusals;
+        for (int producers = 0; ownRefusals == before; producers++) {
+            assertTrue(producers < MOST_PRODUCERS, "the flood is not refused");
+            request.send();
+        }
     }
 
     /**
@@ -57,12 +62,14 @@ final class Flood implements AutoCloseable {
      *
      * @return how many of the client's requests the heap's budget refused
      */
-    long beside(Callable<?> client) throws Exception {
+    long beside(Callable<?> client, boolean isTransactional) throws Exception {
+        Request request = isTransactional ? this::askForTransactionalId : () -> send(PARTITIONS_OF_TURN);
+        untilRefused(request);
         long before = refusalsOfOthers();
         FutureTask<Void> turns = new FutureTask<>(() -> {
             while (isClientRunning && refusalsOfOthers() < before + ENOUGH_REFUSALS) {
                 // After a refusal, the broker reads the next request only when a turn is due.
-                send(PARTITIONS_OF_TURN);
+                request.send();
             }
             return null;
         });
@@ -79,6 +86,14 @@ final class Flood implements AutoCloseable {
 
     private void send(int partitions) throws Exception {
         if (!sender.send(TOPIC, partitions, nextId++, 0).passed()) {
+            ownRefusals++;
+        }
+    }
+
+    private void askForTransactionalId() throws Exception {
+        short error =
+                TransactionalIds.ask(sender.connection(), "flood-" + nextId++).errorCode();
+        if (error == Errors.COORDINATOR_LOAD_IN_PROGRESS.code()) {
             ownRefusals++;
         }
     }

@@ -52,8 +52,10 @@ class FloodedClientsIT {
         new Thread(builds, "build-clients").start();
         broker = Guarded.broker("flooded-clients")
                 .heapMb(128)
-                // About 50,000 packed entries bring the heap into danger.
+                // 350 transactional IDs and 20,000 packed entries bring the heap into danger.
                 .property("producer.id.quota.heap.share", "0.001")
+                // An ID then gets a turn in about a second. Kafka removes none within the first hour.
+                .property("transactional.id.expiration.ms", "20000")
                 // The newest entries would stay unpacked for longer than these producers live.
                 .jvmArgument("-Dtollgate.test.unpacked.bytes=0")
                 .start();
@@ -77,7 +79,7 @@ class FloodedClientsIT {
     void a_client_delivers_each_message_once_and_in_order(String program, String mode) throws Exception {
         String topic = "flooded-" + program + "-" + mode;
         long unpackedBefore = total("Unpacked");
-        assertRefusedAndPacked(topic, LOAD.producers(), () -> {
+        assertRefusedAndPacked(topic, LOAD.producers(), mode.equals("transactions"), () -> {
             ClientRun.of(broker, program, mode, topic, LOAD).assertAllInLog();
             return null;
         });
@@ -91,7 +93,7 @@ class FloodedClientsIT {
     void flink_delivers_each_record_once_and_in_order() throws Exception {
         String topic = "flooded-flink";
         broker.createTopic(topic, 1);
-        assertRefusedAndPacked(topic, 2, () -> {
+        assertRefusedAndPacked(topic, 2, true, () -> {
             try (Job job = Job.start("flink", broker, topic, RECORDS, FLINK_TIMEOUT_MS)) {
                 job.awaitSuccess();
             }
@@ -105,8 +107,9 @@ class FloodedClientsIT {
         assertEquals(range(half, RECORDS), log.stream().filter(n -> n >= half).toList());
     }
 
-    private static void assertRefusedAndPacked(String topic, int leastProducers, Callable<?> client) throws Exception {
-        long refusals = flood.beside(client);
+    private static void assertRefusedAndPacked(
+            String topic, int leastProducers, boolean isTransactional, Callable<?> client) throws Exception {
+        long refusals = flood.beside(client, isTransactional);
         int entries = Log.producerIds(broker, topic);
         ClientRun.tell("%s: %d requests refused, %d entries", topic, refusals, entries);
         assertTrue(refusals > 0, "the client was not refused");

@@ -60,8 +60,8 @@ class HeapFloodsIT {
                 }
                 each += AT_ONCE;
             }
-            heap.assertLine("Tollgate forgets idle producers: ", "keep idle producers for at least 15 min");
-            assertEquals(1, heap.get("HeapStep"));
+            assertEquals(List.of(), heap.lines("Tollgate forgets"), "nothing is idle yet");
+            assertEquals(0, heap.get("HeapStep"));
             assertEquals(1 + each * USERS * PARTITIONS, broker.producerIdCount());
 
             List<BatchSender> unrefused = new ArrayList<>(floods);

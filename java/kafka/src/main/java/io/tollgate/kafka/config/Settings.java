@@ -191,8 +191,16 @@ public final class Settings {
      * @throws io.tollgate.TollgateNativeException if the native library cannot be used
      */
     public Tollgate engine() throws Refused {
-        TollgateConfig.Builder builder = TollgateConfig.builder()
-                .monotonicClock(true)
+        return engine(TollgateConfig.builder());
+    }
+
+    /** The same with a seed, for a run that must be repeatable. */
+    public Tollgate engine(long seed) throws Refused {
+        return engine(TollgateConfig.builder().seed(seed));
+    }
+
+    private Tollgate engine(TollgateConfig.Builder builder) throws Refused {
+        builder.monotonicClock(true)
                 .windowMs(windowMs())
                 .layers((int) whole(Setting.LAYERS))
                 .falsePositiveRate(decimal(Setting.FALSE_POSITIVE_RATE))

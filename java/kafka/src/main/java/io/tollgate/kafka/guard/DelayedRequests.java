@@ -2,7 +2,6 @@ package io.tollgate.kafka.guard;
 
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.Client;
-import io.tollgate.kafka.config.Clock;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.guard.ProducerIdQuota.Sender;
@@ -15,6 +14,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import java.util.function.ObjIntConsumer;
 
 /**
@@ -66,6 +66,7 @@ final class DelayedRequests implements AutoCloseable {
         }
     }
 
+    private final LongSupplier clock;
     private final BrokerAdapter broker;
     private final ProducerIdQuota quota;
     private final Users users;
@@ -91,6 +92,7 @@ final class DelayedRequests implements AutoCloseable {
     /** @param refuse answers a request, given the throttle time in milliseconds */
     DelayedRequests(
             Context context, BrokerAdapter broker, ProducerIdQuota quota, Users users, ObjIntConsumer<Object> refuse) {
+        this.clock = context.clock();
         this.broker = broker;
         this.quota = quota;
         this.users = users;
@@ -182,7 +184,7 @@ final class DelayedRequests implements AutoCloseable {
                 if (!awaitDue()) {
                     return;
                 }
-                releaseDue(Clock.nowMs());
+                releaseDue(clock.getAsLong());
             } catch (Throwable e) {
                 faults.add(e);
             }
@@ -195,7 +197,7 @@ final class DelayedRequests implements AutoCloseable {
             if (byDue.isEmpty()) {
                 wait();
             } else {
-                long waitMs = byDue.peek().dueMs - Clock.nowMs();
+                long waitMs = byDue.peek().dueMs - clock.getAsLong();
                 if (waitMs <= 0) {
                     return true;
                 }

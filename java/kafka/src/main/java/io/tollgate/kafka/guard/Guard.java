@@ -3,7 +3,6 @@ package io.tollgate.kafka.guard;
 import io.tollgate.Tollgate;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.HeapAdapter;
-import io.tollgate.kafka.config.Clock;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Mode;
@@ -19,12 +18,14 @@ import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.report.TopClients;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 
 /**
  * Guards one broker. It puts the parts together, and shows each request to {@link ProduceGuard} or
  * {@link TransactionGuard}. If they fail, the request passes.
  */
 public final class Guard implements AutoCloseable {
+    private final LongSupplier clock;
     private final Tollgate engine;
     private final LiveQuotas liveQuotas;
     private final OldProducers oldProducers;
@@ -55,14 +56,15 @@ public final class Guard implements AutoCloseable {
         this.engine = engine;
         this.liveQuotas = liveQuotas;
         this.oldProducers = oldProducers;
-        Context context = Context.of(settings);
+        Context context = Context.of(settings, budget.jvm()::nowMs);
+        this.clock = context.clock();
         this.mode = context.mode();
         this.faults = context.faults();
         this.beans = context.beans();
         this.users = new Users(context, engine, clients);
         this.throttles = new ThrottleLog(context, liveQuotas, clients, new RaiseCommand(broker.properties()));
         this.quota = new ProducerIdQuota(context, engine, users, clients, throttles);
-        this.member = new BudgetMember(context, budget, heapAdapter, user -> clients.describe(user, Clock.nowMs()));
+        this.member = new BudgetMember(context, budget, heapAdapter, user -> clients.describe(user, clock.getAsLong()));
         HeapGuard heap = member.guard();
         this.waits = new TransactionalWaits(context, quota);
         this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota, waits, heap);
@@ -75,7 +77,7 @@ public final class Guard implements AutoCloseable {
         beans.attribute("RefusedQuotas", liveQuotas::refused);
         beans.attribute("IgnoredAddresses", engine::ignoredSources);
         Status.show(context, member);
-        this.scheduler = new Scheduler(this::addFault);
+        this.scheduler = new Scheduler(budget.jvm(), this::addFault);
         try {
             start(context);
         } catch (Throwable e) {
@@ -86,16 +88,17 @@ public final class Guard implements AutoCloseable {
 
     private void start(Context context) {
         scheduler.every(context.settings().sweepMs(), this::sweep);
-        scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(Clock.nowMs()));
+        scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(clock.getAsLong()));
         scheduler.every(ThrottleLog.TICK_MS, users::warnIfAddressesAreIgnored);
         scheduler.every(ThrottleLog.TICK_MS, this::sweepWaiters);
+        scheduler.start();
         liveQuotas.onRaise(new RaiseLog(context, quota, throttles)::raised);
         liveQuotas.attach(engine, context.settings());
         produce.start();
         oldProducers.join(this, context.settings());
         member.start(context.settings());
         // Last, because operators take this bean as the sign that the broker is guarded.
-        beans.addTotals(() -> engine.totals(Clock.nowMs()));
+        beans.addTotals(() -> engine.totals(clock.getAsLong()));
     }
 
     /** Applies the settings that can change while the broker runs. */
@@ -138,7 +141,7 @@ public final class Guard implements AutoCloseable {
 
     public void initHandled() {
         try {
-            newTransactionalIds.handled(Clock.nowMs());
+            newTransactionalIds.handled(clock.getAsLong());
         } catch (Throwable e) {
             addFault(e);
         }
@@ -146,7 +149,7 @@ public final class Guard implements AutoCloseable {
 
     private boolean intercept(LongPredicate decision) {
         try {
-            return !closed && decision.test(Clock.nowMs());
+            return !closed && decision.test(clock.getAsLong());
         } catch (Throwable e) {
             addFault(e);
             return false;
@@ -166,7 +169,7 @@ public final class Guard implements AutoCloseable {
     }
 
     private void sweep() {
-        long nowMs = Clock.nowMs();
+        long nowMs = clock.getAsLong();
         engine.sweep(nowMs);
         users.sweep();
         clients.sweep(nowMs);
@@ -174,7 +177,7 @@ public final class Guard implements AutoCloseable {
     }
 
     private void sweepWaiters() {
-        long nowMs = Clock.nowMs();
+        long nowMs = clock.getAsLong();
         waits.sweep(nowMs);
         produce.sweep(nowMs);
     }

@@ -4,7 +4,6 @@ import io.tollgate.kafka.broker.Batch;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.BrokerAdapter.Presence;
 import io.tollgate.kafka.broker.Opening;
-import io.tollgate.kafka.config.Clock;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
@@ -18,6 +17,7 @@ import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * Decides on the produce requests of one broker. A request passes or is refused as a whole.
@@ -65,6 +65,7 @@ final class ProduceGuard implements AutoCloseable {
     /** @param entries those that its batches would add on this broker */
     private record NewProducer(long id, int entries) {}
 
+    private final LongSupplier clock;
     private final BrokerAdapter broker;
     private final CurrentMode mode;
     private final Faults faults;
@@ -88,6 +89,7 @@ final class ProduceGuard implements AutoCloseable {
             HeapGuard heap,
             ThrottleLog throttles,
             NewTransactionalIds newTransactionalIds) {
+        this.clock = context.clock();
         this.broker = broker;
         this.mode = context.mode();
         this.faults = context.faults();
@@ -113,7 +115,7 @@ final class ProduceGuard implements AutoCloseable {
         if (producerId == BrokerAdapter.NONE) {
             return false;
         }
-        long nowMs = Clock.nowMs();
+        long nowMs = clock.getAsLong();
         String user = broker.user(request);
         boolean mayOvertake = producerId == BrokerAdapter.SEVERAL || refused.contains(user, producerId);
         boolean isFree = hasWaited || mode.get() == Mode.OFF;
@@ -216,13 +218,23 @@ final class ProduceGuard implements AutoCloseable {
         return producers;
     }
 
+    // These two run for each new producer. A stream would take longer than their work.
     private static int count(List<Write> writes, Presence presence) {
-        return (int)
-                writes.stream().filter(write -> write.presence() == presence).count();
+        int count = 0;
+        for (Write write : writes) {
+            count += write.presence() == presence ? 1 : 0;
+        }
+        return count;
     }
 
     private boolean wasHere(Produce produce, List<Write> writes, long producerId) {
-        List<String> topics = writes.stream().map(Write::topic).distinct().toList();
+        List<String> topics = new ArrayList<>(1);
+        for (Write write : writes) {
+            // A request has the partitions of a topic together.
+            if (topics.isEmpty() || !topics.get(topics.size() - 1).equals(write.topic())) {
+                topics.add(write.topic());
+            }
+        }
         return oldProducers.contains(producerId, topics, topic -> broker.mayWrite(produce.request(), topic));
     }
 
@@ -239,7 +251,7 @@ final class ProduceGuard implements AutoCloseable {
     /** A delayed request has got no token. */
     private void refuseDelayed(Object request, int throttleMs) {
         Refuse refuse = new Refuse(throttleMs > 0 ? Cause.QUOTA : Cause.ORDER, throttleMs);
-        refuse(Produce.read(broker, request), refuse, Clock.nowMs());
+        refuse(Produce.read(broker, request), refuse, clock.getAsLong());
     }
 
     private void refuse(Produce produce, Refuse refuse, long nowMs) {

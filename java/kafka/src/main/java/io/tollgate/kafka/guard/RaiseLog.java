@@ -1,10 +1,10 @@
 package io.tollgate.kafka.guard;
 
-import io.tollgate.kafka.config.Clock;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Context;
 import io.tollgate.kafka.report.ThrottleLog;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -18,11 +18,13 @@ final class RaiseLog {
     /** No more are counted. A quota that lets so many pass at once needs no explanation. */
     private static final int PLENTY = 10_000;
 
+    private final LongSupplier clock;
     private final ProducerIdQuota quota;
     private final ThrottleLog throttles;
     private final Faults faults;
 
     RaiseLog(Context context, ProducerIdQuota quota, ThrottleLog throttles) {
+        this.clock = context.clock();
         this.quota = quota;
         this.throttles = throttles;
         this.faults = context.faults();
@@ -38,7 +40,7 @@ final class RaiseLog {
     }
 
     private void log(String user, double perHour) {
-        int atOnce = quota.atOnce(user, PLENTY, Clock.nowMs());
+        int atOnce = quota.atOnce(user, PLENTY, clock.getAsLong());
         if (atOnce < PLENTY) {
             AgentLog.info("Tollgate quota raised: the busiest address of user " + user + " gets about " + atOnce
                     + " new producer IDs at once, and then up to " + AgentLog.plain(perHour)

@@ -1,7 +1,6 @@
 package io.tollgate.kafka.guard;
 
 import io.tollgate.Tollgate;
-import io.tollgate.kafka.config.Clock;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Beans;
@@ -10,6 +9,7 @@ import io.tollgate.kafka.report.TopClients;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 
 /**
  * The users that the engine holds: each one's engine handle, looked up without allocation, and its
@@ -29,6 +29,7 @@ final class Users {
         }
     }
 
+    private final LongSupplier clock;
     private final Tollgate engine;
     private final Beans beans;
     private final int maxUsers;
@@ -38,6 +39,7 @@ final class Users {
     private final AtomicBoolean hasWarnedOfAddresses = new AtomicBoolean();
 
     Users(Context context, Tollgate engine, TopClients clients) {
+        this.clock = context.clock();
         this.engine = engine;
         this.beans = context.beans();
         this.maxUsers = context.settings().maxUsers();
@@ -83,9 +85,9 @@ final class Users {
             users.put(name, user);
             beans.add(
                     name,
-                    () -> engine.stats(user.handle, Clock.nowMs()),
+                    () -> engine.stats(user.handle, clock.getAsLong()),
                     user.delayed::sum,
-                    () -> clients.describe(name, Clock.nowMs()));
+                    () -> clients.describe(name, clock.getAsLong()));
         }
     }
 

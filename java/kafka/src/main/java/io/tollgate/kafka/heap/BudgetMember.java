@@ -28,25 +28,25 @@ public final class BudgetMember implements AutoCloseable {
         this.budget = budget;
         this.broker = adapter == null ? null : new GuardedBroker(adapter, clients);
         long maxThrottleMs = context.settings().whole(Setting.MAX_THROTTLE);
-        this.guard = new HeapGuard(budget.current, budget.counter, budget.refuser, adapter, maxThrottleMs);
+        this.guard = new HeapGuard(budget.planner, budget.coordinators, budget.refuser, adapter, maxThrottleMs);
         addAttributes(context.beans());
     }
 
     private void addAttributes(Beans beans) {
         beans.attribute(
-                "HeapBudgetBytes", () -> budget.current.policy().limits().budget());
-        beans.attribute("HeapUsedBytes", () -> budget.current.policy().isOn() ? budget.usage.all() : 0);
+                "HeapBudgetBytes", () -> budget.planner.policy().limits().budget());
+        beans.attribute("HeapUsedBytes", () -> budget.planner.policy().isOn() ? budget.usage.all() : 0);
         beans.attribute("PackedEntries", budget.usage::packedEntries);
         beans.attribute("PackedBytes", budget.usage::packed);
-        beans.attribute("Unpacked", budget.packer::unpackings);
+        beans.attribute("Unpacked", budget.usage::unpackings);
         beans.attribute("HeapStep", budget.steps::highest);
         beans.attribute("Forgotten", budget.forgetter::entries);
         beans.attribute("ForgottenEarly", budget.forgetter::early);
         beans.attribute("ForgottenIdleSeconds", () -> Math.floorDiv(budget.forgetter.latestIdleMs(), 1_000L));
         beans.attribute("RemovalIdleSeconds", () -> Math.floorDiv(budget.removal.idleMs(), 1_000L));
         beans.attribute("HeapRefusals", guard::refusals);
-        beans.attribute("HeapSharedAccounts", budget.accounts::withoutAccount);
-        beans.attribute("ClientSensorBytes", budget.usage::sensors);
+        beans.attribute("HeapSharedAccounts", budget.ledger::withoutAccount);
+        beans.attribute("ClientSensorBytes", () -> budget.usage.held(Kind.SENSORS));
         beans.attribute("ExpiredClientSensors", budget.sensors::expired);
     }
 
@@ -56,28 +56,21 @@ public final class BudgetMember implements AutoCloseable {
     }
 
     public void start(Settings settings) {
-        if (join(settings)) {
-            budget.startThread();
-        }
-    }
-
-    /** Starts no thread, so the caller has to tick. */
-    boolean join(Settings settings) {
         if (broker != null) {
             budget.join(broker);
             budget.configure(settings);
-            warnIfUnbounded(budget.current.policy());
+            warnIfUnbounded(budget.planner.policy());
+            budget.startThread();
         }
-        return broker != null;
     }
 
     public void change(Settings settings) {
         if (broker == null) {
             return;
         }
-        Policy before = budget.current.policy();
+        Policy before = budget.planner.policy();
         budget.configure(settings);
-        Policy after = budget.current.policy();
+        Policy after = budget.planner.policy();
         if (!after.limits().equals(before.limits()) || after.minIdleMs() != before.minIdleMs()) {
             AgentLog.notice(
                     after.isOn()

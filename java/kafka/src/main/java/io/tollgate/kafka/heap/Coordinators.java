@@ -10,34 +10,26 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Counts what the transaction coordinators keep. Clients choose names and partitions, so no sample
- * can be trusted, and each ID is measured. Between two measurements, the requests tell what they
- * may have added.
- *
- * <p>A request may name partitions that Kafka never adds. If a measurement shows such a false
- * alarm, the next alarm has to wait a little. Meanwhile the named partitions count as added.
+ * can be trusted, and each ID is measured. That takes time, so a pause follows. The pause is short
+ * if there is news: the state may have changed by a step of the {@link Plan}.
  */
 final class Coordinators {
     /** With this pause, the measurements take about a thousandth of a core. */
     private static final int IDS_FOR_A_MS_OF_PAUSE = 10;
-    /** The same after a false alarm: about a tenth of a core. */
-    private static final int IDS_FOR_A_MS_AFTER_FALSE_ALARM = 1_000;
-    /** A measurement is due at once when the IDs or the budget have changed by this part. */
-    private static final int CHANGE_DIVISOR = 32;
-    /** Partitions that were not measured count for at most this part of the budget. */
-    private static final int MOST_ANNOUNCED_DIVISOR = 5;
+    /** The same with news: about a tenth of a core. */
+    private static final int IDS_FOR_A_MS_WITH_NEWS = 1_000;
 
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
     private final Runnable wakeBudget;
-    /** Since the latest measurement. */
-    private final AtomicLong expectedBytes = new AtomicLong();
+    /** What requests may have added since the latest measurement. */
+    private final AtomicLong announcedBytes = new AtomicLong();
 
     // Only for the thread that ticks:
-    private Count measured = new Count(0, 0);
-    private long measuredMs;
-    private long measuredBytes;
-    private long nextAlarmMs = Long.MIN_VALUE / 2;
+    private long ids;
+    private long measuredIds;
+    private long measuredMs = Long.MIN_VALUE / 2;
     private boolean hasFailed;
 
     Coordinators(Brokers brokers, TrackedLogs logs, Usage usage, Runnable wakeBudget) {
@@ -47,77 +39,67 @@ final class Coordinators {
         this.wakeBudget = wakeBudget;
     }
 
-    void expectId(Policy policy, long bytes) {
+    /** A request for a new transactional ID has passed. Any thread may call it. */
+    void expectId(Plan plan, long bytes) {
         usage.addTransactionalId(bytes);
-        expect(policy, bytes);
+        announce(plan, bytes);
     }
 
-    /** Nobody has checked their request yet, so it may name any number. */
-    void expectPartitions(Policy policy, int count) {
-        long bytes = (long) count * ObjectSizes.HERE.partition();
-        usage.announcePartitions(bytes, policy.limits().budget() / MOST_ANNOUNCED_DIVISOR);
-        expect(policy, bytes);
+    /** The same for partitions. Kafka has not checked their request yet, so they do not count. */
+    void expectPartitions(Plan plan, int count) {
+        announce(plan, (long) count * ObjectSizes.HERE.partition());
     }
 
-    private void expect(Policy policy, long bytes) {
-        long expected = expectedBytes.addAndGet(bytes);
+    private void announce(Plan plan, long bytes) {
+        long before = announcedBytes.getAndAdd(bytes);
         // Only once. Then the budget's thread knows, and asks when the measurement is due.
-        if (isMuch(policy, expected) && !isMuch(policy, expected - bytes)) {
+        if (before <= plan.stepBytes() && before + bytes > plan.stepBytes()) {
             wakeBudget.run();
         }
     }
 
-    private static boolean isMuch(Policy policy, long bytes) {
-        return bytes > policy.limits().budget() / CHANGE_DIVISOR;
-    }
-
-    /** Nothing counts if this Kafka keeps it in an unknown way. The rest of the budget works. */
-    void update(Policy policy, long nowMs) {
+    /**
+     * Nothing counts if this Kafka keeps it in an unknown way. The rest of the budget works.
+     *
+     * @return by which factor the state would grow if the broker led all that it replicates
+     */
+    double update(Plan plan, long nowMs) {
         List<Coordinator> all = hasFailed ? List.of() : brokers.coordinators();
         try {
             Count count = new Count(0, 0);
             for (Coordinator one : all) {
                 count = count.and(one.count());
             }
-            if (isDue(policy, count, nowMs)) {
-                measure(policy, all, count, nowMs);
-                measured = count;
+            ids = count.ids();
+            if (dueInMs(plan, nowMs) == 0 || nowMs - measuredMs >= ids / IDS_FOR_A_MS_OF_PAUSE) {
+                measure(all, plan.policy().enforces() && plan.isOverBudget());
+                measuredIds = ids;
                 measuredMs = nowMs;
             }
+            return ids == 0 ? 1 : takeoverFactor(count.partitions());
         } catch (ReflectiveOperationException | ClassCastException e) {
             hasFailed = true;
             Misfit.TRANSACTIONAL_IDS_IN_BUDGET.report(e);
+            return 1;
         }
     }
 
-    private boolean isDue(Policy policy, Count count, long nowMs) {
-        return nowMs - measuredMs >= count.ids() / IDS_FOR_A_MS_OF_PAUSE
-                || count.partitions() != measured.partitions()
-                || Math.abs(count.ids() - measured.ids()) > measured.ids() / CHANGE_DIVISOR
-                || dueInMs(policy, nowMs) == 0;
+    /** The milliseconds until news leads to a measurement. */
+    long dueInMs(Plan plan, long nowMs) {
+        long newsBytes = announcedBytes.get() + Math.abs(ids - measuredIds) * ObjectSizes.HERE.transactionalId();
+        if (newsBytes <= plan.stepBytes()) {
+            return Long.MAX_VALUE;
+        }
+        return Math.max(0, measuredMs + ids / IDS_FOR_A_MS_WITH_NEWS - nowMs);
     }
 
-    /** The milliseconds until the requests' alarm leads to a measurement. */
-    long dueInMs(Policy policy, long nowMs) {
-        return isMuch(policy, expectedBytes.get()) ? Math.max(0, nextAlarmMs - nowMs) : Long.MAX_VALUE;
-    }
-
-    private void measure(Policy policy, List<Coordinator> all, Count count, long nowMs)
-            throws ReflectiveOperationException {
-        boolean freesTables = policy.enforces()
-                && usage.all() + usage.forTakeover() > policy.limits().budget();
-        long expected = expectedBytes.getAndSet(0);
+    private void measure(List<Coordinator> all, boolean freesTables) throws ReflectiveOperationException {
+        announcedBytes.set(0);
         Bytes bytes = new Bytes(0, 0);
         for (Coordinator one : all) {
             bytes = bytes.and(one.measure(freesTables));
         }
-        usage.setCoordinator(bytes, count.ids() == 0 ? 1 : takeoverFactor(count.partitions()));
-
-        long total = bytes.ofIds() + bytes.ofTransactions();
-        if (isMuch(policy, expected) && total - measuredBytes < expected / 2) {
-            nextAlarmMs = nowMs + count.ids() / IDS_FOR_A_MS_AFTER_FALSE_ALARM;
-        }
-        measuredBytes = total;
+        usage.setCoordinator(bytes);
     }
 
     /**

@@ -1,36 +1,37 @@
 package io.tollgate.kafka.heap;
 
-/**
- * Counts. It keeps the {@link Usage} up to date where Kafka reports no change, and works out the
- * {@link Thresholds} of each tick.
- */
-final class Counter {
-    private static final long COUNT_MS = 5_000;
-    private static final long COUNT_OVER_BUDGET_MS = 1_000;
-    private static final long COUNT_FILLING_HEAP_MS = 500;
-    private static final long COUNT_IN_TESTS_MS = 20;
+import io.tollgate.kafka.heap.Usage.Findings;
 
+/** Keeps the {@link Usage} up to date where Kafka reports no change. For the thread that ticks. */
+final class Counter {
     private final Jvm jvm;
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
+    private final Ledger ledger;
     private final Coordinators coordinators;
     private final Situation situation;
 
-    // Only for the thread that ticks:
     private final HeapPressure pressure = new HeapPressure();
     private final FullHeapLog fullHeap = new FullHeapLog();
-    private final SlidingSum recentlyAdded = new SlidingSum();
-    private long everAdded;
+    private final Growth unpackings = new Growth();
     private Policy countedWith = Policy.OFF;
     private boolean isHeapFilling;
 
-    Counter(Jvm jvm, Brokers brokers, TrackedLogs logs, Usage usage, Situation situation, Runnable wakeBudget) {
+    Counter(
+            Jvm jvm,
+            Brokers brokers,
+            TrackedLogs logs,
+            Usage usage,
+            Ledger ledger,
+            Coordinators coordinators,
+            Situation situation) {
         this.jvm = jvm;
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
-        this.coordinators = new Coordinators(brokers, logs, usage, wakeBudget);
+        this.ledger = ledger;
+        this.coordinators = coordinators;
         this.situation = situation;
     }
 
@@ -58,15 +59,25 @@ final class Counter {
         }
     }
 
-    /** Counts the coordinators and reads the collector. The logs must have been counted. */
-    Thresholds measure(Policy policy, long nowMs) {
-        coordinators.update(policy, nowMs);
-        boolean isHeapNearlyFull = readCollector(policy, nowMs);
-        long total = usage.everAdded();
-        recentlyAdded.add(total - everAdded, nowMs, policy.windowMs());
-        everAdded = total;
-        long recentBytes = recentlyAdded.get(nowMs, policy.windowMs());
-        return new Thresholds(policy, isHeapNearlyFull, recentBytes, usage.firm() - recentBytes);
+    /** Completes the census. The logs must have been counted. */
+    void countTheRest(Plan latest, long nowMs) {
+        double takeoverFactor = coordinators.update(latest, nowMs);
+        long unpacked = usage.unpackings();
+        usage.set(new Findings(
+                unpacked - unpackings.within(Plan.UNPACKINGS_MS, unpacked, nowMs),
+                mostReplicas(),
+                takeoverFactor,
+                readCollector(latest.policy(), nowMs),
+                ledger.takeHeavyTransactions()));
+        situation.observe(latest.policy(), nowMs);
+    }
+
+    private int mostReplicas() {
+        int most = 1;
+        for (TrackedLog log : logs.open()) {
+            most = Math.max(most, brokers.replicasIfLeader(log.state()));
+        }
+        return most;
     }
 
     /** @return whether the heap is nearly full */
@@ -80,28 +91,13 @@ final class Counter {
         return isNearlyFull;
     }
 
-    /** The milliseconds until the next count. */
-    long dueInMs(Policy policy) {
-        return policy.isOn() ? Math.min(pauseMs(policy), coordinators.dueInMs(policy, jvm.nowMs())) : COUNT_MS;
+    /** See {@link HeapPressure#isFilling}. */
+    boolean isHeapFilling() {
+        return isHeapFilling;
     }
 
-    private long pauseMs(Policy policy) {
-        if (Packer.hasFixedRoom()) {
-            return COUNT_IN_TESTS_MS;
-        }
-        if (isHeapFilling) {
-            return COUNT_FILLING_HEAP_MS;
-        }
-        return usage.all() > policy.limits().budget() ? COUNT_OVER_BUDGET_MS : COUNT_MS;
-    }
-
-    /** A request for a new transactional ID has passed. Any thread may call it. */
-    void expectTransactionalId(Policy policy, long bytes) {
-        coordinators.expectId(policy, bytes);
-    }
-
-    /** The same for a request that may add so many partitions to transactions. */
-    void expectPartitions(Policy policy, int count) {
-        coordinators.expectPartitions(policy, count);
+    /** See {@link Coordinators#dueInMs}. */
+    long dueInMs(Plan plan) {
+        return coordinators.dueInMs(plan, jvm.nowMs());
     }
 }

@@ -9,20 +9,20 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * The budget of one JVM's heap. It puts the owners together, and runs them from the first broker's
+ * The budget of one JVM's heap. It puts the parts together, and runs them from the first broker's
  * settings until the last broker has left. So it leaves tools alone. It has no rule of its own, and
- * no owner knows it.
+ * no part knows it.
  */
 public final class HeapBudget {
     // For BudgetMember and for tests:
     final Jvm jvm;
     final Faults faults = new Faults();
-    final CurrentThresholds current = new CurrentThresholds();
     final Usage usage = new Usage();
-    final Accounts accounts = new Accounts();
+    final Planner planner = new Planner(usage, this::wake);
+    final Ledger ledger = new Ledger();
     final SnapshotShares shares = new SnapshotShares();
     final StepReporter steps;
-    final Counter counter;
+    final Coordinators coordinators;
     final Packer packer;
     final Forgetter forgetter;
     final Refuser refuser;
@@ -48,32 +48,32 @@ public final class HeapBudget {
     public HeapBudget(
             Jvm jvm, Function<Object, ProducerState> states, OldProducers oldProducers, BooleanSupplier canPack) {
         this.jvm = jvm;
-        TrackedLogs logs = new TrackedLogs(states, usage);
-        Situation situation = new Situation(jvm, current, brokers, logs, usage, accounts);
-        Runnable wake = this::wake;
+        TrackedLogs logs = new TrackedLogs(states, usage, jvm::pause);
+        Situation situation = new Situation(jvm, planner, brokers, logs, usage, ledger);
         steps = new StepReporter(situation);
-        counter = new Counter(jvm, brokers, logs, usage, situation, wake);
-        packer = new Packer(jvm, logs, usage, steps, wake);
-        forgetter = new Forgetter(jvm, current, logs, usage, packer, steps, oldProducers::record, wake);
-        refuser = new Refuser(jvm, current, brokers, usage, accounts, forgetter, steps);
-        sensors = new Sensors(usage, jvm, steps, wake);
+        coordinators = new Coordinators(brokers, logs, usage, this::wake);
+        Counter counter = new Counter(jvm, brokers, logs, usage, ledger, coordinators, situation);
+        packer = new Packer(jvm, logs, usage, steps);
+        forgetter = new Forgetter(jvm, planner, logs, usage, steps, oldProducers::record);
+        refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
+        sensors = new Sensors(usage, jvm, steps, planner);
         disks = new Disks(jvm, logs, canPack, faults::add);
-        events =
-                new LogEvents(jvm, current, logs, usage, packer, forgetter, refuser, shares, disks, oldProducers, wake);
+        events = new LogEvents(
+                jvm, planner, logs, usage, packer, forgetter, refuser, shares, disks, oldProducers, this::wake);
         snapshots = new Snapshots(jvm, logs, usage, shares, disks);
         loads = new SnapshotLoads(logs, usage, shares, disks, events, forgetter);
         cleanerBuffer =
-                new CleanerBuffer(jvm, () -> current.forLoad(disks.hasPacked()).policy());
-        removal = new Removal(current, logs, shares, snapshots);
+                new CleanerBuffer(jvm, () -> planner.forLoad(disks.hasPacked()).policy());
+        removal = new Removal(planner, logs, shares, snapshots);
         tick = new Tick(
-                jvm, current, counter, packer, forgetter, refuser, sensors, snapshots, removal, steps, oldProducers);
+                jvm, planner, counter, packer, forgetter, refuser, sensors, snapshots, removal, steps, oldProducers);
         prepareLoads(Settings.DEFAULTS);
     }
 
     /** Also for a broker without a guard. Its logs may have packed entries. */
     public void prepareLoads(Settings settings) {
         Policy policy = Policy.forLoads(settings, jvm.heapBytes(), jvm.workingBytes());
-        current.useForLoads(policy);
+        planner.useForLoads(policy);
         shares.configure(policy.limits());
     }
 
@@ -88,12 +88,13 @@ public final class HeapBudget {
 
     public synchronized void startThread() {
         if (ticker == null) {
-            tickWith(new TickerThread(tick::run, faults::add));
+            ticker = jvm.startTicker("tollgate-heap", tick::run, faults::add);
         }
     }
 
-    synchronized void tickWith(Ticker ticker) {
-        this.ticker = ticker;
+    /** The clocks and threads of this budget, for the guards that use it. */
+    public Jvm jvm() {
+        return jvm;
     }
 
     synchronized void join(GuardedBroker broker) {
@@ -123,7 +124,7 @@ public final class HeapBudget {
     }
 
     private void use(Policy policy) {
-        current.use(policy);
+        planner.use(policy);
         wake();
     }
 
@@ -169,7 +170,7 @@ public final class HeapBudget {
     /** For the line at the broker's start. */
     @Override
     public String toString() {
-        Policy policy = current.policy();
+        Policy policy = planner.policy();
         return policy.isOn()
                 ? "heap budget " + StepMessages.megabytes(policy.limits().budget())
                 : "no heap budget";

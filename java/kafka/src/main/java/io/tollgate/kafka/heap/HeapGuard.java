@@ -9,14 +9,14 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * Where one broker's requests ask for room in the heap. The {@link Refuser} decides, and this class
  * turns its answer into a throttle time. A known producer asks only while open transactions
- * endanger the heap.
+ * are limited.
  */
 public final class HeapGuard {
     /** Turns may come much faster. But a client that has few retries would use them up. */
     private static final long LEAST_WAIT_MS = 1_000;
 
-    private final CurrentThresholds current;
-    private final Counter counter;
+    private final Planner planner;
+    private final Coordinators coordinators;
     private final Refuser refuser;
     /** Null if this Kafka lacks what the budget needs. */
     private final HeapAdapter adapter;
@@ -24,10 +24,9 @@ public final class HeapGuard {
     private final long maxThrottleMs;
     private final AtomicLong refusals = new AtomicLong();
 
-    HeapGuard(CurrentThresholds current, Counter counter, Refuser refuser, HeapAdapter adapter, long maxThrottleMs) {
-
-        this.current = current;
-        this.counter = counter;
+    HeapGuard(Planner planner, Coordinators coordinators, Refuser refuser, HeapAdapter adapter, long maxThrottleMs) {
+        this.planner = planner;
+        this.coordinators = coordinators;
         this.refuser = refuser;
         this.adapter = adapter;
         this.maxThrottleMs = maxThrottleMs;
@@ -60,7 +59,7 @@ public final class HeapGuard {
 
     /** Whether known producers need room to open a transaction, too. It allocates nothing. */
     public boolean limitsOpenings() {
-        return refuser.limitsOpenings();
+        return planner.latest().limited().contains(Kind.TRANSACTIONS);
     }
 
     /**
@@ -83,7 +82,7 @@ public final class HeapGuard {
             return 0;
         }
         refusals.incrementAndGet();
-        return current.policy().enforces() ? (int) Math.min(Math.max(waitMs, LEAST_WAIT_MS), maxThrottleMs) : 0;
+        return planner.policy().enforces() ? (int) Math.min(Math.max(waitMs, LEAST_WAIT_MS), maxThrottleMs) : 0;
     }
 
     /**
@@ -96,20 +95,18 @@ public final class HeapGuard {
     }
 
     public void admitTransactionalId(Applicant applicant, String id, long nowMs) {
-        Thresholds thresholds = current.get();
-        Policy policy = thresholds.policy();
-        if (policy.isOn()) {
-            refuser.admitTransactionalId(thresholds, applicant, bytesOf(id), nowMs);
-            counter.expectTransactionalId(policy, bytesOf(id));
+        Plan plan = planner.latest();
+        if (plan.policy().isOn()) {
+            refuser.admitTransactionalId(applicant, bytesOf(id), nowMs);
+            coordinators.expectId(plan, bytesOf(id));
         }
     }
 
     /** A request has passed that may add so many partitions to transactions at this coordinator. */
     public void expectPartitions(int count) {
-        Policy policy = current.policy();
-        if (policy.isOn()) {
-            counter.expectPartitions(policy, count);
-            refuser.checkOpenings(policy);
+        Plan plan = planner.latest();
+        if (plan.policy().isOn()) {
+            coordinators.expectPartitions(plan, count);
         }
     }
 

@@ -10,8 +10,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
-/** The heap, the clocks and a thread. Tests bring their own. */
+/** The heap, the clocks and the threads. Tests bring their own. */
 public interface Jvm {
     /**
      * The old generation.
@@ -46,6 +49,16 @@ public interface Jvm {
 
     /** Runs work on the disks, one task after the other. */
     Executor background();
+
+    /** @param tick runs at once, and returns the milliseconds until it is due again */
+    default Ticker startTicker(String name, LongSupplier tick, Consumer<Throwable> faults) {
+        return new TickerThread(name, tick, faults);
+    }
+
+    /** Java's locks are not fair. This lets a waiting writer get one that this thread has freed. */
+    default void pause() {
+        LockSupport.parkNanos(100_000);
+    }
 
     static Jvm real() {
         // Its thread ends when it has no work, so a broker that has never packed has none.

@@ -6,15 +6,15 @@ import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.BooleanSupplier;
 
 /**
- * What Kafka's logs tell the budget, on Kafka's own threads. Each event is counted at once and
- * passed on to the owners. A log is named by Kafka's object that manages its producer state.
+ * What Kafka's logs tell the budget, on Kafka's own threads. Each event is counted at once, and
+ * may bring a new plan. A log is named by Kafka's object that manages its producer state.
  *
  * <p>The budget's thread does nearly all the work. But a log that is being loaded or replicated can
  * fill the heap faster than that. Then the thread that adds the entries helps.
  */
 public final class LogEvents {
     private final Jvm jvm;
-    private final CurrentThresholds current;
+    private final Planner planner;
     private final TrackedLogs logs;
     private final Usage usage;
     private final Packer packer;
@@ -27,7 +27,7 @@ public final class LogEvents {
 
     LogEvents(
             Jvm jvm,
-            CurrentThresholds current,
+            Planner planner,
             TrackedLogs logs,
             Usage usage,
             Packer packer,
@@ -38,7 +38,7 @@ public final class LogEvents {
             OldProducers oldProducers,
             Runnable wakeBudget) {
         this.jvm = jvm;
-        this.current = current;
+        this.planner = planner;
         this.logs = logs;
         this.usage = usage;
         this.packer = packer;
@@ -56,7 +56,7 @@ public final class LogEvents {
         boolean isNew = logs.ifOpen(manager) == null;
         TrackedLog log = logs.opened(manager, lock, isCompacted);
         oldProducers.opened(manager, log);
-        packer.helpAfterLoad(current.forLoad(disks.hasPacked()), log);
+        packer.helpAfterLoad(planner.forLoad(disks.hasPacked()), log);
         disks.opened(log);
         if (isNew && log.size().packedEntries() > 0) {
             AgentLog.info("Tollgate has loaded " + log.size().packedEntries() + " packed entries of "
@@ -68,12 +68,11 @@ public final class LogEvents {
         }
     }
 
-    /** Those for what Kafka adds to this log now. */
-    private Thresholds thresholdsFor(Object manager) {
-        Thresholds inForce = current.get();
-        return inForce.policy().enforces() || logs.ifOpen(manager) != null
-                ? inForce
-                : current.forLoad(disks.hasPacked());
+    /** The one for what Kafka adds to this log now. */
+    private Plan planFor(Object manager) {
+        return planner.policy().enforces() || logs.ifOpen(manager) != null
+                ? planner.current()
+                : planner.forLoad(disks.hasPacked());
     }
 
     public void closed(Object manager) {
@@ -92,44 +91,48 @@ public final class LogEvents {
     /** Kafka has added an entry. It holds the log's lock, unless it is still loading the log. */
     public void added(Object manager, long producerId) {
         assert holdsLock(manager);
-        Thresholds thresholds = thresholdsFor(manager);
-        Policy policy = thresholds.policy();
-        if (!oldProducers.isOn() && !policy.isOn()) {
+        Plan plan = planFor(manager);
+        if (!oldProducers.isOn() && !plan.policy().isOn()) {
             return;
         }
         TrackedLog log = logs.of(manager);
         long entries = log.countAdded();
         oldProducers.added(log, producerId);
-        if (!policy.isOn() || entries == 0) {
+        if (!plan.policy().isOn() || entries == 0) {
             return;
         }
         usage.addEntries(entries);
-        refuser.chargeEntry(thresholds, log, producerId);
-        packer.help(thresholds, log);
-        forgetter.help(policy, log);
+        refuser.chargeEntry(log, producerId);
+        packer.help(plan, log);
+        forgetter.help(plan, log);
     }
 
-    /** Kafka looks up a packed entry, with the same lock as in {@link #added}. */
-    public void willUnpack(Object manager) {
+    /**
+     * Kafka looks up a packed entry, with the same lock as in {@link #added}.
+     *
+     * @return whether that makes room for the entry
+     */
+    public boolean willUnpack(Object manager) {
         assert holdsLock(manager);
-        Thresholds thresholds = thresholdsFor(manager);
-        packer.willUnpack(thresholds.limits());
-        if (thresholds.policy().isOn()) {
+        usage.addUnpacking();
+        Plan plan = planFor(manager);
+        if (plan.policy().isOn()) {
             TrackedLog log = logs.of(manager);
             log.count();
-            packer.help(thresholds, log);
+            packer.help(plan, log);
         }
+        return plan.growsWithUse();
     }
 
     /** A part of a snapshot has brought so many packed entries. */
     void loadedPacked(TrackedLog log, long entries) {
         usage.addEntries(entries);
-        forgetter.help(current.forLoad(disks.hasPacked()).policy(), log);
+        forgetter.help(planner.forLoad(disks.hasPacked()), log);
     }
 
     /** @param newlyPacked the entries that were not packed on the disk, and are now */
     void loadedSnapshot(TrackedLog log, long newlyPacked) {
-        Policy policy = current.forLoad(disks.hasPacked()).policy();
+        Policy policy = planner.forLoad(disks.hasPacked()).policy();
         packer.report(policy, usage.all() + newlyPacked * Limits.ENTRY_BYTES, newlyPacked);
         if (!log.isLoading()) {
             oldProducers.loaded(log);
@@ -180,34 +183,31 @@ public final class LogEvents {
      */
     public void verifies(Object manager, long producerId, boolean isNew) {
         assert holdsLock(manager);
-        Thresholds thresholds = current.get();
         TrackedLog log = logs.ifOpen(manager);
-        if (log == null || !thresholds.policy().isOn()) {
+        if (log == null || !planner.policy().isOn()) {
             return;
         }
         if (isNew) {
-            refuser.chargeVerification(thresholds.policy(), log, producerId);
+            refuser.chargeVerification(log, producerId);
         } else {
             log.reverified(producerId, jvm.nowMs());
         }
-        countTransactions(thresholds, log);
+        countTransactions(log);
     }
 
     /** A transaction has begun in a log. Kafka holds its lock, unless it is still loading it. */
     public void began(Object manager) {
         assert holdsLock(manager);
-        Thresholds thresholds = current.get();
         TrackedLog log = logs.ifOpen(manager);
-        if (log != null && thresholds.policy().isOn()) {
-            countTransactions(thresholds, log);
+        if (log != null && planner.policy().isOn()) {
+            countTransactions(log);
         }
     }
 
     /** They cannot be packed, and one request can bring hundreds, so the next tick is too late. */
-    private void countTransactions(Thresholds thresholds, TrackedLog log) {
+    private void countTransactions(TrackedLog log) {
         log.count();
-        refuser.checkOpenings(thresholds.policy());
-        packer.wakeIfDue(thresholds);
+        planner.check();
     }
 
     /**
@@ -221,7 +221,7 @@ public final class LogEvents {
 
     /** Whether Kafka must not hold so many further entries at once. */
     public boolean isTooMuchAtOnce(Object manager, long entries) {
-        return packer.isTooMuchAtOnce(thresholdsFor(manager), entries);
+        return packer.isTooMuchAtOnce(planFor(manager), entries);
     }
 
     /** Also of a log that is being loaded or closed. */

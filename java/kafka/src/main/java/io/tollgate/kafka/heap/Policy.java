@@ -14,6 +14,8 @@ import io.tollgate.kafka.config.Settings;
 record Policy(Limits limits, boolean enforces, boolean isOnlyForLoads, long minIdleMs, KafkaLimits kafka) {
     static final Policy OFF = new Policy(Limits.NONE, false, false, 0, KafkaLimits.DEFAULTS);
 
+    private static final Long UNPACKED_IN_TESTS = Long.getLong("tollgate.test.unpacked.bytes");
+
     private static final double LEAST_SHARE_FOR_LOADS = 0.25;
     private static final int MARKS_IN_MIN_IDLE = 16;
     private static final long LEAST_WINDOW_MS = 1_000;
@@ -45,16 +47,26 @@ record Policy(Limits limits, boolean enforces, boolean isOnlyForLoads, long minI
     }
 
     private static Limits limitsOf(double share, Settings settings, long heapBytes, long workingBytes) {
-        return Limits.of(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
+        return Plan.limits(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
     }
 
     boolean isOn() {
         return limits.budget() > 0;
     }
 
+    /** Null, or the bytes that stay unpacked whatever the budget. */
+    Long unpackedInTests() {
+        return UNPACKED_IN_TESTS;
+    }
+
     /** For how long a new entry takes room that cannot be freed. */
     long windowMs() {
         return Math.max(minIdleMs, LEAST_WINDOW_MS);
+    }
+
+    /** The same for any kind of state. */
+    long windowMs(Kind kind) {
+        return kind.windowMs.applyAsLong(this);
     }
 
     /** For how long Kafka may need a verification: its request waits, and is then under way. */

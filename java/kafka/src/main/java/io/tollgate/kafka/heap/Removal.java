@@ -17,7 +17,7 @@ final class Removal {
 
     private record Estimate(List<PackedEntry> youngest, long dueMs) {}
 
-    private final CurrentThresholds current;
+    private final Planner planner;
     private final TrackedLogs logs;
     private final SnapshotShares shares;
     private final Snapshots snapshots;
@@ -28,8 +28,8 @@ final class Removal {
     /** 0 until an estimate has been made since the state outgrew the budget. */
     private volatile long idleMs;
 
-    Removal(CurrentThresholds current, TrackedLogs logs, SnapshotShares shares, Snapshots snapshots) {
-        this.current = current;
+    Removal(Planner planner, TrackedLogs logs, SnapshotShares shares, Snapshots snapshots) {
+        this.planner = planner;
         this.logs = logs;
         this.shares = shares;
         this.snapshots = snapshots;
@@ -74,6 +74,6 @@ final class Removal {
             return FORGETS_NOBODY;
         }
         // Without a budget, no clock runs.
-        return current.policy().isOn() ? idleMs : 0;
+        return planner.policy().isOn() ? idleMs : 0;
     }
 }

@@ -9,36 +9,29 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Keeps the sensors of Kafka's client quotas within their share. Over it, idle ones go sooner than
- * Kafka would let them. The others still throttle their clients, so only {@link Refuser} can limit
- * those.
+ * Counts the sensors of Kafka's client quotas. Beyond their room in the {@link Plan}, it removes idle
+ * ones sooner than Kafka would. The others still throttle their clients, so they stay.
  */
 final class Sensors {
     /** The budget's thread looks at so many at once, and then sees to its other work. */
     private static final int VISITED_IN_TICK = 2_048;
-    /** A round ends early at this part of the share, so that the next one is not due at once. */
-    private static final double AFTER_ROUND = 0.9;
-
-    private static final long BETWEEN_ROUNDS_MS = 500;
 
     private final Usage usage;
     private final Jvm jvm;
     private final StepReporter steps;
-    private final Runnable wakeBudget;
+    private final Planner planner;
     private final List<QuotaSensors> watched = new CopyOnWriteArrayList<>();
     private final AtomicLong expired = new AtomicLong();
-    /** The budget's thread is woken when the sensors grow beyond this. */
-    private volatile long wakeAboveBytes = Long.MAX_VALUE;
 
     // Only for the thread that ticks:
     private boolean isInRound;
     private long nextRoundMs = Long.MIN_VALUE;
 
-    Sensors(Usage usage, Jvm jvm, StepReporter steps, Runnable wakeBudget) {
+    Sensors(Usage usage, Jvm jvm, StepReporter steps, Planner planner) {
         this.usage = usage;
         this.jvm = jvm;
         this.steps = steps;
-        this.wakeBudget = wakeBudget;
+        this.planner = planner;
     }
 
     void watch(QuotaSensors sensors) {
@@ -57,45 +50,28 @@ final class Sensors {
     }
 
     private void add(long bytes) {
-        if (usage.addSensors(bytes) > wakeAboveBytes) {
-            wakeAboveBytes = Long.MAX_VALUE;
-            wakeBudget.run();
-        }
+        usage.add(Kind.SENSORS, bytes);
+        planner.check();
     }
 
-    void tick(Policy policy) {
-        long usedBytes = usage.sensors();
-        long share = share(policy);
-        boolean isOver = policy.isOn() && usedBytes > share;
-        wakeAboveBytes = policy.isOn() && !isOver ? share : Long.MAX_VALUE;
+    void tick(Plan plan) {
+        Policy policy = plan.policy();
+        long usedBytes = usage.held(Kind.SENSORS);
+        boolean isOver = policy.isOn() && usedBytes > plan.sensors().bytes();
         watched.forEach(sensors -> sensors.setOverShare(isOver));
-        long removed = expire(policy);
-        if (removed > 0 || isOver && !policy.enforces()) {
-            steps.needed(Step.EXPIRE_SENSORS, policy, usedBytes, removed, StepReporter.NO_IDLE_TIME, jvm.nowMs());
-        }
-    }
 
-    private long share(Policy policy) {
-        return policy.limits().forSensors(usage.all()) / 2;
-    }
-
-    /**
-     * Does a part of a round, if one is due or under way.
-     *
-     * @return how many sensors have gone
-     */
-    private long expire(Policy policy) {
-        long share = share(policy);
-        isInRound = policy.enforces()
-                && (isInRound
-                        ? usage.sensors() > AFTER_ROUND * share
-                        : usage.sensors() > share && jvm.nowMs() >= nextRoundMs);
-        if (!isInRound) {
-            return 0;
-        }
+        boolean isDue = isInRound ? usedBytes > plan.sensors().target() : isOver && jvm.nowMs() >= nextRoundMs;
         // A round that fails is over.
         isInRound = false;
-        nextRoundMs = jvm.nowMs() + BETWEEN_ROUNDS_MS;
+        long removed = isDue && policy.enforces() ? goOnWithRound() : 0;
+        if (removed > 0 || isOver && !policy.enforces()) {
+            steps.needed(Step.EXPIRE_SENSORS, policy, usedBytes, removed, jvm.nowMs());
+        }
+    }
+
+    /** @return how many sensors have gone */
+    private long goOnWithRound() {
+        nextRoundMs = jvm.nowMs() + Tick.BUSY_MS;
         long removed = 0;
         try {
             for (QuotaSensors sensors : watched) {
@@ -110,12 +86,9 @@ final class Sensors {
         return removed;
     }
 
-    /** The milliseconds until {@link #tick} has work. */
-    long dueInMs(Policy policy) {
-        if (isInRound) {
-            return 0;
-        }
-        return policy.enforces() && usage.sensors() > share(policy) ? BETWEEN_ROUNDS_MS : Long.MAX_VALUE;
+    /** If so, the next tick is due at once. */
+    boolean isInRound() {
+        return isInRound;
     }
 
     long expired() {

@@ -1,62 +1,81 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.heap.Admission.Share;
+import io.tollgate.kafka.heap.Kind.Remedy;
+import io.tollgate.kafka.heap.Ledger.Share;
+import java.util.Comparator;
 import java.util.List;
 
 /** Says for the log what the heap holds, and whose that is. It takes no log's lock. */
 final class Situation {
     /** The log names no user unless all users together added this part of the budget, packed. */
     private static final int BLAME_DIVISOR = 30_000;
+    /** Nor unless they added this part of the recent entries. Other leaders add some for each replica. */
+    private static final int RECENT_DIVISOR = 30;
 
     private final Jvm jvm;
-    private final CurrentThresholds current;
+    private final Planner planner;
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
-    private final Accounts accounts;
+    private final Ledger ledger;
 
-    Situation(Jvm jvm, CurrentThresholds current, Brokers brokers, TrackedLogs logs, Usage usage, Accounts accounts) {
+    /** Only for the thread that ticks. */
+    private final Growth addedEntries = new Growth();
+    /** Those that were added or loaded within the window, by anybody. */
+    private volatile long recentEntries;
+
+    Situation(Jvm jvm, Planner planner, Brokers brokers, TrackedLogs logs, Usage usage, Ledger ledger) {
         this.jvm = jvm;
-        this.current = current;
+        this.planner = planner;
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
-        this.accounts = accounts;
+        this.ledger = ledger;
+    }
+
+    void observe(Policy policy, long nowMs) {
+        recentEntries = addedEntries.within(policy.windowMs(), usage.addedEntries(), nowMs);
     }
 
     /** @param usedBytes the producer state before the step */
     String ofProducers(Policy policy, long usedBytes) {
+        Census census = usage.census();
         long budget = policy.limits().budget();
-        long leastToBlame = Math.max(budget / BLAME_DIVISOR, current.get().recentBytes() / 10);
-        String takeover = usage.forTakeover() > budget / 16
-                ? StepMessages.megabytes(usage.forTakeover())
+        long forTakeover = census.expected().all() - census.held().all();
+        String takeover = forTakeover > budget / 16
+                ? StepMessages.megabytes(forTakeover)
                         + " stay free for transactional IDs that this broker may have to take over. "
                 : "";
-        String sensors = usage.hasTooManySensors(policy.limits())
-                ? "Active sensors of client quotas take another " + StepMessages.megabytes(usage.sensors()) + ". "
+        boolean limitsSensors = planner.latest().limited().contains(Kind.SENSORS);
+        String sensors = limitsSensors
+                ? "Active sensors of client quotas take another "
+                        + StepMessages.megabytes(census.held().of(Kind.SENSORS)) + ". "
                 : "";
-        String culprits = Part.ENGINE.isOff()
-                ? "Without its native library, Tollgate cannot tell which clients added it."
-                : StepMessages.culprits(shares(policy, jvm.nowMs()), leastToBlame, brokers::clients);
+        long ofCoordinator = Kind.ALL.stream().mapToLong(usage::inCoordinator).sum();
         return "producer state has reached " + StepMessages.megabytes(usedBytes) + ", and its budget is "
                 + StepMessages.megabytes(budget) + " of " + StepMessages.megabytes(jvm.heapBytes()) + " of heap. "
-                + takeover
-                + sensors + StepMessages.holders(logs.all(), usage.ofCoordinator()) + " " + culprits;
+                + takeover + sensors + StepMessages.holders(logs.all(), ofCoordinator) + " "
+                + culprits(limitsSensors ? Kind.SENSORS : largest(census.expected()), policy);
     }
 
-    /** Who added what, of the kind of state that takes most of the heap. */
-    private List<Share> shares(Policy policy, long nowMs) {
-        if (usage.hasTooManySensors(policy.limits())) {
-            return accounts.sensors().shares(policy.kafka().quotaWindowMs(), nowMs);
+    /** All entries count as packed ones here, as they do in the ledger. */
+    private static Kind largest(Amounts state) {
+        Amounts charged = state.plus(Kind.PACKED, state.of(Kind.UNPACKED));
+        return Kind.ALL.stream()
+                .filter(kind -> kind.remedy == Remedy.FORGET || kind.remedy == Remedy.NONE)
+                .max(Comparator.comparingLong(charged::of))
+                .orElseThrow();
+    }
+
+    private String culprits(Kind kind, Policy policy) {
+        if (Part.ENGINE.isOff()) {
+            return "Without its native library, Tollgate cannot tell which clients added it.";
         }
-        long ofEntries = usage.unpacked() + usage.packed();
-        if (usage.ofTransactionalIds() > Math.max(ofEntries, usage.ofTransactions())) {
-            return accounts.transactionalIds().shares(policy.kafka().transactionalIdMs(), nowMs);
-        }
-        return usage.ofTransactions() > ofEntries
-                ? accounts.transactions().shares(policy.kafka().transactionMs(), nowMs)
-                : accounts.entries().shares(policy.windowMs(), nowMs);
+        List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());
+        long ofRecentEntries = recentEntries * usage.bytesPerEntry() / RECENT_DIVISOR;
+        long leastBytes = Math.max(policy.limits().budget() / BLAME_DIVISOR, ofRecentEntries);
+        return StepMessages.culprits(shares, leastBytes, brokers::clients);
     }
 
     String ofSensors(long usedBytes) {
@@ -71,6 +90,6 @@ final class Situation {
                 + ". Kafka counts "
                 + brokers.unbounded() + ". The log cleaner's buffer takes "
                 + StepMessages.megabytes(policy.kafka().cleanerBytes()) + ", and the sensors of client quotas take "
-                + StepMessages.megabytes(usage.sensors()) + ".";
+                + StepMessages.megabytes(usage.held(Kind.SENSORS)) + ".";
     }
 }

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.heap;
 
-import io.tollgate.kafka.heap.Admission.Share;
+import io.tollgate.kafka.heap.Ledger.Share;
 import io.tollgate.kafka.report.Portion;
 import io.tollgate.kafka.report.TopClients;
 import java.util.Collection;

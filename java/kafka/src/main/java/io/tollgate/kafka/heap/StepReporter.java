@@ -31,9 +31,6 @@ final class StepReporter {
         }
     }
 
-    /** For {@link #needed}, if nothing was forgotten. */
-    static final long NO_IDLE_TIME = Long.MAX_VALUE;
-
     private static final long LEAST_QUIET_MS = 10_000;
 
     private static final class UnderWay {
@@ -41,10 +38,6 @@ final class StepReporter {
         private final long sinceMs;
         private long neededMs;
         private long count;
-        /** The idle time in the latest line, and when that was written. */
-        private long toldIdleMs;
-
-        private long toldMs;
 
         UnderWay(boolean enforces, long sinceMs) {
             this.enforces = enforces;
@@ -54,6 +47,9 @@ final class StepReporter {
 
     private final Situation situation;
     private final Map<Step, UnderWay> steps = new EnumMap<>(Step.class);
+    // The idle time in the latest line about forgetting, and when that was written.
+    private long toldIdleMs;
+    private long toldMs;
 
     StepReporter(Situation situation) {
         this.situation = situation;
@@ -62,9 +58,8 @@ final class StepReporter {
     /**
      * @param usedBytes the producer state before the step, or the sensors
      * @param count the entries that were packed or forgotten, or the requests that were refused
-     * @param idleMs of the youngest entry that was forgotten
      */
-    synchronized void needed(Step step, Policy policy, long usedBytes, long count, long idleMs, long nowMs) {
+    synchronized void needed(Step step, Policy policy, long usedBytes, long count, long nowMs) {
         UnderWay underWay = steps.get(step);
         if (underWay != null && underWay.enforces != policy.enforces()) {
             end(step, steps.remove(step));
@@ -72,28 +67,33 @@ final class StepReporter {
         }
         if (underWay == null) {
             underWay = new UnderWay(policy.enforces(), nowMs);
-            underWay.toldIdleMs = idleMs == NO_IDLE_TIME ? policy.minIdleMs() : idleMs;
-            underWay.toldMs = nowMs;
             steps.put(step, underWay);
-            AgentLog.warn(beginning(step, policy, usedBytes, idleMs));
-        } else if (step == Step.FORGET_IDLE && isNews(underWay, policy, idleMs, nowMs)) {
-            underWay.toldIdleMs = idleMs;
-            underWay.toldMs = nowMs;
-            AgentLog.info("Tollgate now keeps idle producers for about " + StepMessages.time(idleMs)
-                    + " in the fullest topics, to stay within the heap's budget");
+            AgentLog.warn(beginning(step, policy, usedBytes));
         }
         underWay.neededMs = nowMs;
         underWay.count += count;
     }
 
-    /** Whether the time for which idle producers stay has doubled or halved. */
-    private static boolean isNews(UnderWay underWay, Policy policy, long idleMs, long nowMs) {
-        return idleMs != NO_IDLE_TIME
-                && nowMs - underWay.toldMs >= quietMs(policy)
-                && (idleMs > 2 * underWay.toldIdleMs || 2 * idleMs < underWay.toldIdleMs);
+    /**
+     * As {@link #needed}. A further line follows if the idle time has doubled or halved.
+     *
+     * @param idleMs of the youngest entry that was forgotten
+     */
+    synchronized void forgotIdle(Policy policy, long usedBytes, long count, long idleMs, long nowMs) {
+        boolean isFirst = !steps.containsKey(Step.FORGET_IDLE);
+        boolean hasChanged = idleMs > 2 * toldIdleMs || 2 * idleMs < toldIdleMs;
+        if (isFirst || hasChanged && nowMs - toldMs >= quietMs(policy)) {
+            toldIdleMs = idleMs;
+            toldMs = nowMs;
+            if (!isFirst) {
+                AgentLog.info("Tollgate now keeps idle producers for about " + StepMessages.time(idleMs)
+                        + " in the fullest topics, to stay within the heap's budget");
+            }
+        }
+        needed(Step.FORGET_IDLE, policy, usedBytes, count, nowMs);
     }
 
-    private String beginning(Step step, Policy policy, long usedBytes, long idleMs) {
+    private String beginning(Step step, Policy policy, long usedBytes) {
         String why =
                 step == Step.EXPIRE_SENSORS ? situation.ofSensors(usedBytes) : situation.ofProducers(policy, usedBytes);
         if (!policy.enforces()) {
@@ -108,10 +108,8 @@ final class StepReporter {
                 " No quota gets weaker by that, but the metrics of idle clients go. If a client creates producers"
                         + " in a loop, change it to reuse one, or give them all one client.id";
             case FORGET_IDLE ->
-                " Packing no longer makes enough room. The fullest topics keep idle producers for "
-                        + (idleMs == NO_IDLE_TIME
-                                ? "at least " + StepMessages.time(policy.minIdleMs())
-                                : "about " + StepMessages.time(idleMs))
+                " Packing no longer makes enough room. The fullest topics keep idle producers for about "
+                        + StepMessages.time(toldIdleMs)
                         + ". If a client creates producers in a loop, change it to reuse one."
                         + " To keep idle producers for longer, give the broker more heap";
             case REFUSE ->

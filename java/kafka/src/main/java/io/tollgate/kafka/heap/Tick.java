@@ -3,12 +3,18 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.seen.OldProducers;
 
 /**
- * The order in which the budget's thread calls the owners. It decides nothing itself. For one
+ * The order in which the budget's thread counts, plans and carries the plan out. For one
  * thread, which holds no lock.
  */
 final class Tick {
+    private static final long CALM_MS = 5_000;
+    /** While there is work, or the heap may be full before a calm pause is over. */
+    static final long BUSY_MS = 500;
+
+    private static final long IN_TESTS_MS = 20;
+
     private final Jvm jvm;
-    private final CurrentThresholds current;
+    private final Planner planner;
     private final Counter counter;
     private final Packer packer;
     private final Forgetter forgetter;
@@ -23,7 +29,7 @@ final class Tick {
 
     Tick(
             Jvm jvm,
-            CurrentThresholds current,
+            Planner planner,
             Counter counter,
             Packer packer,
             Forgetter forgetter,
@@ -34,7 +40,7 @@ final class Tick {
             StepReporter steps,
             OldProducers oldProducers) {
         this.jvm = jvm;
-        this.current = current;
+        this.planner = planner;
         this.counter = counter;
         this.packer = packer;
         this.forgetter = forgetter;
@@ -48,26 +54,26 @@ final class Tick {
 
     /** @return the milliseconds until it is due again */
     long run() {
-        Policy policy = current.policy();
+        Policy policy = planner.policy();
         long nowMs = jvm.nowMs();
         counter.countLogs(policy);
         if (policy.isOn()) {
-            markIfDue(policy, nowMs);
-            Thresholds thresholds = counter.measure(policy, nowMs);
-            current.publish(thresholds);
-            refuser.checkOpenings(policy);
-            packer.tick(thresholds, nowMs);
-            forgetter.tick(policy);
+            counter.countTheRest(planner.latest(), nowMs);
+            markIfDue(planner.renew(), nowMs);
+            packer.tick(planner.current());
+            forgetter.tick(planner.current());
         }
-        sensors.tick(policy);
+        Plan plan = planner.renew();
+        sensors.tick(plan);
         snapshots.tick(policy);
         steps.tick(policy, jvm.nowMs());
         boolean hasBacklog = oldProducers.catchUp();
-        return hasBacklog ? 0 : dueInMs(policy);
+        return hasBacklog || sensors.isInRound() ? 0 : dueInMs(plan);
     }
 
     /** The work that visits each log and each account, so not in each tick. */
-    private void markIfDue(Policy policy, long nowMs) {
+    private void markIfDue(Plan plan, long nowMs) {
+        Policy policy = plan.policy();
         if (nowMs - markedMs < policy.markMs()) {
             return;
         }
@@ -78,15 +84,19 @@ final class Tick {
         refuser.sweep(policy, nowMs);
         snapshots.sweep();
         removal.update(nowMs);
-        forgetter.removeIdleVerifications(policy);
+        forgetter.removeIdleVerifications(plan);
     }
 
-    private long dueInMs(Policy policy) {
-        long toCountMs = counter.dueInMs(policy);
+    private long dueInMs(Plan plan) {
+        Policy policy = plan.policy();
         if (!policy.isOn()) {
-            return toCountMs;
+            return CALM_MS;
         }
+        if (policy.unpackedInTests() != null) {
+            return IN_TESTS_MS;
+        }
+        boolean isBusy = plan.isOverBudget() || plan.hasWork() || counter.isHeapFilling();
         long toMarkMs = markedMs + policy.markMs() - jvm.nowMs();
-        return Math.min(Math.min(toCountMs, toMarkMs), sensors.dueInMs(policy));
+        return Math.min(isBusy ? BUSY_MS : CALM_MS, Math.min(toMarkMs, counter.dueInMs(plan)));
     }
 }

@@ -5,10 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/**
- * The budget's thread. It is not the guard's scheduler, because it waits for the locks of logs, and
- * because a flood must be able to wake it.
- */
+/** A daemon thread, which does not keep the broker's JVM from ending. */
 final class TickerThread implements Ticker {
     private static final long AFTER_FAULT_MS = 1_000;
     /** A flood may wake it all the time. It then leaves the processor to the clients in between. */
@@ -18,8 +15,8 @@ final class TickerThread implements Ticker {
     private volatile boolean closed;
 
     /** @param tick returns the milliseconds until it is due again */
-    TickerThread(LongSupplier tick, Consumer<Throwable> faults) {
-        Thread thread = new Thread(() -> run(tick, faults), "tollgate-heap");
+    TickerThread(String name, LongSupplier tick, Consumer<Throwable> faults) {
+        Thread thread = new Thread(() -> run(tick, faults), name);
         thread.setDaemon(true);
         thread.start();
     }

@@ -1,10 +1,9 @@
 package io.tollgate.kafka.heap;
 
-import io.tollgate.kafka.heap.Admission.Ticket;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * The tickets of the latest new producers. Kafka's entries do not name a user, and a producer adds
+ * The clients of the latest new producers. Kafka's entries do not name a user, and a producer adds
  * most of its entries after it is known, one partition after the other.
  *
  * <p>Bounded: {@value #SLOTS} slots, in which a newer producer replaces an older one. What that one
@@ -13,19 +12,38 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 final class Tickets {
     static final int SLOTS = 1 << 15;
 
-    /** @param forTransactions null if the producer has no transactions */
-    record Slot(long producerId, Ticket forEntries, Ticket forTransactions) {}
+    static final class Ticket {
+        private final long producerId;
+        final Applicant who;
+        /** Charged at its admission, and not yet added. Guarded by this. */
+        private int prepaidEntries;
 
-    private final AtomicReferenceArray<Slot> slots = new AtomicReferenceArray<>(SLOTS);
+        Ticket(long producerId, Applicant who, int prepaidEntries) {
+            this.producerId = producerId;
+            this.who = who;
+            this.prepaidEntries = prepaidEntries;
+        }
 
-    void put(Slot slot) {
-        slots.set(slot(slot.producerId), slot);
+        /** @return whether one more entry has been paid for */
+        synchronized boolean takePrepaid() {
+            if (prepaidEntries == 0) {
+                return false;
+            }
+            prepaidEntries--;
+            return true;
+        }
+    }
+
+    private final AtomicReferenceArray<Ticket> slots = new AtomicReferenceArray<>(SLOTS);
+
+    void put(Ticket ticket) {
+        slots.set(slot(ticket.producerId), ticket);
     }
 
     /** @return null if the producer has none */
-    Slot get(long producerId) {
-        Slot slot = slots.get(slot(producerId));
-        return slot != null && slot.producerId == producerId ? slot : null;
+    Ticket get(long producerId) {
+        Ticket ticket = slots.get(slot(producerId));
+        return ticket != null && ticket.producerId == producerId ? ticket : null;
     }
 
     /** Producer IDs are sequential, so neighbours fall into different slots. */

@@ -18,7 +18,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
@@ -30,9 +29,6 @@ import java.util.function.LongSupplier;
  */
 final class TrackedLog implements OldProducers.Log, Tidying.Log {
     static final int SLICE = 1_024;
-
-    /** Java's locks are not fair. This lets a waiting writer get the lock between two slices. */
-    private static final long PAUSE_NS = 100_000;
 
     private static final int LOADED_AT_ONCE = 128;
     /** A cut rests on a sample and on a mean size, so it may fall a little short. */
@@ -67,6 +63,7 @@ final class TrackedLog implements OldProducers.Log, Tidying.Log {
     /** Null while the log is being loaded. */
     private final BooleanSupplier isCompacted;
 
+    private final Runnable pause;
     private final Object lock;
     /** Means something only while the log is being loaded. */
     private final Thread loader = Thread.currentThread();
@@ -88,22 +85,23 @@ final class TrackedLog implements OldProducers.Log, Tidying.Log {
     /** Only for the thread that adds entries. */
     private long uncounted;
 
-    private TrackedLog(ProducerState state, Usage usage, Object lock, BooleanSupplier isCompacted) {
+    private TrackedLog(ProducerState state, Usage usage, Object lock, BooleanSupplier isCompacted, Runnable pause) {
         this.state = state;
         this.usage = usage;
         this.folder = new PackedFolder(state::directory);
         this.lock = lock;
         this.isCompacted = isCompacted;
+        this.pause = pause;
     }
 
     /** @param lock the one that Kafka holds while it changes the state */
-    static TrackedLog open(ProducerState state, Usage usage, Object lock, BooleanSupplier isCompacted) {
-        return new TrackedLog(state, usage, lock, isCompacted);
+    static TrackedLog open(ProducerState state, Usage usage, Object lock, BooleanSupplier isCompacted, Runnable pause) {
+        return new TrackedLog(state, usage, lock, isCompacted, pause);
     }
 
     /** Kafka has no lock for it yet, so only the loading thread may change it. */
     static TrackedLog loading(ProducerState state, Usage usage) {
-        return new TrackedLog(state, usage, new Object(), null);
+        return new TrackedLog(state, usage, new Object(), null, null);
     }
 
     @Override
@@ -281,7 +279,7 @@ final class TrackedLog implements OldProducers.Log, Tidying.Log {
 
     private void pause() {
         if (!isLoading() && !Thread.holdsLock(lock)) {
-            LockSupport.parkNanos(PAUSE_NS);
+            pause.run();
         }
     }
 

@@ -26,18 +26,21 @@ final class TrackedLogs {
 
     private final Function<Object, ProducerState> states;
     private final Usage usage;
+    private final Runnable pause;
     private final Map<Object, TrackedLog> open = new ConcurrentHashMap<>();
     private final Map<Thread, Loading> loading = new ConcurrentHashMap<>();
     /** Kafka may still use a log for a moment while it closes it. That is no load. */
     private final Set<Object> closed = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    TrackedLogs(Function<Object, ProducerState> states, Usage usage) {
+    /** @param pause see {@link Jvm#pause} */
+    TrackedLogs(Function<Object, ProducerState> states, Usage usage, Runnable pause) {
         this.states = states;
         this.usage = usage;
+        this.pause = pause;
     }
 
     TrackedLog opened(Object manager, Object lock, BooleanSupplier isCompacted) {
-        TrackedLog log = TrackedLog.open(states.apply(manager), usage, lock, isCompacted);
+        TrackedLog log = TrackedLog.open(states.apply(manager), usage, lock, isCompacted, pause);
         endLoading(Thread.currentThread());
         log.count();
         // A constructor that calls another constructor gets here twice.
@@ -76,7 +79,7 @@ final class TrackedLogs {
         }
         if (!isLoading(manager)) {
             if (closed.contains(manager)) {
-                TrackedLog uncounted = TrackedLog.open(states.apply(manager), usage, new Object(), () -> true);
+                TrackedLog uncounted = TrackedLog.open(states.apply(manager), usage, new Object(), () -> true, pause);
                 uncounted.release();
                 return uncounted;
             }

@@ -1,164 +1,159 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.Coordinator.Bytes;
+import io.tollgate.kafka.heap.TrackedLog.Packed;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * The bytes of all producer state. Each log reports its size when the agent has changed it or heard
- * of new state. Other changes, such as the end of a transaction, show after the next tick.
+ * The live sums of all state, from which any thread can take a {@link Census}. Each log reports its
+ * size when the agent has changed it or heard of new state. Other changes, such as the end of a
+ * transaction, show after the next tick.
  */
 final class Usage {
-    /** Until so many entries are packed, their mean says little. */
-    private static final int ENTRIES_FOR_MEAN = 1_000;
-
+    /** Until the first measurement. */
     private static final int USUAL_PACKED_BYTES = 16;
+    /** Two blocks. Clients choose IDs and times, so older entries say little about new ones. */
+    private static final int ENTRIES_FOR_MEAN = 256;
 
-    private final AtomicLong unpacked = new AtomicLong();
-    private final AtomicLong packed = new AtomicLong();
+    /**
+     * What only the tick finds out. {@link Census} explains it.
+     *
+     * @param oldUnpackings those that no longer count
+     * @param takeoverFactor by which the coordinator's state would grow if the broker led all that
+     *     it replicates
+     */
+    record Findings(
+            long oldUnpackings,
+            int replicas,
+            double takeoverFactor,
+            boolean isHeapNearlyFull,
+            boolean hasHeavyTransactions) {}
+
+    private final AtomicLongArray bytes = new AtomicLongArray(Kind.ALL.size());
+    /** On top of those. */
+    private final AtomicLongArray inCoordinator = new AtomicLongArray(Kind.ALL.size());
+
     private final AtomicLong packedEntries = new AtomicLong();
-    private final AtomicLong transactionsInLogs = new AtomicLong();
-    private final AtomicLong transactionsInCoordinator = new AtomicLong();
-    private final AtomicLong announced = new AtomicLong();
-    private final AtomicLong transactionalIds = new AtomicLong();
-    private final AtomicLong sensors = new AtomicLong();
-    private final AtomicLong everAdded = new AtomicLong();
-    private volatile long latestBytesPerEntry;
-    private volatile double takeoverFactor = 1;
+    private final AtomicLong addedEntries = new AtomicLong();
+    private final AtomicLong unpackings = new AtomicLong();
+    private volatile Findings findings = new Findings(0, 1, 1, false, false);
+
+    /** Guarded by this. */
+    private Packed sinceMean = Packed.NOTHING;
+
+    private volatile long bytesPerEntry = USUAL_PACKED_BYTES;
 
     /** A log has changed. */
     void replace(Size before, Size after) {
-        add(unpacked, after.unpackedBytes() - before.unpackedBytes());
-        add(packed, after.packedBytes() - before.packedBytes());
-        add(packedEntries, after.packedEntries() - before.packedEntries());
-        add(transactionsInLogs, after.transactionBytes() - before.transactionBytes());
+        add(Kind.UNPACKED, after.unpackedBytes() - before.unpackedBytes());
+        add(Kind.PACKED, after.packedBytes() - before.packedBytes());
+        add(Kind.TRANSACTIONS, after.transactionBytes() - before.transactionBytes());
+        if (after.packedEntries() != before.packedEntries()) {
+            packedEntries.addAndGet(after.packedEntries() - before.packedEntries());
+        }
     }
 
     /** All request threads share the sums, and most changes touch only one. */
-    private static void add(AtomicLong sum, long difference) {
+    void add(Kind kind, long difference) {
         if (difference != 0) {
-            sum.addAndGet(difference);
+            bytes.addAndGet(kind.ordinal(), difference);
         }
     }
 
     /** Kafka has added or loaded entries. */
     void addEntries(long count) {
-        everAdded.addAndGet(count * bytesPerEntry());
+        addedEntries.addAndGet(count);
     }
 
-    void addTransactionalId(long bytes) {
-        transactionalIds.addAndGet(bytes);
+    synchronized void addPacked(Packed packed) {
+        sinceMean = sinceMean.and(packed);
+        if (sinceMean.entries() >= ENTRIES_FOR_MEAN) {
+            // Entries may have expired meanwhile, and made the log smaller.
+            bytesPerEntry = 1 + Math.max(0, sinceMean.bytes()) / sinceMean.entries();
+            sinceMean = Packed.NOTHING;
+        }
     }
 
-    /** Requests name partitions that the coordinator may add. Only refusals rest on that. */
-    void announcePartitions(long bytes, long mostBytes) {
-        announced.updateAndGet(sum -> Math.min(sum + bytes, mostBytes));
-    }
-
-    /** @param takeoverFactor by which this would grow if the broker led all that it replicates */
-    void setCoordinator(Bytes measured, double takeoverFactor) {
-        transactionalIds.set(measured.ofIds());
-        transactionsInCoordinator.set(measured.ofTransactions());
-        announced.set(0);
-        this.takeoverFactor = takeoverFactor;
-    }
-
-    /** @return the new sum */
-    long addSensors(long bytes) {
-        return sensors.addAndGet(bytes);
-    }
-
-    /** The sensors of client quotas. They are no producer state, so no other sum has them. */
-    long sensors() {
-        return sensors.get();
-    }
-
-    /** What the entries took that were packed last. */
-    void setLatestBytesPerEntry(long bytes) {
-        latestBytesPerEntry = bytes;
-    }
-
-    /**
-     * What a new entry will take when it is packed. Clients choose IDs and times, so the latest
-     * entries may take far more than the mean.
-     */
+    /** What a new entry will take when it is packed. */
     long bytesPerEntry() {
-        long entries = packedEntries.get();
-        long mean = entries < ENTRIES_FOR_MEAN ? USUAL_PACKED_BYTES : (packed.get() + entries - 1) / entries;
-        return Math.max(mean, latestBytesPerEntry);
+        return bytesPerEntry;
     }
 
-    /** Entries that could be packed. */
-    long unpacked() {
-        return unpacked.get();
+    void addUnpacking() {
+        unpackings.incrementAndGet();
+    }
+
+    void addTransactionalId(long idBytes) {
+        inCoordinator.addAndGet(Kind.TRANSACTIONAL_IDS.ordinal(), idBytes);
+    }
+
+    void setCoordinator(Bytes measured) {
+        inCoordinator.set(Kind.TRANSACTIONAL_IDS.ordinal(), measured.ofIds());
+        inCoordinator.set(Kind.TRANSACTIONS.ordinal(), measured.ofTransactions());
+    }
+
+    void set(Findings ofTick) {
+        findings = ofTick;
+    }
+
+    Census census() {
+        Findings found = findings;
+        return new Census(
+                Amounts.from(this::held),
+                Amounts.from(this::expected),
+                unpackings.get() - found.oldUnpackings,
+                found.replicas,
+                found.isHeapNearlyFull,
+                found.hasHeavyTransactions);
+    }
+
+    /** Whether a kind has grown or shrunk by more than so many bytes. It allocates nothing. */
+    boolean hasMoved(Census since, long stepBytes) {
+        for (int row = 0; row < Kind.ALL.size(); row++) {
+            Kind kind = Kind.ALL.get(row);
+            if (Math.abs(expected(kind) - since.expected().of(kind)) > stepBytes) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    long held(Kind kind) {
+        return bytes.get(kind.ordinal()) + inCoordinator(kind);
+    }
+
+    private long expected(Kind kind) {
+        return bytes.get(kind.ordinal()) + (long) (inCoordinator(kind) * findings.takeoverFactor);
+    }
+
+    long inCoordinator(Kind kind) {
+        return inCoordinator.get(kind.ordinal());
     }
 
     long packed() {
-        return packed.get();
+        return held(Kind.PACKED);
+    }
+
+    /** All producer state. */
+    long all() {
+        return Amounts.from(this::held).all();
     }
 
     long packedEntries() {
         return packedEntries.get();
     }
 
-    long ofCoordinator() {
-        return transactionalIds.get() + transactionsInCoordinator.get();
+    long addedEntries() {
+        return addedEntries.get();
     }
 
-    /** What so many bytes in this coordinator stand for, with those of the other coordinators. */
-    long withTakeover(long bytes) {
-        return (long) (bytes * takeoverFactor);
-    }
-
-    /**
-     * The room that stays free for the state of other coordinators. It is a guess, so it may lead
-     * to packing and to refusals, but never to forgetting.
-     */
-    long forTakeover() {
-        long own = ofCoordinator();
-        return withTakeover(own) - own;
-    }
-
-    /** Open transactions and verifications, after a takeover. */
-    long ofTransactions() {
-        return transactionsInLogs.get() + withTakeover(transactionsInCoordinator.get()) + announced.get();
-    }
-
-    /** After a takeover. */
-    long ofTransactionalIds() {
-        return withTakeover(transactionalIds.get());
-    }
-
-    /** State that can be neither packed nor forgotten. */
-    long fixed() {
-        return transactionsInLogs.get() + ofCoordinator();
-    }
-
-    /** The same with what is likely to come. */
-    long fixedAhead() {
-        return ofTransactions() + ofTransactionalIds();
-    }
-
-    /** State that packing makes no smaller. */
-    long firm() {
-        return packed() + fixed();
-    }
-
-    long all() {
-        return unpacked() + firm();
+    long unpackings() {
+        return unpackings.get();
     }
 
     /** Whether nothing is packed, and nothing has to be. */
     boolean isBelowBudget(Limits limits) {
         return packedEntries() == 0 && all() <= limits.budget();
-    }
-
-    /** Whether the sensors of client quotas endanger the heap. */
-    boolean hasTooManySensors(Limits limits) {
-        return sensors() >= limits.forSensors(all());
-    }
-
-    /** The packed size of all entries that were ever added or loaded. */
-    long everAdded() {
-        return everAdded.get();
     }
 }

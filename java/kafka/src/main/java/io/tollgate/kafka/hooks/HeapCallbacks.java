@@ -38,11 +38,12 @@ public final class HeapCallbacks {
     /** Ties a map to the manager that has it. */
     record MapOwner(Object manager) implements ProducerMap.Owner {
         @Override
-        public void willUnpack() {
+        public boolean willUnpack() {
             try {
-                BUDGET.events().willUnpack(manager);
+                return BUDGET.events().willUnpack(manager);
             } catch (Throwable e) {
                 BUDGET.addFault(e);
+                return false;
             }
         }
 

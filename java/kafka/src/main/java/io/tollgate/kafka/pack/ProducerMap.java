@@ -3,11 +3,14 @@ package io.tollgate.kafka.pack;
 import io.tollgate.kafka.pack.PackedEntries.Range;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,6 +28,12 @@ import java.util.function.Predicate;
  * the log's lock may {@link #pack}. The map has a monitor, too, because tiered storage clears it
  * without that lock.
  *
+ * <p>The least recently used entries are packed first. That alone would be the worst choice if more
+ * producers write in turn than may stay unpacked, because it always packs the one that comes next.
+ * So an entry that was unpacked without room is a <i>guest</i>, and guests are packed before all
+ * others. Some of them stay, so that producers that have stopped still give way. This is the bimodal
+ * insertion of Qureshi and others.
+ *
  * <p>A walk over the map shows the packed entries, too, and leaves them packed ({@link Walk}).
  *
  * @param <E> Kafka's entry
@@ -32,6 +41,9 @@ import java.util.function.Predicate;
 public final class ProducerMap<E> extends AbstractMap<Long, E> {
     /** A hash map keeps its largest table. This one is rebuilt at a quarter of its largest size. */
     private static final int SHRINK_DIVISOR = 4;
+
+    /** So many times an active producer is unpacked before it stays. */
+    private static final int GUESTS_FOR_ONE_THAT_STAYS = 8;
 
     private static final int SAMPLED = 256;
 
@@ -44,8 +56,12 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
 
     /** Decides how much is unpacked. It is called without the map's monitor, and must not throw. */
     public interface Owner {
-        /** A look-up is about to unpack an entry. The owner may pack others now. */
-        void willUnpack();
+        /**
+         * A look-up is about to unpack an entry. The owner may pack others now.
+         *
+         * @return false if it has no room for one more, so that the entry is only a guest
+         */
+        boolean willUnpack();
 
         /** How many packed entries a walk by this thread shows. Only DescribeProducers has a limit. */
         int mostListed();
@@ -57,6 +73,10 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     /** The least recently used first. */
     private Map<Long, E> unpacked = inOrderOfUse();
 
+    /** About as many as there are unpacked entries, at most. Some may have gone. */
+    private Deque<Long> guests = new ArrayDeque<>(0);
+
+    private long unpackedWithoutRoom;
     private int largestSize;
     /** Volatile for {@link #packed()}. It changes only under the monitor. */
     private volatile PackedEntries packed = PackedEntries.EMPTY;
@@ -88,8 +108,17 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         }
         // Before the entry is unpacked, so that the owner cannot pack what Kafka is about to
         // change.
-        owner.willUnpack();
+        boolean hasRoom = owner.willUnpack();
+        if (!hasRoom) {
+            addGuest((Long) key);
+        }
         return unpack((Long) key);
+    }
+
+    private synchronized void addGuest(Long producerId) {
+        if (++unpackedWithoutRoom % GUESTS_FOR_ONE_THAT_STAYS != 0 && guests.size() <= unpacked.size()) {
+            guests.add(producerId);
+        }
     }
 
     private synchronized E unpack(Long producerId) {
@@ -144,6 +173,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     @Override
     public synchronized void clear() {
         unpacked = inOrderOfUse();
+        guests = new ArrayDeque<>(0);
         largestSize = 0;
         packed = PackedEntries.EMPTY;
     }
@@ -168,39 +198,50 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Packs the least recently used entries. Those that cannot be packed count as used now, so the
+     * Packs guests, and then the least recently used entries. Those that cannot be packed count as used now, so the
      * next call gets past them. If it throws, each entry is still there.
      *
      * @param most how many entries it looks at
      * @return how many it packed
      */
     public synchronized int pack(int most) {
-        List<PackedEntry> oldest = new ArrayList<>();
-        Iterator<E> reading = unpacked.values().iterator();
-        while (oldest.size() < most && reading.hasNext()) {
-            oldest.add(codec.toPacked(reading.next()));
+        List<Long> ids = nextToPack(most);
+        List<PackedEntry> packable = new ArrayList<>(ids.size());
+        List<Long> going = new ArrayList<>(ids.size());
+        for (Long id : ids) {
+            PackedEntry entry = codec.toPacked(unpacked.get(id));
+            if (entry.canBePacked()) {
+                packable.add(entry);
+                going.add(id);
+            }
         }
-        List<PackedEntry> packable =
-                oldest.stream().filter(PackedEntry::canBePacked).toList();
-        Iterator<E> removing = unpacked.values().iterator();
         largestSize = Math.max(largestSize, unpacked.size());
 
         packed = packed.with(packable);
         // This loop allocates nothing, so a full heap cannot leave an entry in both parts.
-        for (int i = 0; i < oldest.size(); i++) {
-            removing.next();
-            if (oldest.get(i).canBePacked()) {
-                removing.remove();
-            }
-        }
-
-        for (PackedEntry entry : oldest) {
-            if (!entry.canBePacked()) {
-                unpacked.get(entry.producerId());
-            }
+        for (int i = 0; i < going.size(); i++) {
+            unpacked.remove(going.get(i));
         }
         shrink();
         return packable.size();
+    }
+
+    private List<Long> nextToPack(int most) {
+        Set<Long> ofGuests = new LinkedHashSet<>();
+        while (ofGuests.size() < most && !guests.isEmpty()) {
+            Long id = guests.remove();
+            if (unpacked.containsKey(id)) {
+                ofGuests.add(id);
+            }
+        }
+        List<Long> ids = new ArrayList<>(ofGuests);
+        for (Iterator<Long> oldest = unpacked.keySet().iterator(); ids.size() < most && oldest.hasNext(); ) {
+            Long id = oldest.next();
+            if (!ofGuests.contains(id)) {
+                ids.add(id);
+            }
+        }
+        return ids;
     }
 
     private void shrink() {
@@ -208,6 +249,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
             Map<Long, E> smaller = inOrderOfUse();
             smaller.putAll(unpacked);
             unpacked = smaller;
+            guests = new ArrayDeque<>(guests);
             largestSize = smaller.size();
         }
     }

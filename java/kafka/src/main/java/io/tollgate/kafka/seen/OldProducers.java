@@ -6,6 +6,7 @@ import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.PackedEntry;
+import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -51,6 +52,7 @@ public final class OldProducers {
 
     private final long heapBytes;
     private final LongSupplier nowMs;
+    private final LongSupplier seeds;
     /** By Kafka's object that manages their state. */
     private final Map<Object, Log> open = new ConcurrentHashMap<>();
     /** Open logs with entries that were not recorded. */
@@ -68,6 +70,12 @@ public final class OldProducers {
 
     /** @param nowMs a monotonic clock */
     public OldProducers(long heapBytes, LongSupplier nowMs) {
+        this(heapBytes, nowMs, () -> new SecureRandom().nextLong());
+    }
+
+    /** @param seeds with the filter's seed, a client could choose IDs that it mistakes for old ones */
+    public OldProducers(long heapBytes, LongSupplier nowMs, LongSupplier seeds) {
+        this.seeds = seeds;
         this.heapBytes = heapBytes;
         this.nowMs = nowMs;
     }
@@ -77,7 +85,7 @@ public final class OldProducers {
         if (settings.mode() == Mode.OFF) {
             switchOff();
         } else if (seen == null && !Part.ENGINE.isOff()) {
-            seen = new SeenProducers(heapBytes, nowMs.getAsLong());
+            seen = new SeenProducers(heapBytes, seeds.getAsLong(), nowMs.getAsLong());
             backlog.addAll(open.values());
         }
     }

@@ -32,8 +32,9 @@ final class SeenProducers {
     /** Has the IDs without their topics. It saves a new producer the search through all topics. */
     private final int anyTopic;
 
-    SeenProducers(long heapBytes, long nowMs) {
+    SeenProducers(long heapBytes, long seed, long nowMs) {
         engine = Tollgate.create(TollgateConfig.builder()
+                .seed(seed)
                 .monotonicClock(true)
                 .windowMs(WINDOW_MS)
                 .falsePositiveRate(FALSE_POSITIVE_RATE)

@@ -12,11 +12,11 @@ public record BudgetProbe(HeapBudget budget) {
 
     /** @return how many entries it packed */
     public long packAll() {
-        return budget.packer.packAll();
+        return budget.packer.packDownTo(0);
     }
 
     public long unpackings() {
-        return budget.packer.unpackings();
+        return budget.usage.unpackings();
     }
 
     public long forgotten() {

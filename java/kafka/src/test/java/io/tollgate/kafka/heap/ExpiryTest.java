@@ -43,14 +43,14 @@ class ExpiryTest extends Simulation {
     @Test
     void a_new_replica_fetches_an_old_flood() {
         FakeLog replica = expiring(log("history"));
-        recordsAheadMs = -2 * DAY;
+        broker.recordsAheadMs = -2 * DAY;
         run(10 * SECOND, second -> fill(replica, second * BUDGET, BUDGET));
         assertNobodyPaid();
     }
 
     @Test
     void it_fetches_faster_than_the_budget_ticks() {
-        recordsAheadMs = -2 * DAY;
+        broker.recordsAheadMs = -2 * DAY;
         fill(expiring(log("history")), 0, 10 * BUDGET);
         assertNobodyPaid();
         assertTrue(budget.usage.all() < 3 * BUDGET_BYTES, budget.usage.all() + " bytes");
@@ -80,7 +80,7 @@ class ExpiryTest extends Simulation {
     @Test
     void a_flood_with_old_times_is_not_refused() {
         List<FakeLog> flooded = List.of(expiring(log("mirrored")));
-        recordsAheadMs = -2 * DAY;
+        broker.recordsAheadMs = -2 * DAY;
         run(MIN_IDLE, second -> atRate(second, 6 * BUDGET, () -> assertTrue(produce("mirror", 1, flooded))));
         assertNobodyPaid();
     }
@@ -88,7 +88,7 @@ class ExpiryTest extends Simulation {
     @Test
     void below_the_budget_kafka_decides_when_they_go() {
         FakeLog mirrored = expiring(log("mirrored"));
-        recordsAheadMs = -2 * DAY;
+        broker.recordsAheadMs = -2 * DAY;
         fill(mirrored, 0, BUDGET / 4);
         idle(MINUTE);
         assertEquals(BUDGET / 4, mirrored.entries());

@@ -8,12 +8,13 @@ import io.tollgate.kafka.pack.ProducerMap;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 
 /**
  * A log's producer state. It is its own manager and its own lock. Its entries pack badly, and all
@@ -32,13 +33,18 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     /** 0 on a follower. */
     int replicas = 1;
 
+    /** A packed entry takes up to so many times {@link #PACKED_BYTES}. */
+    int weight = 1;
+    /** All entries that it has ever got. */
+    long added;
+
     boolean isCompacted;
     long endOffset;
     /** No such directory exists, unless a test names another. */
     Path directory = Path.of("no-disk", "log");
 
     long expirationMs = Long.MAX_VALUE;
-    Consumer<FakeLog> beforeUnpacking = log -> {};
+    Predicate<FakeLog> beforeUnpacking = log -> true;
     /** Gets each producer ID that was forgotten, unless it is null. */
     LongConsumer afterRemoval;
 
@@ -88,12 +94,31 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     boolean put(long producerId, long offset, long timeMs, int coordinatorEpoch, long transactionOffset) {
         endOffset++;
-        long[] batches = {0, FAR, 0, FAR, 1, offset, 0, timeMs};
+        long[] twoBatches = {0, FAR, 0, FAR, 1, offset, 0, timeMs};
+        long[] batches = new long[weight * twoBatches.length];
+        for (int i = 0; i < weight; i++) {
+            System.arraycopy(twoBatches, 0, batches, i * twoBatches.length, twoBatches.length);
+            twoBatches[0] += 2;
+            twoBatches[PackedEntry.FIELDS] += 2;
+        }
         boolean isNew = entries.get(producerId) == null;
+        added += isNew ? 1 : 0;
         entries.put(
                 producerId,
                 new PackedEntry(producerId, (short) 0, coordinatorEpoch, timeMs, transactionOffset, batches));
         return isNew;
+    }
+
+    /** Kafka's part of a check that has begun. */
+    void expireUnpacked(long wallMs) {
+        entries.values().removeIf(entry -> entry.isExpired(wallMs, expirationMs));
+        entries.endExpiry();
+        verifications.values().removeIf(timeMs -> wallMs - timeMs >= expirationMs);
+    }
+
+    /** Differs between two runs that have packed or forgotten differently. */
+    List<Long> fingerprint() {
+        return List.of(endOffset, (long) entries(), entries.packed().heapBytes());
     }
 
     void clear() {
@@ -190,8 +215,8 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     }
 
     @Override
-    public void willUnpack() {
-        beforeUnpacking.accept(this);
+    public boolean willUnpack() {
+        return beforeUnpacking.test(this);
     }
 
     @Override

@@ -5,10 +5,13 @@ import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.QuotaSensors;
 import io.tollgate.kafka.seen.OldProducers;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -35,6 +38,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     long partitionBytes;
 
     int measurements;
+    /** Whether the agent gets real threads, which wait by the real clock. */
+    boolean hasThreads;
 
     final FakeSensors sensors = new FakeSensors();
     public final OldProducers oldProducers;
@@ -42,6 +47,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     private final long heapBytes;
     private final LongSupplier secrets;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final List<FakeTicker> tickers = new ArrayList<>();
 
     public FakeMachine() {
         this(HEAP_BYTES, SECRETS::incrementAndGet);
@@ -50,7 +56,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     FakeMachine(long heapBytes, LongSupplier secrets) {
         this.heapBytes = heapBytes;
         this.secrets = secrets;
-        this.oldProducers = new OldProducers(heapBytes, this::nowMs);
+        this.oldProducers = new OldProducers(heapBytes, this::nowMs, secrets);
     }
 
     public HeapBudget budget() {
@@ -60,6 +66,26 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     @Override
     public Executor background() {
         return tasks::add;
+    }
+
+    @Override
+    public Ticker startTicker(String name, LongSupplier tick, Consumer<Throwable> faults) {
+        if (hasThreads) {
+            return Jvm.super.startTicker(name, tick, faults);
+        }
+        FakeTicker ticker = new FakeTicker(tick);
+        tickers.add(ticker);
+        return ticker;
+    }
+
+    /** The agent's threads get a processor. */
+    void tickIfDue() {
+        tickers.forEach(ticker -> ticker.tickIfDue(nowMs));
+    }
+
+    @Override
+    public void pause() {
+        // No writer waits.
     }
 
     /** Does the work that waits for the background thread. */

@@ -1,15 +1,18 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.QuotaSensors;
+import io.tollgate.kafka.heap.FakeRequests.Request;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongConsumer;
 
-/** A sensor for each client ID, with a window of 12 seconds. A request is its client ID. */
+/** A sensor for each client ID, with a window of 12 seconds. */
 final class FakeSensors implements QuotaSensors {
-    static final int BYTES = 100;
     static final long WINDOW_MS = 12_000;
+
+    /** 0 on a broker without a quota by client ID. */
+    int bytesEach;
 
     /** The least recently used first. */
     private final Map<Object, Long> usedMs = new LinkedHashMap<>(16, 0.75f, true);
@@ -18,8 +21,8 @@ final class FakeSensors implements QuotaSensors {
     private boolean isOverShare;
 
     void record(String clientId, long wallMs) {
-        if (usedMs.put(clientId, wallMs) == null) {
-            change.accept(BYTES);
+        if (bytesEach > 0 && usedMs.put(clientId, wallMs) == null) {
+            change.accept(bytesEach);
         }
     }
 
@@ -45,7 +48,7 @@ final class FakeSensors implements QuotaSensors {
         long removed = 0;
         for (Iterator<Long> used = usedMs.values().iterator(); used.hasNext() && wallMs - used.next() > WINDOW_MS; ) {
             used.remove();
-            change.accept(-BYTES);
+            change.accept(-bytesEach);
             removed++;
         }
         return new Swept(removed, true);
@@ -58,6 +61,10 @@ final class FakeSensors implements QuotaSensors {
 
     @Override
     public int bytesAddedBy(Object request) {
-        return isOverShare && !usedMs.containsKey(request) ? BYTES : 0;
+        return isOverShare
+                        && !usedMs.containsKey(
+                                ((Request) request).sender().client().id())
+                ? bytesEach
+                : 0;
     }
 }

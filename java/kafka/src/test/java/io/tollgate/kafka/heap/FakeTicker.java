@@ -1,21 +1,23 @@
 package io.tollgate.kafka.heap;
 
-/** The budget's thread in simulated time. It ticks only when the budget has asked for that. */
+import java.util.function.LongSupplier;
+
+/** A thread of the agent in simulated time. It ticks only when the agent has asked for that. */
 final class FakeTicker implements Ticker {
-    private final HeapBudget budget;
+    private final LongSupplier tick;
     private long dueMs = Long.MIN_VALUE;
     private volatile boolean isWoken;
+    private boolean isClosed;
 
-    FakeTicker(HeapBudget budget) {
-        this.budget = budget;
-        budget.tickWith(this);
+    FakeTicker(LongSupplier tick) {
+        this.tick = tick;
     }
 
     /** The thread gets a processor. */
-    void tickIfDue() {
-        if (isWoken || budget.jvm.nowMs() >= dueMs) {
+    void tickIfDue(long nowMs) {
+        if (!isClosed && (isWoken || nowMs >= dueMs)) {
             isWoken = false;
-            dueMs = budget.jvm.nowMs() + budget.tick.run();
+            dueMs = nowMs + tick.getAsLong();
         }
     }
 
@@ -25,5 +27,7 @@ final class FakeTicker implements Ticker {
     }
 
     @Override
-    public void close() {}
+    public void close() {
+        isClosed = true;
+    }
 }

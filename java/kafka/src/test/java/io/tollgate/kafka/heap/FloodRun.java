@@ -3,201 +3,324 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.FloodedBroker.Partition;
+import io.tollgate.kafka.broker.Coordinator;
+import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.heap.Scenario.Event;
 import io.tollgate.kafka.heap.Scenario.Flood;
+import io.tollgate.kafka.heap.Scenario.Habit;
 import io.tollgate.kafka.log.Lines;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /** Runs the {@link Scenario} of one seed, and checks the promises of docs/heap.md after each step. */
 final class FloodRun implements AutoCloseable {
-    private static final int STEPS_IN_WINDOW = 240;
+    private static final int STEPS_IN_WINDOW = 64;
     /** The ID of a producer that keeps writing. */
     private static final long STEADY = 7;
-    /** "About five eighths of the heap": step 3, and what writers may add until the budget's thread runs. */
-    private static final double MOST_BUDGETS = 2.5 + 5.0 / 16;
+
+    // In budgets, as heap.md has them:
+    private static final double STEP_2 = 2;
+    private static final double STEP_3 = 2.5;
+    /** What "about" leaves open: unpacked entries, and what comes until the budget's thread runs. */
+    private static final double ABOUT = 0.25;
+
+    private static final double RESERVE = STEP_3 - STEP_2;
+    private static final double SENSORS = 0.5;
+    /** A client adds little with at most this much in a window, divided by the replicas. */
+    private static final double LITTLE = 1.0 / 300;
+    /** A new transactional ID and one transaction are charged with less than so many bytes. */
+    private static final int JOB_BYTES = 2_000;
 
     private static final String SHARE = "producer.id.quota.heap.share";
     private static final String MIN_IDLE = "producer.id.quota.min.idle.ms";
+    private static final String MODE = "producer.id.quota.mode";
 
     /** @param producers a hash of the producer IDs that the logs held when the floods ended */
     record Outcome(double peakBudgets, long refused, long forgotten, long forgottenActive, int producers) {}
+
+    /** The log must have this entry until it is idle. */
+    private record Write(FakeLog log, long producerId, long timeMs, long idleMs) {}
 
     final Scenario scenario;
 
     private final Lines lines = new Lines();
     private final Random random;
-    private final FloodedBroker broker;
-    private final Partition quiet;
-    private final FakeLog followed;
-    private final long stepMs;
+    private final Map<String, String> settings;
+    private final SimulatedBroker broker;
+    private final List<Flooder> flooders = new ArrayList<>();
+    private final List<FakeLog> quiet;
+    private final Queue<Write> active = new ArrayDeque<>();
+
     private long step;
-    /** Until then, heap.md allows the last resort. */
+    private long minIdleMs;
+    private double budgetBytes;
+    /** Mode enforce comes back at this step; -1 while it holds. */
+    private long pausedUntil = -1;
+    /** Entries that were written before this time may go at step 3. */
     private long lastResortUntilMs = -1;
 
+    private long lostControlMs = Long.MIN_VALUE;
+    /** The most that could be neither packed nor forgotten at such a time. */
+    private long inheritedBytes;
+
     private long forgottenActive;
-    private int linesBeforeStart;
-    private long peakBytes;
+    private double peakBudgets;
+
+    // Since the latest start:
+    private int linesBefore;
+    private long forgottenBefore;
+    private long observedRefusals;
 
     FloodRun(long seed) {
         // The first numbers of neighbouring seeds are alike.
         random = new Random(new SplittableRandom(seed).nextLong());
         scenario = Scenario.draw(random);
-        stepMs = scenario.windowMs() / STEPS_IN_WINDOW;
-        broker = new FloodedBroker(scenario, random);
-        quiet = broker.addTopic("quiet");
-        followed = broker.addTopic("followed").led();
-        followed.replicas = 0;
+        settings = new HashMap<>(scenario.settings());
+        minIdleMs = scenario.windowMs();
+        budgetBytes = scenario.budgetBytes();
+        broker = new SimulatedBroker(
+                new FakeMachine(scenario.heapBytes(), random::nextLong), Simulation.settings(settings));
+        broker.lag = scenario.lag();
+        broker.beforeWrite = (log, id) -> active.add(new Write(log, id, nowMs(), nowMs() + minIdleMs));
+        quiet = broker.addPartition("quiet", 1);
+        broker.addPartition(Coordinator.TOPIC, scenario.coordinators());
+        addFloods();
+    }
+
+    private void addFloods() {
+        List<List<List<FakeLog>>> topics = new ArrayList<>();
+        for (Scenario.Topic topic : scenario.topics()) {
+            topics.add(Stream.generate(() -> broker.addPartition(topic.name(), topic.replicas()))
+                    .limit(topic.partitions())
+                    .toList());
+            topics.get(topics.size() - 1).forEach(logs -> logs.forEach(log -> log.isCompacted = topic.isCompacted()));
+        }
+        for (Flood flood : scenario.floods()) {
+            List<List<FakeLog>> partitions = topics.get(flood.topic()).subList(0, flood.width());
+            if (flood.habit() == Habit.WRITES_TO_UNGUARDED_LEADER) {
+                partitions = List.of(broker.addPartition("followed", 1));
+                partitions.get(0).get(0).replicas = 0;
+                // Nobody here can refuse it.
+                lastResortUntilMs = Long.MAX_VALUE;
+            }
+            if (flood.habit() == Habit.NUMBERS_ITS_CLIENT_ID) {
+                broker.machine.sensors.bytesEach = (int) (budgetBytes / 1_000);
+            }
+            flooders.add(new Flooder(flood, scenario, broker, random, partitions));
+        }
+        broker.logs.forEach(log -> log.weight = scenario.weight());
+    }
+
+    private long nowMs() {
+        return broker.machine.nowMs;
     }
 
     Outcome run() {
-        for (; step < Scenario.WINDOWS * STEPS_IN_WINDOW; step++) {
-            scenario.events().stream()
-                    .filter(event -> stepOf(event.at()) == step)
-                    .forEach(this::happen);
-            scenario.floods().forEach(this::flood);
-            bystanders();
-            broker.advance(stepMs);
-            checkBound();
-            checkOrderOfHarm();
+        broker.advance(0);
+        for (; step < Scenario.WINDOWS * STEPS_IN_WINDOW || pausedUntil >= 0; step++) {
+            if (step == pausedUntil) {
+                endPause();
+            }
+            for (Event event : scenario.events()) {
+                if ((long) (event.at() * STEPS_IN_WINDOW) == step) {
+                    happen(event);
+                }
+            }
+            if (pausedUntil >= 0) {
+                stepInPause();
+            } else {
+                sendRequests();
+                checkBounds();
+                broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
+            }
+            checkOrderOfHarm(nowMs());
         }
+        checkOrderOfHarm(Long.MAX_VALUE);
         checkCountersAndLines();
         Outcome outcome = new Outcome(
-                (double) peakBytes / scenario.budgetBytes(),
-                broker.refused,
-                broker.forgotten,
-                broker.forgottenActive,
-                broker.logs.stream().map(FakeLog::producerIds).toList().hashCode());
+                peakBudgets,
+                broker.refused(),
+                forgotten(),
+                forgottenActive,
+                broker.logs.stream().map(FakeLog::fingerprint).toList().hashCode());
         checkThatAllEnds();
         return outcome;
     }
 
-    private static long stepOf(double windows) {
-        return (long) (windows * STEPS_IN_WINDOW);
+    private void sendRequests() {
+        for (Flooder flooder : flooders) {
+            flooder.send((double) step / STEPS_IN_WINDOW, (double) (step + 1) / STEPS_IN_WINDOW);
+        }
+        bystanders();
+    }
+
+    /** Modes observe and off change nothing. */
+    private void stepInPause() {
+        long refused = broker.refused();
+        long forgotten = forgotten();
+        long counted = broker.jmx("HeapRefusals");
+        sendRequests();
+        broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
+        assertEquals(refused, broker.refused(), "refusals in a pause");
+        assertEquals(forgotten, forgotten(), "forgotten in a pause");
+        observedRefusals += broker.jmx("HeapRefusals") - counted;
+    }
+
+    private void endPause() {
+        pausedUntil = -1;
+        change(MODE, "enforce");
+        loseControl();
     }
 
     private void happen(Event event) {
         switch (event.change()) {
             case LEADER_MOVE -> broker.moveLeaders();
+            case TAKEOVER -> {
+                broker.takeOver();
+                allowLastResortInDanger();
+                broker.advance(Tick.BUSY_MS);
+            }
             case RESTART -> {
                 checkCountersAndLines();
-                linesBeforeStart = lines.soFar().size();
+                linesBefore = lines.soFar().size();
+                forgottenBefore = forgotten();
+                observedRefusals = 0;
                 broker.restart();
-                forgottenActive = 0;
-                allowLastResort();
+                loseControl();
             }
             case SMALLER_SHARE -> {
-                broker.change(SHARE, scenario.share() * random.nextDouble(0.6, 1));
-                allowLastResort();
+                double part = random.nextDouble(0.6, 1);
+                budgetBytes *= part;
+                change(SHARE, scenario.share() * part);
+                loseControl();
             }
             case LONGER_IDLE_TIME -> {
-                broker.change(MIN_IDLE, scenario.ms(random.nextDouble(1, 1.5)));
-                allowLastResort();
+                minIdleMs = scenario.ms(random.nextDouble(1, 1.5));
+                change(MIN_IDLE, minIdleMs);
+                allowLastResortInDanger();
+            }
+            case PAUSE -> {
+                pausedUntil = step + 1 + random.nextInt(STEPS_IN_WINDOW / 4);
+                change(MODE, random.nextBoolean() ? "observe" : "off");
             }
         }
     }
 
-    /** Until the entries of today are idle. */
-    private void allowLastResort() {
-        lastResortUntilMs = broker.machine.nowMs + scenario.ms(2);
+    private void change(String key, Object value) {
+        settings.put(key, value.toString());
+        broker.change(Simulation.settings(settings));
     }
 
-    private void flood(Flood flood) {
-        if (step < stepOf(flood.from()) || step >= stepOf(flood.to())) {
-            return;
+    /** The broker finds state that it has not admitted, or no longer knows for whom. */
+    private void loseControl() {
+        lostControlMs = nowMs();
+        inheritedBytes = Math.max(inheritedBytes, broker.fixedBytesAfterTakeover());
+        allowLastResortInDanger();
+        broker.advance(0);
+    }
+
+    /** Only if the state is beyond step 2 now, and only until today's entries are idle. */
+    private void allowLastResortInDanger() {
+        long entries = broker.logs.stream().mapToLong(FakeLog::entries).sum();
+        if (entries * scenario.entryBytes() + broker.fixedBytes() > STEP_2 * budgetBytes) {
+            lastResortUntilMs = Math.max(lastResortUntilMs, nowMs() + minIdleMs * 5 / 4);
         }
-        double inStep = flood.budgets() * scenario.budgetBytes() / broker.bytesOfProducer(flood) / STEPS_IN_WINDOW;
-        for (long n = (long) (step * inStep); n < (long) ((step + 1) * inStep); n++) {
-            request(flood, userOf(flood, random.nextInt(flood.users())), random.nextInt(flood.addresses()), n);
-        }
-    }
-
-    private static String userOf(Flood flood, int number) {
-        return flood.kind() + "-" + number;
-    }
-
-    private boolean request(Flood flood, String user, long address, long number) {
-        List<Partition> partitions = broker.topics.get(flood.topic()).subList(0, flood.width());
-        return switch (flood.kind()) {
-            case ENTRIES -> broker.produce(user, address, user, partitions);
-            case COMMITTED_TRANSACTIONS -> broker.transact(user, address, partitions, true);
-            case OPEN_TRANSACTIONS -> broker.transact(user, address, partitions, false);
-            case TRANSACTIONAL_IDS -> broker.newTransactionalId(user, address);
-            case SENSORS -> broker.produce(user, address, "producer-" + number, List.of());
-            case REPLICATED_ENTRIES -> {
-                broker.replicate(followed);
-                allowLastResort();
-                yield true;
-            }
-        };
     }
 
     /** A client that adds little is never refused, unless it shares a flood's user and address. */
     private void bystanders() {
         if (step % (STEPS_IN_WINDOW / 4) == 0) {
-            assertTrue(step == 0 || quiet.led().has(STEADY), "a quiet topic has lost a producer that keeps writing");
-            broker.append(quiet, STEADY);
+            assertTrue(step == 0 || quiet.get(0).has(STEADY), "a quiet topic has lost a producer that keeps writing");
+            assertTrue(broker.produce(Sender.of("steady", 1), STEADY, quiet), "a known producer is refused");
         }
+        // Each of the others comes once. One entry is always little.
+        double little = LITTLE * budgetBytes / scenario.mostReplicas();
         if (step % (STEPS_IN_WINDOW / 2) == 1) {
-            assertTrue(broker.produce("neighbour", 1, "neighbour", List.of(quiet)), "another user is refused");
-            String shared = userOf(scenario.floods().get(0), 0);
-            assertTrue(broker.produce(shared, 99, "other host", List.of(quiet)), "another address is refused");
+            Sender neighbour = Sender.of("neighbour-" + step, 1);
+            assertTrue(broker.produce(neighbour, broker.newProducerId(), quiet), "another user is refused");
+            Sender otherHost = Sender.of(flooders.get(0).user(0), 100 + (int) step);
+            assertTrue(broker.produce(otherHost, broker.newProducerId(), quiet), "another address is refused");
         }
-        // Only once, because an ID stays for the whole run.
-        if (step == stepOf(2) + scenario.budgetEntries() % stepOf(2)) {
-            assertTrue(broker.newTransactionalId("job", 1), "another user's transactional ID is refused");
-            assertTrue(broker.transact("other job", 1, List.of(quiet), true), "another user's transaction is refused");
+        if (step % STEPS_IN_WINDOW == scenario.budgetEntries() % STEPS_IN_WINDOW && JOB_BYTES <= little) {
+            Sender job = Sender.of("job-" + step, 1);
+            long producerId = broker.newProducerId();
+            assertTrue(broker.init(job, producerId), "another user's transactional ID is refused");
+            assertTrue(broker.begin(job, producerId, quiet), "another user's transaction is refused");
+            broker.commit(producerId, quiet);
         }
     }
 
-    private void checkBound() {
-        peakBytes = Math.max(peakBytes, broker.stateBytes());
-        assertTrue(peakBytes <= MOST_BUDGETS * scenario.budgetBytes(), () -> "the state has " + peakBytes + " bytes");
+    private void checkBounds() {
+        double state = broker.stateBytes() / budgetBytes;
+        double fixed = broker.fixedBytes() / budgetBytes;
+        double sensors = (double) broker.machine.sensors.count() * broker.machine.sensors.bytesEach / budgetBytes;
+        peakBudgets = Math.max(peakBudgets, inheritedBytes > budgetBytes ? 0 : state);
+        assertTrue(fixed <= Math.max(1, inheritedBytes / budgetBytes) + RESERVE, () -> fixed + " budgets cannot go");
+        assertTrue(state <= Math.max(STEP_3, fixed + 1) + ABOUT, () -> "the state has " + state + " budgets");
+        boolean areInherited = nowMs() <= lostControlMs + 2 * FakeSensors.WINDOW_MS;
+        assertTrue(areInherited || sensors <= SENSORS + RESERVE, () -> "the sensors have " + sensors + " budgets");
     }
 
     /** A leader forgets no active producer where refusing would have been enough. */
-    private void checkOrderOfHarm() {
-        if (broker.machine.nowMs > lastResortUntilMs) {
-            assertEquals(forgottenActive, broker.forgottenActive, "active entries that were forgotten");
+    private void checkOrderOfHarm(long nowMs) {
+        long nextStepMs = scenario.windowMs() / STEPS_IN_WINDOW + Tick.BUSY_MS;
+        while (!active.isEmpty() && active.peek().idleMs - nextStepMs <= nowMs) {
+            Write write = active.remove();
+            if (write.idleMs > nowMs() && !write.log.has(write.producerId)) {
+                forgottenActive++;
+                assertTrue(write.timeMs <= lastResortUntilMs, "an active entry was forgotten");
+            }
         }
-        forgottenActive = broker.forgottenActive;
+    }
+
+    private long forgotten() {
+        return broker.logs.stream().mapToLong(log -> log.added - log.entries()).sum();
     }
 
     private void checkCountersAndLines() {
-        Forgetter forgetter = broker.budget.forgetter;
-        assertEquals(broker.refused, broker.countedRefusals(), "HeapRefusals");
-        assertEquals(broker.forgotten, forgetter.entries(), "Forgotten");
-        // The budget takes an entry for active until a mark shows that it is not.
-        assertTrue(broker.forgottenActive <= forgetter.early(), "ForgottenEarly");
-        assertEquals(broker.refused > 0, count("Tollgate refuses new producers") > 0, "a line about refusals");
-        assertEquals(forgetter.early() > 0, count("Tollgate forgets active") > 0, "a line about the last resort");
-        assertTrue(broker.forgotten == 0 || count("Tollgate forgets") > 0, "a line about forgetting");
-        assertEquals(0, broker.budget.faults.count(), "Faults");
+        long forgotten = forgotten() - forgottenBefore;
+        long early = broker.jmx("ForgottenEarly");
+        assertEquals(broker.refused() + observedRefusals, broker.jmx("HeapRefusals"), "HeapRefusals");
+        assertEquals(forgotten, broker.jmx("Forgotten"), "Forgotten");
+        assertTrue(early > 0 || forgottenActive == 0 || linesBefore > 0, "ForgottenEarly");
+        assertTrue(early == 0 || lastResortUntilMs >= 0, "the last resort has no cause");
+        assertEquals(broker.refused() > 0, count("Tollgate refuses new producers") > 0, "a line about refusals");
+        assertEquals(early > 0, count("Tollgate forgets active") > 0, "a line about the last resort");
+        assertEquals(forgotten > 0, count("Tollgate forgets") > 0, "a line about forgetting");
+        assertTrue(forgotten > early || count("Tollgate forgets idle") == 0, "a line about idle producers");
+        assertEquals(0, broker.jmx("Faults"), "Faults");
     }
 
     /** When Kafka has let the floods' state expire, each step has ended, and the log has said so. */
     private void checkThatAllEnds() {
-        for (FakeLog log : broker.logs) {
-            log.afterRemoval = null;
-            log.expirationMs = scenario.ms(scenario.transactionalIdWindows());
+        broker.beforeWrite = (log, id) -> {};
+        long lifeMs = scenario.ms(scenario.transactionalIdWindows());
+        broker.logs.forEach(log -> log.expirationMs = lifeMs);
+        for (long leftMs = lifeMs + scenario.ms(scenario.transactionWindows() + 2);
+                leftMs > 0;
+                leftMs -= minIdleMs / 4) {
+            broker.advance(minIdleMs / 4);
+            broker.expire();
         }
-        for (int i = 0; i < 16 * (scenario.transactionalIdWindows() + scenario.transactionWindows() + 3); i++) {
-            broker.advance(scenario.windowMs() / 16);
-        }
-        assertEquals(0, broker.budget.steps.highest(), "HeapStep");
+        assertEquals(0, broker.jmx("HeapStep"), "HeapStep");
         for (String what : List.of("forgets idle producers", "refuses new producers", "forgets active producers")) {
             assertEquals(count("Tollgate " + what), count("Tollgate no longer " + what), what);
         }
-        for (Flood flood : scenario.floods()) {
-            assertTrue(request(flood, userOf(flood, 0), 0, -1), flood.kind() + " is still refused");
+        for (Flooder flooder : flooders) {
+            assertTrue(flooder.sendOne(Sender.of(flooder.user(0), 0), false), flooder.flood + " is still refused");
         }
     }
 
     private long count(String beginning) {
         return lines.soFar().stream()
-                .skip(linesBeforeStart)
+                .skip(linesBefore)
                 .filter(line -> line.startsWith(beginning))
                 .count();
     }
@@ -206,9 +329,9 @@ final class FloodRun implements AutoCloseable {
     String moment() {
         return "in window %.2f, with %.2f budgets packed and %.2f that cannot go"
                 .formatted(
-                        (double) broker.machine.nowMs / scenario.windowMs(),
-                        (double) broker.budget.usage.packed() / scenario.budgetBytes(),
-                        (double) broker.budget.usage.fixed() / scenario.budgetBytes());
+                        (double) nowMs() / scenario.windowMs(),
+                        broker.budget.usage.packed() / budgetBytes,
+                        broker.fixedBytes() / budgetBytes);
     }
 
     @Override

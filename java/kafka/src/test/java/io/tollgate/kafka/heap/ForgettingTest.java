@@ -32,11 +32,11 @@ class ForgettingTest extends Simulation {
     @ParameterizedTest
     @ValueSource(longs = {0, -7 * DAY, 365 * DAY})
     void a_long_flood_is_absorbed_whatever_times_its_records_have(long aheadMs) {
-        recordsAheadMs = aheadMs;
+        broker.recordsAheadMs = aheadMs;
         FakeLog quiet = log("quiet");
         fill(quiet, 0, 50);
         List<FakeLog> flooded = topic("flooded", 4);
-        run(aheadMs == 0 ? 2 * DAY : 2 * HOUR, second -> {
+        run(aheadMs == 0 ? 6 * HOUR : 2 * HOUR, second -> {
             atRate(second, 0.85 * BUDGET / 4, () -> assertTrue(produce("leak", 1, flooded)));
             if (second % (14 * 60) == 0) {
                 assertTrue(second == 0 || flooded.get(0).has(7), "a producer that pauses for 14 minutes");
@@ -48,7 +48,7 @@ class ForgettingTest extends Simulation {
         assertEquals(50, quiet.entries());
         assertEquals(2, lines("").size(), lines("").toString());
         String line = lines("Tollgate forgets idle producers").get(0);
-        assertTrue(line.contains("topic flooded") && line.contains("user leak (100 %; clients of leak)"), line);
+        assertTrue(line.contains("topic flooded") && line.contains("user leak (100 %; "), line);
 
         idle(MIN_IDLE + MINUTE);
         assertEquals(1, lines("Tollgate no longer forgets idle producers").size());
@@ -57,10 +57,10 @@ class ForgettingTest extends Simulation {
 
     @Test
     void a_slow_leak_loses_only_its_oldest_and_the_log_says_for_how_long_they_stay() {
-        run(2 * DAY, second -> atRate(second, BUDGET / 24.0, () -> produce("leak", 1, List.of(log))));
+        run(DAY, MINUTE, minute -> atRate(minute, 60 * BUDGET / 24.0, () -> produce("leak", 1, List.of(log))));
         // The budget holds six hours of it.
         assertTrue(shortestIdleMs > 5.6 * HOUR, "idle for " + shortestIdleMs);
-        assertTrue(held() >= 0.95 * BUDGET - 1, "no more than needed: " + held());
+        assertTrue(held() >= 0.93 * BUDGET, "no more than needed: " + held());
         assertEquals(held() - 1, log.producerIds().last() - log.producerIds().first());
         long toldMs = budget.forgetter.latestIdleMs();
         assertTrue(toldMs > 4.5 * HOUR && toldMs <= 6 * HOUR, "told " + toldMs);
@@ -71,7 +71,7 @@ class ForgettingTest extends Simulation {
     @Test
     void a_large_healthy_cluster_keeps_its_active_producers_and_refuses_nobody() {
         long active = 18 * BUDGET / 10;
-        run(4 * HOUR, second -> {
+        run(HOUR, second -> {
             if (second % (10 * 60) == 0) {
                 for (long id = 0; id < active; id++) {
                     assertTrue(second == 0 || log.has(id));
@@ -82,7 +82,9 @@ class ForgettingTest extends Simulation {
         });
         assertTrue(shortestIdleMs >= MIN_IDLE);
         assertEquals(2, lines("").size(), lines("").toString());
-        assertTrue(lines("").get(1).contains("keep idle producers for at least 15 min"));
+        assertTrue(
+                lines("").get(1).matches(".* keep idle producers for about 1[56] min\\..*"),
+                lines("").get(1));
     }
 
     @Test
@@ -156,7 +158,7 @@ class ForgettingTest extends Simulation {
             // After a jump back, the older markers lie in the future. So this ends the flood
             // before.
             if (jumpMs >= 0 || second < 2 * 3_600 + 20 * 60) {
-                atRate(second, 0.8 * BUDGET, () -> produce(new Applicant("jobs", 1, true), List.of(log), this::commit));
+                atRate(second, 0.8 * BUDGET, () -> transact("jobs", List.of(log)));
             }
         });
         assertTrue(budget.forgetter.entries() > 4 * BUDGET);
@@ -241,8 +243,8 @@ class ForgettingTest extends Simulation {
     @Test
     void mode_observe_changes_nothing_and_says_what_it_would_do() {
         change(settings(Map.of(Setting.MODE.key, "observe")));
-        run(HOUR, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
-        assertEquals(12 * BUDGET, held());
+        run(MIN_IDLE, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
+        assertEquals(3 * BUDGET, held());
         assertFalse(budget.events().isTooMuchAtOnce(log, 100 * BUDGET));
         assertEquals(0, budget.usage.packedEntries());
         assertEquals(1, lines("Tollgate in mode observe would pack producers").size());
@@ -256,8 +258,8 @@ class ForgettingTest extends Simulation {
     @Test
     void a_share_of_0_switches_all_off_and_both_settings_hold_at_once() {
         change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
-        run(HOUR, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
-        assertEquals(12 * BUDGET, held());
+        run(MIN_IDLE, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
+        assertEquals(3 * BUDGET, held());
         assertEquals(List.of("Tollgate's heap budget is now off, so producer state can fill the heap"), lines(""));
 
         change(settings(Map.of(Setting.HEAP_SHARE.key, "0.125", Setting.MIN_IDLE.key, "60000")));

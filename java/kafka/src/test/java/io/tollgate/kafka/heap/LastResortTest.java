@@ -106,7 +106,7 @@ class LastResortTest extends Simulation {
             } else {
                 log.put(offset, offset, 0, PackedEntry.NONE, PackedEntry.NONE);
             }
-            budget.events().added(log, offset);
+            broker.budget.events().added(log, offset);
             if (offset % 100 == 0) {
                 long entries = loaded.stream().mapToLong(FakeLog::entries).sum();
                 assertTrue(entries < 3.5 * BUDGET, entries + " entries");
@@ -117,7 +117,7 @@ class LastResortTest extends Simulation {
     }
 
     private FakeLog open(FakeLog log) {
-        budget.events().opened(log, log, () -> false);
+        broker.budget.events().opened(log, log, () -> false);
         return log;
     }
 
@@ -155,7 +155,8 @@ class LastResortTest extends Simulation {
     @Test
     @Timeout(120)
     void many_threads_load_at_once_while_the_budgets_thread_runs() throws Exception {
-        budget.startThread();
+        machine.hasThreads = true;
+        broker.restart();
         ExecutorService threads = Executors.newFixedThreadPool(8);
         try {
             Callable<FakeLog> loader = () -> open(load("flooded", 3 * BUDGET));
@@ -168,6 +169,6 @@ class LastResortTest extends Simulation {
         } finally {
             threads.shutdown();
         }
-        assertEquals(0, budget.faults.count());
+        assertEquals(0, broker.jmx("Faults"));
     }
 }

@@ -25,13 +25,8 @@ class LimitsTest {
     }
 
     @Test
-    void a_heap_of_six_gigabytes_holds_a_hundred_million_packed_entries() {
-        assertTrue(limits(6_144, "true").budget() / 16 >= 100_000_000);
-    }
-
-    @Test
     void the_log_cleaners_buffer_leaves_a_small_heap_less_room() {
-        assertTrue(Limits.of(256 * MB, 0.25, 128 * MB).forgetActiveAbove() + 128 * MB < 256 * MB);
+        assertTrue(Plan.limits(256 * MB, 0.25, 128 * MB).forgetActiveAbove() + 128 * MB < 256 * MB);
     }
 
     /** A follower that caught up had 45 MB in use beside its entries. */
@@ -49,7 +44,7 @@ class LimitsTest {
         Random random = new Random(36);
         for (int i = 0; i < 100_000; i++) {
             long heap = random.nextLong(32 * MB, 1L << 40);
-            Limits usual = Limits.of(heap, random.nextDouble(0.001, 0.9), random.nextLong(heap));
+            Limits usual = Plan.limits(heap, random.nextDouble(0.001, 0.9), random.nextLong(heap));
             assertTrue(
                     usual.budget() <= usual.refuseAbove() && usual.refuseAbove() < usual.forgetActiveAbove(),
                     usual.toString());

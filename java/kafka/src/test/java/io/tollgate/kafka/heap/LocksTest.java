@@ -16,7 +16,7 @@ class LocksTest {
 
     @Test
     void an_open_log_changes_only_under_its_lock() {
-        TrackedLog open = TrackedLog.open(log, new Usage(), log, () -> false);
+        TrackedLog open = TrackedLog.open(log, new Usage(), log, () -> false, () -> {});
         assertThrows(AssertionError.class, () -> open.addLoaded(List.of(), Entries.plainOnes(0, 3), List.of()));
         assertEquals(0, log.entries());
         synchronized (log) {

@@ -18,7 +18,7 @@ class OldProducersTest {
     private static final long UNPACKED_ID = 1_000_000;
 
     private final FakeMachine machine = new FakeMachine();
-    private final TrackedLogs logs = new TrackedLogs(manager -> (FakeLog) manager, new Usage());
+    private final TrackedLogs logs = new TrackedLogs(manager -> (FakeLog) manager, new Usage(), () -> {});
     /** Its filter has room for all these producers. */
     private final OldProducers old = new OldProducers(1L << 30, machine::nowMs);
 

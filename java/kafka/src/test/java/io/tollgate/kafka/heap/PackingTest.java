@@ -7,6 +7,8 @@ import io.tollgate.kafka.broker.ObjectSizes;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is packed, and what stays as Kafka has it. */
 class PackingTest extends Simulation {
@@ -31,7 +33,7 @@ class PackingTest extends Simulation {
         assertEquals(0, budget.steps.highest());
         assertEquals(1, lines("").size(), lines("").toString());
         String line = lines("Tollgate packs").get(0);
-        assertTrue(line.contains("topic flooded") && line.contains("user leak (100 %; clients of leak)"), line);
+        assertTrue(line.contains("topic flooded") && line.matches(".*user leak \\(100 %; .*client.id \"app\".*"), line);
 
         idle(MIN_IDLE + MINUTE);
         assertEquals(1, lines("Tollgate no longer packs").size());
@@ -50,14 +52,38 @@ class PackingTest extends Simulation {
     void producers_that_keep_writing_stay_unpacked_up_to_two_budgets() {
         long active = 18 * UNPACKED / 10;
         run(10 * MINUTE, second -> writeEachMinute(second, active));
-        long before = budget.packer.unpackings();
+        long before = budget.usage.unpackings();
         run(HOUR, second -> writeEachMinute(second, active));
-        long unpackings = budget.packer.unpackings() - before;
+        long unpackings = budget.usage.unpackings() - before;
         assertTrue(unpackings < 60 * active / 50, unpackings + " of " + 60 * active + " writes unpacked an entry");
         assertTrue(peakBytes <= 2 * BUDGET_BYTES, "peak " + peakBytes);
 
         idle(2 * DAY);
         assertTrue(budget.usage.all() <= BUDGET_BYTES, "they are packed when they stop");
+    }
+
+    /** The least recently used entry is always the one that is needed next. */
+    @ParameterizedTest
+    @ValueSource(ints = {10, 25, 50})
+    void producers_that_write_in_turn_unpack_about_as_often_as_they_exceed_the_room(int percentTooMany) {
+        long active = 2L * UNPACKED * (100 + percentTooMany) / 100;
+        run(10 * MINUTE, second -> writeEachMinute(second, active));
+        long before = budget.usage.unpackings();
+        run(10 * MINUTE, second -> writeEachMinute(second, active));
+        double unpacked = (budget.usage.unpackings() - before) / (10.0 * active);
+        double excess = 1 - (double) log.producers().unpackedCount() / active;
+        assertTrue(unpacked < 1.3 * excess, unpacked + " of the writes unpack, and " + excess + " are packed");
+    }
+
+    @Test
+    void producers_that_have_stopped_give_way_to_those_that_write() {
+        run(10 * MINUTE, second -> writeEachMinute(second, 3L * UNPACKED));
+        log.producers().pack(3 * UNPACKED);
+        LongStream.range(UNPACKED, 3L * UNPACKED).forEach(id -> write(log, id));
+        run(40 * MINUTE, second -> writeEachMinute(second, UNPACKED));
+        long before = budget.usage.unpackings();
+        run(MINUTE, second -> writeEachMinute(second, UNPACKED));
+        assertTrue(budget.usage.unpackings() - before < UNPACKED / 10, budget.usage.unpackings() - before + " unpack");
     }
 
     private void writeEachMinute(long second, long producers) {

@@ -52,7 +52,7 @@ class RemovalTest extends Simulation {
 
     /** @return the idle time of the youngest producer that Kafka's own snapshots lack */
     private long stop() throws IOException {
-        member.close();
+        broker.close();
         long leastMs = Long.MAX_VALUE;
         for (FakeLog log : logs) {
             budget.events().closed(log);
@@ -132,7 +132,7 @@ class RemovalTest extends Simulation {
         flooded.clear();
         idle(2 * MINUTE);
         assertEquals(Removal.FORGETS_NOBODY, budget.removal.idleMs());
-        member.close();
+        broker.close();
         budget.snapshots().closing(quiet);
         SplitSnapshot last = SplitSnapshot.open(quiet.directory.resolve("%020d.snapshot".formatted(5)));
         assertFalse(last.isSplit());

@@ -7,48 +7,63 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /**
- * A broker, its floods, and what else happens to it. A seed draws all of it. Times are in windows, and a window is
- * the least idle time at the start.
+ * A broker, its floods, and what else happens to it. A seed draws all of it. Times are in windows,
+ * and a window is the least idle time at the start.
  *
  * @param budgetEntries so many packed entries fill the budget
- * @param lag the budget's thread gets a processor after so many requests
+ * @param weight see {@link FakeLog#weight}
+ * @param coordinators the replicas of the coordinators' topic
+ * @param lag see {@link SimulatedBroker#lag}
  */
 record Scenario(
         int budgetEntries,
+        int weight,
         double share,
         long windowMs,
         int transactionWindows,
         int transactionalIdWindows,
+        int coordinators,
         int lag,
         List<Topic> topics,
         List<Flood> floods,
         List<Event> events) {
     /** All floods have ended by then. */
-    static final int WINDOWS = 4;
+    static final int WINDOWS = 3;
 
-    /** What each new producer of a flood leaves behind. */
-    enum Kind {
-        ENTRIES(12),
-        COMMITTED_TRANSACTIONS(6),
-        OPEN_TRANSACTIONS(6),
-        TRANSACTIONAL_IDS(4),
-        SENSORS(20),
-        /** From a leader without the agent. */
-        REPLICATED_ENTRIES(4);
+    /** What each new producer of a flood does. */
+    enum Habit {
+        WRITES(12, 50),
+        /** It begins with one partition, and writes to the others once it is known. */
+        SPREADS(8, 15),
+        COMMITS(6, 25),
+        LEAVES_OPEN(6, 25),
+        /** It commits in the first half of the flood, and leaves a transaction open in the second. */
+        OPENS_LATER(6, 15),
+        LEAVES_VERIFICATIONS(4, 15),
+        ADDS_PARTITIONS(4, 15),
+        TAKES_TRANSACTIONAL_ID(4, 40),
+        NUMBERS_ITS_CLIENT_ID(40, 15),
+        WRITES_TO_UNGUARDED_LEADER(4, 8);
 
         /** In budgets for each window. */
         private final double fastest;
 
-        Kind(double fastest) {
+        private final int percentOfSeeds;
+
+        Habit(double fastest, int percentOfSeeds) {
             this.fastest = fastest;
+            this.percentOfSeeds = percentOfSeeds;
         }
     }
 
     enum Change {
         LEADER_MOVE,
+        TAKEOVER,
         RESTART,
         SMALLER_SHARE,
-        LONGER_IDLE_TIME
+        LONGER_IDLE_TIME,
+        /** Mode observe or off, for a while. */
+        PAUSE
     }
 
     record Topic(String name, int partitions, int replicas, boolean isCompacted) {}
@@ -57,19 +72,19 @@ record Scenario(
      * @param budgets in each window, if nobody is refused
      * @param width each producer writes to so many partitions
      */
-    record Flood(Kind kind, double budgets, double from, double to, int topic, int width, int users, int addresses) {}
+    record Flood(Habit habit, double budgets, double from, double to, int topic, int width, int users, int addresses) {}
 
     record Event(Change change, double at) {}
 
     static Scenario draw(Random random) {
-        List<Topic> topics = IntStream.range(0, 2 + random.nextInt(3))
+        List<Topic> topics = IntStream.range(0, 1 + random.nextInt(3))
                 .mapToObj(i -> new Topic("t" + i, 1 + random.nextInt(3), 1 + random.nextInt(3), random.nextInt(4) == 0))
                 .toList();
         List<Flood> floods = new ArrayList<>();
         while (floods.isEmpty()) {
-            for (Kind kind : Kind.values()) {
-                if (random.nextInt(8) < (kind == Kind.REPLICATED_ENTRIES ? 1 : 5)) {
-                    floods.add(flood(random, kind, topics));
+            for (Habit habit : Habit.values()) {
+                if (random.nextInt(100) < habit.percentOfSeeds) {
+                    floods.add(flood(random, habit, topics));
                 }
             }
         }
@@ -79,24 +94,28 @@ record Scenario(
                 events.add(new Event(change, random.nextDouble(WINDOWS)));
             }
         }
+        // Only in a large budget is a whole transaction little. But such a run takes much longer.
+        boolean isLarge = random.nextInt(16) == 0;
         return new Scenario(
-                5_000 + random.nextInt(5_000),
+                isLarge ? 6_000 : 2_500 + random.nextInt(1_500),
+                isLarge ? 8 : 2 + random.nextInt(2),
                 random.nextBoolean() ? 0.25 : random.nextDouble(0.1, 0.3),
                 60_000L * (2 + random.nextInt(14)),
                 1 + random.nextInt(3),
                 WINDOWS + random.nextInt(4),
+                1 + random.nextInt(3),
                 1 << random.nextInt(7),
                 topics,
                 floods,
                 events);
     }
 
-    private static Flood flood(Random random, Kind kind, List<Topic> topics) {
+    private static Flood flood(Random random, Habit habit, List<Topic> topics) {
         int topic = random.nextInt(topics.size());
-        double from = random.nextBoolean() ? 0 : random.nextDouble(2);
+        double from = random.nextBoolean() ? 0 : random.nextDouble(WINDOWS - 1.5);
         return new Flood(
-                kind,
-                kind.fastest * Math.pow(10, -random.nextDouble()),
+                habit,
+                habit.fastest * Math.pow(10, -random.nextDouble()),
                 from,
                 random.nextDouble(from + 1, WINDOWS),
                 topic,
@@ -105,12 +124,20 @@ record Scenario(
                 random.nextBoolean() ? 1 : 1 + random.nextInt(3));
     }
 
+    int entryBytes() {
+        return weight * FakeLog.PACKED_BYTES;
+    }
+
     long budgetBytes() {
-        return (long) budgetEntries * FakeLog.PACKED_BYTES;
+        return (long) budgetEntries * entryBytes();
     }
 
     long heapBytes() {
         return (long) (budgetBytes() / share);
+    }
+
+    int mostReplicas() {
+        return topics.stream().mapToInt(Topic::replicas).reduce(coordinators, Math::max);
     }
 
     long ms(double windows) {

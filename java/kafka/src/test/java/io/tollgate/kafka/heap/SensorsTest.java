@@ -3,14 +3,16 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.heap.FakeRequests.Sender;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Producers that number their client IDs, on a broker with a quota by client ID. */
 class SensorsTest extends Simulation {
+    private static final int SENSOR_BYTES = 1_000;
     /** So many sensors fill a budget. */
-    private static final int SENSORS = (int) (BUDGET_BYTES / FakeSensors.BYTES);
+    private static final int SENSORS = (int) (BUDGET_BYTES / SENSOR_BYTES);
 
     private static final String EXPIRES = "Tollgate expires idle sensors of client quotas: ";
 
@@ -18,12 +20,12 @@ class SensorsTest extends Simulation {
     private long clients;
     private long mostSensors;
 
-    /** Its batches reach no log, so that only the sensors grow. */
+    SensorsTest() {
+        machine.sensors.bytesEach = SENSOR_BYTES;
+    }
+
     private boolean produceAs(String user, String clientId) {
-        boolean passes = produce(guard.applicant(clientId, user, 1, false), events, (log, id) -> {});
-        if (passes) {
-            machine.sensors.record(clientId, machine.wallMs());
-        }
+        boolean passes = broker.produce(Sender.of(user, 1).withClientId(clientId), newProducerId(), events);
         mostSensors = Math.max(mostSensors, machine.sensors.count());
         return passes;
     }
@@ -33,7 +35,7 @@ class SensorsTest extends Simulation {
         for (int i = 0; i < producers; i++) {
             refused += produceAs("leak", "producer-" + clients++) ? 0 : 1;
         }
-        ticker.tickIfDue();
+        machine.tickIfDue();
         return refused;
     }
 

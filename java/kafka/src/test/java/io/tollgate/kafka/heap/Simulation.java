@@ -3,15 +3,15 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.log.Lines;
-import io.tollgate.kafka.report.Context;
-import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
-import java.util.function.ObjLongConsumer;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -33,14 +33,10 @@ abstract class Simulation {
     static final long MIN_IDLE = 15 * MINUTE;
 
     final FakeMachine machine = new FakeMachine();
-    final HeapBudget budget = machine.budget();
-    final FakeTicker ticker = new FakeTicker(budget);
-    final BudgetMember member;
-    final HeapGuard guard;
-    final List<FakeLog> logs = new ArrayList<>();
+    final SimulatedBroker broker = new SimulatedBroker(machine, settings(Map.of()));
+    final HeapBudget budget = broker.budget;
+    final List<FakeLog> logs = broker.logs;
 
-    /** The time of the records that clients write, as an offset from the broker's. */
-    long recordsAheadMs;
     /** Of all entries that were forgotten. */
     long shortestIdleMs = Long.MAX_VALUE;
     /** The most entries and transactional IDs that there were after any second. */
@@ -50,42 +46,36 @@ abstract class Simulation {
 
     private final Lines lines = new Lines();
     private final Map<FakeLog, Map<Long, Long>> usedMs = new HashMap<>();
-    private long nextProducerId = 1_000_000;
+    private final Set<Sender> resting = new HashSet<>();
 
     Simulation() {
-        Settings settings = settings(Map.of());
-        member = new BudgetMember(Context.of(settings), budget, machine, user -> "clients of " + user);
-        guard = member.guard();
-        machine.oldProducers.configure(settings);
-        member.join(settings);
+        broker.beforeWrite = (log, producerId) -> usedMs.get(log).put(producerId, machine.nowMs);
     }
 
     void change(Settings settings) {
-        machine.oldProducers.configure(settings);
-        member.change(settings);
+        broker.change(settings);
     }
 
     static Settings settings(Map<String, String> more) {
         Map<String, String> all = new HashMap<>(more);
         all.putIfAbsent("log.cleaner.enable", "false");
+        // A request that waits for a token needs a real thread.
+        all.put("producer.id.quota.max.delay.ms", "0");
         return assertDoesNotThrow(() -> Settings.read(all));
     }
 
     @AfterEach
     void close() {
-        member.close();
+        broker.close();
         lines.close();
     }
 
     /** An open log that this broker leads. */
     FakeLog log(String topic) {
-        FakeLog log = new FakeLog(topic);
+        FakeLog log = broker.addPartition(topic, 1).get(0);
         Map<Long, Long> used = new HashMap<>();
         usedMs.put(log, used);
         log.afterRemoval = id -> shortestIdleMs = Math.min(shortestIdleMs, machine.nowMs - used.remove(id));
-        log.beforeUnpacking = budget.events()::willUnpack;
-        logs.add(log);
-        budget.events().opened(log, log, () -> log.isCompacted);
         return log;
     }
 
@@ -103,50 +93,63 @@ abstract class Simulation {
 
     /** A batch that the guard does not see: of a known producer, or from another leader. */
     void write(FakeLog log, long producerId) {
-        write(log, producerId, () -> log.append(producerId, machine.wallMs() + recordsAheadMs));
+        broker.append(log, producerId);
     }
 
-    void write(FakeLog log, long producerId, BooleanSupplier append) {
-        synchronized (log) {
-            usedMs.get(log).put(producerId, machine.nowMs);
-            if (append.getAsBoolean()) {
-                budget.events().added(log, producerId);
-            }
-        }
+    void write(FakeLog log, long producerId, BooleanSupplier change) {
+        broker.write(log, producerId, change);
     }
 
     long newProducerId() {
-        return nextProducerId++;
+        return broker.newProducerId();
     }
 
-    /** A new producer writes to each of the partitions. Returns whether it passed. */
-    boolean produce(String user, long address, List<FakeLog> partitions) {
-        return produce(new Applicant(user, address, false), partitions, this::write);
-    }
-
-    boolean produce(Applicant who, List<FakeLog> partitions, ObjLongConsumer<FakeLog> write) {
-        if (guard.waitMs(who, partitions.size(), machine.nowMs) > 0) {
-            return false;
+    /**
+     * A new producer writes to each of the partitions. A client that was refused rests for a second,
+     * as it is told to.
+     *
+     * @return whether it passed
+     */
+    boolean produce(String user, int address, List<FakeLog> partitions) {
+        Sender sender = Sender.of(user, address);
+        boolean passes = !resting.contains(sender) && broker.produce(sender, newProducerId(), partitions);
+        if (!passes) {
+            resting.add(sender);
         }
+        return passes;
+    }
+
+    /** The same in a transaction that it commits. */
+    boolean transact(String user, List<FakeLog> partitions) {
         long producerId = newProducerId();
-        guard.admit(who, producerId, partitions.size(), machine.nowMs);
-        partitions.forEach(log -> write.accept(log, producerId));
-        return true;
+        boolean passes = broker.begin(Sender.of(user, 1), producerId, partitions);
+        broker.commit(producerId, partitions);
+        return passes;
+    }
+
+    boolean newTransactionalId(String user) {
+        return broker.init(Sender.of(user, 1), newProducerId());
     }
 
     /** Calls the clients once a second, with the second's number. */
     void run(long durationMs, LongConsumer clients) {
-        for (long second = 0; second < durationMs / SECOND; second++) {
-            clients.accept(second);
+        run(durationMs, SECOND, clients);
+    }
+
+    /** The same with fewer calls, for times of days. */
+    void run(long durationMs, long stepMs, LongConsumer clients) {
+        for (long step = 0; step < durationMs / stepMs; step++) {
+            clients.accept(step);
             peak = Math.max(peak, held());
-            ticker.tickIfDue();
+            broker.advance(0);
             peakBytes = Math.max(peakBytes, budget.usage.all());
-            machine.nowMs += SECOND;
+            machine.nowMs += stepMs;
+            resting.clear();
         }
     }
 
     void idle(long durationMs) {
-        run(durationMs, second -> {});
+        run(durationMs, durationMs < DAY ? SECOND : MINUTE, step -> {});
     }
 
     /** Spreads so many calls evenly over each quarter of an hour. */
@@ -165,7 +168,11 @@ abstract class Simulation {
         return held;
     }
 
+    /** Those of the budget. The guard writes some of its own. */
     List<String> lines(String beginning) {
-        return lines.soFar().stream().filter(line -> line.startsWith(beginning)).toList();
+        return lines.soFar().stream()
+                .filter(line -> line.startsWith(beginning))
+                .filter(line -> !line.startsWith("Tollgate sees a flood") && !line.startsWith("Tollgate mode changed"))
+                .toList();
     }
 }

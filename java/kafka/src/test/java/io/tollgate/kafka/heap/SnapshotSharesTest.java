@@ -110,7 +110,7 @@ class SnapshotSharesTest {
         for (LogOnDisk log : logs.subList(0, LOGS / 2)) {
             addProducers(log, Simulation.UNPACKED / 2);
             roll(log);
-            budget.packer.packAll();
+            budget.packer.packDownTo(0);
         }
         assertTrue(held > BOUND * 0.9, "they hold only " + held);
     }

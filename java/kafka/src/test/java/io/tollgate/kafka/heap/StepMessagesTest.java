@@ -2,24 +2,23 @@ package io.tollgate.kafka.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tollgate.kafka.heap.Admission.Terms;
 import io.tollgate.kafka.report.TopClients;
 import org.junit.jupiter.api.Test;
 
 /** Whom the warnings about packing, forgetting and refusing name. */
 class StepMessagesTest {
-    private static final Terms TERMS = new Terms(60_000, Terms.ANY, 0);
-    private final Admission admission = new Admission();
+    private static final Plan PLAN = Plan.of(Policy.OFF, new Usage().census());
+    private final Ledger ledger = new Ledger();
 
     private void add(String user, int addresses, long bytesEach) {
         for (int address = 0; address < addresses; address++) {
-            admission.admit(user, address, bytesEach, TERMS, 0);
+            ledger.charge(new Applicant(user, address, false), Amounts.NONE.plus(Kind.PACKED, bytesEach), PLAN, 0);
         }
     }
 
     private String culprits() {
         return StepMessages.culprits(
-                admission.shares(TERMS.windowMs(), 0),
+                ledger.shares(Kind.PACKED, PLAN.policy(), 0),
                 0,
                 user -> user == TopClients.ALL_USERS ? "IDs of all" : "IDs of " + user);
     }
@@ -42,8 +41,8 @@ class StepMessagesTest {
 
     @Test
     void a_flood_that_finds_no_account_is_not_blamed_on_those_who_have_one() {
-        add("billing", Admission.ACCOUNTS / 2, 1);
-        add("search", Admission.ACCOUNTS / 2, 1);
+        add("billing", Ledger.ACCOUNTS / 2, 1);
+        add("search", Ledger.ACCOUNTS / 2, 1);
         add("flood", 1, 1_000_000);
         assertEquals("Of at least 3 users, none is known to stand out. Together they brought IDs of all.", culprits());
     }

@@ -17,7 +17,7 @@ class TrackedLogTest {
     private static final long MIN_IDLE_MS = 1_000;
 
     private final FakeLog log = new FakeLog("t");
-    private final TrackedLog tracked = TrackedLog.open(log, new Usage(), log, () -> false);
+    private final TrackedLog tracked = TrackedLog.open(log, new Usage(), log, () -> false, () -> {});
     private boolean hasBegun;
 
     @BeforeEach

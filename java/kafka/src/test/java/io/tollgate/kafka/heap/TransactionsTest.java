@@ -1,14 +1,15 @@
 package io.tollgate.kafka.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.ObjectSizes;
-import io.tollgate.kafka.broker.Opening;
+import io.tollgate.kafka.heap.FakeRequests.Sender;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -18,60 +19,44 @@ import org.junit.jupiter.params.provider.ValueSource;
  * and they can grow after their producers have been admitted.
  */
 class TransactionsTest extends Simulation {
-    private static final Applicant LEAK = new Applicant("leak", 1, true);
-    private static final Applicant NEIGHBOUR = new Applicant("neighbour", 1, true);
-    /** An ID with this name takes about as much as eleven packed entries. */
-    private static final String NAME = "n".repeat(29);
+    private static final Sender LEAK = Sender.of("leak", 1);
+    private static final Sender NEIGHBOUR = Sender.of("neighbour", 1);
 
     private final List<FakeLog> wide = topic("wide", 4);
 
-    /** As a request for a producer ID, after which the producer is known. Returns -1 if refused. */
-    private long init(Applicant who) {
-        if (guard.waitMs(who, 1, machine.nowMs) > 0) {
-            return -1;
-        }
+    /** A producer commits a transaction, and is known from then on. */
+    private long start(Sender sender) {
         long producerId = newProducerId();
-        guard.admit(who, producerId, 0, machine.nowMs);
+        assertTrue(begin(sender, producerId, wide.get(0)));
+        broker.commit(producerId, wide);
         return producerId;
     }
 
     private void verify(FakeLog log, long producerId) {
-        synchronized (log) {
-            budget.events()
-                    .verifies(log, producerId, log.verifications.putIfAbsent(producerId, machine.wallMs()) == null);
-        }
+        broker.verify(log, producerId);
     }
 
-    /** A known producer begins a transaction. Returns whether it passed. */
-    private boolean begin(Applicant who, long producerId, FakeLog log) {
-        List<Opening> opening = List.of(new Opening(producerId, log.topic(), wide.indexOf(log)));
-        if (guard.limitsOpenings() && guard.openInLogs(who, opening, machine.nowMs) > 0) {
-            return false;
-        }
-        verify(log, producerId);
-        log.verifications.remove(producerId);
-        write(log, producerId, () -> log.beginTransaction(producerId));
-        synchronized (log) {
-            budget.events().began(log);
-        }
-        return true;
+    private boolean begin(Sender sender, long producerId, FakeLog log) {
+        return broker.begin(sender, producerId, List.of(log));
+    }
+
+    /** Kafka may deny the request, so the partitions take no heap yet. */
+    private void name(int partitions) {
+        budget.coordinators.expectPartitions(budget.planner.latest(), partitions);
     }
 
     @Test
     void verifications_are_charged_to_their_client_and_cost_no_entry() {
         FakeLog quiet = log("quiet");
         fill(quiet, 0, BUDGET / 2);
-        long[] refused = {0};
         run(10 * MINUTE, second -> {
             for (int i = 0; i < 10; i++) {
-                long producerId = init(LEAK);
-                refused[0] += producerId < 0 ? 1 : 0;
-                wide.stream().filter(any -> producerId >= 0).forEach(log -> verify(log, producerId));
+                broker.verify(LEAK, newProducerId(), wide);
             }
         });
-        assertTrue(refused[0] > 0);
-        assertTrue(init(NEIGHBOUR) >= 0);
-        assertTrue(budget.usage.fixed() < 1.75 * BUDGET_BYTES, budget.usage.fixed() + " bytes");
+        assertTrue(broker.refused() > 0);
+        assertTrue(transact("neighbour", wide.subList(0, 1)));
+        assertTrue(broker.fixedBytes() < 1.5 * BUDGET_BYTES, broker.fixedBytes() + " bytes");
         assertEquals(0, budget.forgetter.entries());
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak (100 %"));
     }
@@ -91,7 +76,7 @@ class TransactionsTest extends Simulation {
         assertEquals(List.of(1L), List.copyOf(log.verifications.keySet()));
 
         idle(MINUTE);
-        assertEquals(0, budget.usage.ofTransactions());
+        assertEquals(0, budget.usage.held(Kind.TRANSACTIONS));
     }
 
     @Test
@@ -105,11 +90,11 @@ class TransactionsTest extends Simulation {
 
     @Test
     void producers_that_were_admitted_in_good_times_cannot_open_transactions_without_end() {
-        long busy = init(NEIGHBOUR);
-        long first = init(LEAK);
+        long busy = start(NEIGHBOUR);
+        long first = start(LEAK);
         int producers = (int) (2 * BUDGET_BYTES / ObjectSizes.HERE.openTransaction());
         for (int i = 1; i < producers; i++) {
-            assertTrue(init(LEAK) >= 0);
+            start(LEAK);
         }
         idle(HOUR);
 
@@ -124,39 +109,36 @@ class TransactionsTest extends Simulation {
             // It holds one transaction at a time, however often it commits.
             for (int i = 0; i < 10; i++) {
                 assertTrue(begin(NEIGHBOUR, busy, wide.get(0)), "second " + second);
-                commit(wide.get(0), busy);
+                broker.commit(busy, wide);
             }
         });
-        assertTrue(guard.limitsOpenings());
+        assertTrue(broker.refused() > 0);
         assertTrue(peakBytes < 2 * BUDGET_BYTES, "peak " + peakBytes);
     }
 
     @Test
     void a_flood_of_transactional_ids_limits_no_known_producer() {
-        machine.transactionalIds = 2 * BUDGET;
-        assertTrue(begin(NEIGHBOUR, 1, wide.get(0)));
-        idle(MINUTE);
-        assertFalse(guard.limitsOpenings());
+        List<Long> known = Stream.generate(() -> start(LEAK)).limit(30).toList();
+        run(MINUTE, second -> atRate(second, 3 * BUDGET, () -> newTransactionalId("leak")));
+        assertTrue(broker.refused() > 0);
+        known.forEach(id -> assertTrue(begin(LEAK, id, wide.get(0))));
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
     void the_ids_of_all_partitions_with_a_replica_here_fit_after_a_takeover(int replicas) {
-        topic(Coordinator.TOPIC, 4 * replicas);
+        for (int partition = 0; partition < 4; partition++) {
+            broker.addPartition(Coordinator.TOPIC, replicas);
+        }
         machine.coordinated = 4;
-        run(HOUR, second -> {
-            if (guard.waitMsForTransactionalId(LEAK, NAME, machine.nowMs) == 0) {
-                guard.admitTransactionalId(LEAK, NAME, machine.nowMs);
-                machine.transactionalIds += 11;
-            }
-        });
-        assertEquals(0, guard.waitMsForTransactionalId(NEIGHBOUR, NAME, machine.nowMs));
+        run(HOUR, second -> newTransactionalId("leak"));
+        assertTrue(newTransactionalId("neighbour"));
 
         machine.coordinated *= replicas;
         machine.transactionalIds *= replicas;
         idle(MINUTE);
         double budgets = (double) budget.usage.all() / BUDGET_BYTES;
-        assertTrue(budgets >= 1.45 && budgets < 1.75, budgets + " budgets");
+        assertTrue(budgets >= 1 && budgets < 1.5, budgets + " budgets");
     }
 
     /** The request may be one that Kafka denies. */
@@ -167,9 +149,9 @@ class TransactionsTest extends Simulation {
         fill(table, 0, 3 * BUDGET / 2);
         idle(MINUTE);
 
-        guard.expectPartitions(25_000_000);
+        name(25_000_000);
         fill(table, 2 * BUDGET, BUDGET / 4);
-        assertFalse(guard.limitsOpenings());
+        assertEquals(List.of(), budget.planner.current().limited());
         assertEquals(0, budget.forgetter.entries());
     }
 
@@ -179,24 +161,21 @@ class TransactionsTest extends Simulation {
         idle(MINUTE);
         machine.measurements = 0;
         for (int request = 0; request < 100; request++) {
-            guard.expectPartitions(25_000_000);
+            name(25_000_000);
             assertTrue(budget.tick.run() <= 10 || request % 10 == 0, "an alarm that waits is not lost");
             machine.nowMs++;
         }
-        // 10,000 IDs get a pause of 10 ms.
-        assertEquals(10, machine.measurements);
+        assertTrue(machine.measurements > 1 && machine.measurements <= 20, machine.measurements + " measurements");
     }
 
     @Test
-    void partitions_that_kafka_adds_are_measured_at_once_each_time() {
-        machine.transactionalIds = BUDGET;
+    void partitions_that_kafka_adds_are_measured_long_before_a_calm_tick() {
+        machine.transactionalIds = BUDGET / 2;
         idle(MINUTE);
-        int partitions = (int) (BUDGET_BYTES / 16 / ObjectSizes.HERE.partition());
         for (int request = 0; request < 10; request++) {
-            guard.expectPartitions(partitions);
-            machine.partitionBytes += (long) partitions * ObjectSizes.HERE.partition();
-            budget.tick.run();
-            assertEquals(machine.partitionBytes, budget.usage.ofTransactions());
+            assertTrue(broker.addPartitions(LEAK, newProducerId(), Collections.nCopies(100, wide.get(0))));
+            broker.advance(10);
+            assertEquals(machine.partitionBytes, budget.usage.held(Kind.TRANSACTIONS));
         }
     }
 

@@ -21,6 +21,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     private final ProducerMap<PackedEntry> map = new ProducerMap<>(this, this);
 
     private long copiesUntilFault = Long.MAX_VALUE;
+    private boolean hasRoom = true;
     private int packedBeforeUnpacking;
     private IntSupplier mostListed = () -> Integer.MAX_VALUE;
 
@@ -38,9 +39,10 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Override
-    public void willUnpack() {
+    public boolean willUnpack() {
         assertFalse(Thread.holdsLock(map));
         map.pack(packedBeforeUnpacking);
+        return hasRoom;
     }
 
     @Override
@@ -62,6 +64,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
         TreeMap<Long, PackedEntry> model = new TreeMap<>();
         packedBeforeUnpacking = 2;
         for (int step = 1; step <= 5_000; step++) {
+            hasRoom = step / 100 % 2 == 0;
             long id = random.nextInt(4) == 0 ? Entries.anyLong(random) : random.nextInt(500);
             PackedEntry entry = id % 20 == 0 && id > 0 ? Entries.open(id, step) : Entries.extreme(id, random);
             switch (random.nextInt(8)) {

@@ -138,6 +138,11 @@ public final class AgentRun implements Agent, Jvm {
     }
 
     @Override
+    public void pause() {
+        Thread.yield();
+    }
+
+    @Override
     public Executor background() {
         return tasks::add;
     }

@@ -1,0 +1,331 @@
+package io.tollgate.kafka.heap;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import io.tollgate.kafka.broker.Coordinator;
+import io.tollgate.kafka.broker.ObjectSizes;
+import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.guard.Guard;
+import io.tollgate.kafka.heap.FakeRequests.Request;
+import io.tollgate.kafka.heap.FakeRequests.Sender;
+import java.lang.management.ManagementFactory;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.function.BooleanSupplier;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
+import javax.management.ObjectName;
+
+/**
+ * Kafka's side of a broker in simulated time: logs, a coordinator and sensors around the product's
+ * own guard and budget. Each method for a request returns whether it passed.
+ */
+final class SimulatedBroker implements AutoCloseable {
+    /** A transactional ID takes as much as so many of {@link FakeLog#PACKED_BYTES}. */
+    static final int ENTRIES_FOR_ID = 11;
+
+    private record Due(long timeMs, Runnable action) {}
+
+    final FakeMachine machine;
+    final List<FakeLog> logs = new ArrayList<>();
+    HeapBudget budget;
+
+    /** The agent's threads get a processor after so many requests, and when time passes. */
+    int lag = Integer.MAX_VALUE;
+    /** The time of the records that clients write, as an offset from the broker's. */
+    long recordsAheadMs;
+    /** Hears of each write, just before it. */
+    ObjLongConsumer<FakeLog> beforeWrite = (log, producerId) -> {};
+
+    private final FakeRequests requests = new FakeRequests();
+    /**
+     * This broker leads the first log of each list. The others stand for partitions that it follows.
+     * Their leaders are in the same state, so they decide alike.
+     */
+    private final Map<FakeLog, List<FakeLog>> replicas = new HashMap<>();
+
+    private final Queue<Due> timeouts = new ArrayDeque<>();
+    private final Queue<Due> expiries = new ArrayDeque<>();
+    private Settings settings;
+    private Guard guard;
+    /** The coordinator has taken over from so many, itself included. */
+    private int coordinators = 1;
+
+    private long nextProducerId = 1_000_000;
+    private long received;
+
+    SimulatedBroker(FakeMachine machine, Settings settings) {
+        this.machine = machine;
+        this.settings = settings;
+        start();
+    }
+
+    private void start() {
+        budget = machine.budget();
+        requests.refused = 0;
+        guard = new Guard(
+                requests,
+                assertDoesNotThrow(() -> settings.engine(machine.secret())),
+                settings,
+                new LiveQuotas(),
+                machine.oldProducers,
+                budget,
+                machine);
+        logs.forEach(this::open);
+    }
+
+    private void open(FakeLog log) {
+        // As a load does.
+        budget.usage.addEntries(log.entries());
+        budget.events().opened(log, log, () -> log.isCompacted);
+    }
+
+    /** The logs keep their entries, as with a clean stop. */
+    void restart() {
+        close();
+        logs.forEach(budget.events()::closed);
+        logs.forEach(log -> log.verifications.clear());
+        machine.sensors.clear();
+        start();
+    }
+
+    void change(Settings next) {
+        settings = next;
+        guard.change(next);
+    }
+
+    /** @return its logs; this broker leads the first */
+    List<FakeLog> addPartition(String topic, int copies) {
+        List<FakeLog> all = new ArrayList<>();
+        for (int i = 0; i < copies; i++) {
+            // The number also decides in which order the budget visits the logs.
+            FakeLog log = new FakeLog(topic, logs.size() + 1_024 * (int) (machine.secret() & 0xffff));
+            log.replicas = i == 0 ? copies : 0;
+            log.beforeUnpacking = same -> budget.events().willUnpack(log);
+            logs.add(log);
+            all.add(log);
+            replicas.put(log, all);
+            open(log);
+        }
+        return all;
+    }
+
+    /** Each partition gets a new leader, and this broker leads another one in its place. */
+    void moveLeaders() {
+        List<FakeLog> led = logs.stream().filter(log -> log.replicas > 0).toList();
+        for (FakeLog log : led) {
+            List<FakeLog> all = replicas.get(log);
+            Collections.rotate(all, 1);
+            for (FakeLog replica : all) {
+                replica.replicas = replica == all.get(0) ? all.size() : 0;
+                replica.leaderEpoch++;
+            }
+        }
+    }
+
+    /** The coordinator loads the state of all the others, which are like it. */
+    void takeOver() {
+        coordinators = coordinatorLogs();
+        machine.coordinated = coordinators;
+        machine.transactionalIds *= coordinators;
+        machine.partitionBytes *= coordinators;
+    }
+
+    /** Kafka ends old transactions and IDs, and the agent's threads run if they are due. */
+    void advance(long ms) {
+        machine.nowMs += ms;
+        for (Queue<Due> queue : List.of(timeouts, expiries)) {
+            while (!queue.isEmpty() && queue.peek().timeMs <= machine.nowMs) {
+                queue.remove().action.run();
+            }
+        }
+        machine.tickIfDue();
+    }
+
+    /** Kafka's own check for expired producers and verifications. */
+    void expire() {
+        long wallMs = machine.wallMs();
+        for (FakeLog log : logs) {
+            synchronized (log) {
+                budget.events().willExpire(log, wallMs);
+                log.expireUnpacked(wallMs);
+                budget.events().hasExpired(log);
+            }
+        }
+    }
+
+    long newProducerId() {
+        return nextProducerId++;
+    }
+
+    private boolean passes(Predicate<Object> intercepts, Request request) {
+        if (++received % lag == 0) {
+            machine.tickIfDue();
+        }
+        if (intercepts.test(request)) {
+            return false;
+        }
+        machine.sensors.record(request.sender().client().id(), machine.wallMs());
+        return true;
+    }
+
+    /** A batch for each of the partitions. */
+    boolean produce(Sender sender, long producerId, List<FakeLog> partitions) {
+        boolean passes = passes(guard::interceptProduce, new Request(sender, producerId, partitions, false));
+        if (passes) {
+            partitions.forEach(led -> replicas.get(led).forEach(log -> append(log, producerId)));
+        }
+        return passes;
+    }
+
+    /** The same in a transaction, which stays open until it is committed or times out. */
+    boolean begin(Sender sender, long producerId, List<FakeLog> partitions) {
+        if (!verify(sender, producerId, partitions)) {
+            return false;
+        }
+        for (FakeLog led : partitions) {
+            led.verifications.remove(producerId);
+            for (FakeLog log : replicas.get(led)) {
+                write(log, producerId, () -> log.beginTransaction(producerId));
+                synchronized (log) {
+                    budget.events().began(log);
+                }
+            }
+        }
+        atTimeout(() -> commit(producerId, partitions));
+        return true;
+    }
+
+    /** The same for batches that the coordinator does not confirm. */
+    boolean verify(Sender sender, long producerId, List<FakeLog> partitions) {
+        boolean passes = passes(guard::interceptProduce, new Request(sender, producerId, partitions, true));
+        if (passes) {
+            partitions.forEach(log -> verify(log, producerId));
+        }
+        return passes;
+    }
+
+    void verify(FakeLog log, long producerId) {
+        synchronized (log) {
+            boolean isNew = log.verifications.putIfAbsent(producerId, machine.wallMs()) == null;
+            budget.events().verifies(log, producerId, isNew);
+        }
+    }
+
+    void commit(long producerId, List<FakeLog> partitions) {
+        for (FakeLog partition : partitions) {
+            for (FakeLog log : replicas.get(partition)) {
+                if (log.isOpen(producerId)) {
+                    write(log, producerId, () -> log.commit(producerId, machine.wallMs()));
+                }
+            }
+        }
+    }
+
+    /** A client adds partitions to its transaction at the coordinator, and never ends it. */
+    boolean addPartitions(Sender sender, long producerId, List<FakeLog> partitions) {
+        boolean passes = passes(guard::interceptAddToTransaction, new Request(sender, producerId, partitions, true));
+        if (passes) {
+            long bytes = (long) partitions.size() * ObjectSizes.HERE.partition();
+            int before = coordinators;
+            machine.partitionBytes += bytes;
+            atTimeout(() -> machine.partitionBytes -= bytes * coordinators / before);
+        }
+        return passes;
+    }
+
+    private void atTimeout(Runnable action) {
+        timeouts.add(new Due(machine.nowMs + settings.kafka().transactionMs(), action));
+    }
+
+    /** A client asks for a new transactional ID, and gets this producer ID with it. */
+    boolean init(Sender sender, long producerId) {
+        boolean passes = passes(guard::interceptInit, new Request(sender, producerId, List.of(), true));
+        if (passes) {
+            int before = coordinators;
+            machine.transactionalIds += ENTRIES_FOR_ID;
+            expiries.add(new Due(
+                    machine.nowMs + settings.kafka().transactionalIdMs(),
+                    () -> machine.transactionalIds -= ENTRIES_FOR_ID * coordinators / before));
+        }
+        guard.initHandled();
+        return passes;
+    }
+
+    /** A batch from a leader without the agent. */
+    void replicate(FakeLog log, long producerId) {
+        if (++received % lag == 0) {
+            machine.tickIfDue();
+        }
+        append(log, producerId);
+    }
+
+    /** A batch that the guard does not see. */
+    void append(FakeLog log, long producerId) {
+        write(log, producerId, () -> log.append(producerId, machine.wallMs() + recordsAheadMs));
+    }
+
+    /** @param change returns whether it has added an entry */
+    void write(FakeLog log, long producerId, BooleanSupplier change) {
+        synchronized (log) {
+            beforeWrite.accept(log, producerId);
+            if (change.getAsBoolean()) {
+                budget.events().added(log, producerId);
+            }
+        }
+    }
+
+    /** Since the latest start. */
+    long refused() {
+        return requests.refused;
+    }
+
+    /** As an operator reads it. */
+    long jmx(String attribute) {
+        return assertDoesNotThrow(() -> (Long)
+                ManagementFactory.getPlatformMBeanServer().getAttribute(new ObjectName(guard.jmxName()), attribute));
+    }
+
+    /** By the logs and the coordinator, and not by what the budget believes. */
+    long stateBytes() {
+        long bytes = coordinatorBytes();
+        for (FakeLog log : logs) {
+            bytes += Size.of(log).all();
+        }
+        return bytes;
+    }
+
+    /** The part of that which can be neither packed nor forgotten. */
+    long fixedBytes() {
+        long bytes = coordinatorBytes();
+        for (FakeLog log : logs) {
+            bytes += Size.of(log).transactionBytes();
+        }
+        return bytes;
+    }
+
+    long fixedBytesAfterTakeover() {
+        return fixedBytes() + coordinatorBytes() * (coordinatorLogs() / coordinators - 1);
+    }
+
+    private int coordinatorLogs() {
+        return (int) logs.stream()
+                .filter(log -> log.topic().equals(Coordinator.TOPIC))
+                .count();
+    }
+
+    private long coordinatorBytes() {
+        return machine.transactionalIds * FakeLog.PACKED_BYTES + machine.partitionBytes;
+    }
+
+    @Override
+    public void close() {
+        guard.close();
+    }
+}
