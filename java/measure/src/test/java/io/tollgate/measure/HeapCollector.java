@@ -22,11 +22,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class HeapCollector {
     private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapCollector");
-    private static final int HEAP_MB = 768;
+    /** So large that the stock broker's collector need not mark its heap all the time. */
+    private static final int HEAP_MB = 2_048;
+    /** Room for 240,000 unpacked entries. */
+    private static final String SHARE = "0.05";
     /** Packing begins within these, so the compiler has seen all code afterwards. */
     private static final int WARM_UP = 1_000_000;
 
-    private static final int PRODUCERS = 1_000_000;
+    private static final int PRODUCERS = 600_000;
     private static final int IN_TURN = 100_000;
 
     private record Side(GcLog.Pauses pauses, double cpuS, double liveMb) {}
@@ -37,7 +40,9 @@ class HeapCollector {
         GcLog guardedLog = new GcLog(directory.resolve("guarded.log"));
         List<Side> sides = new ArrayList<>();
         try (BrokerProcess stock = start(BrokerProcess.builder("collector-stock"), stockLog);
-                BrokerProcess guarded = start(Guarded.broker("collector-guarded"), guardedLog);
+                BrokerProcess guarded = start(
+                        Guarded.broker("collector-guarded").property("producer.id.quota.heap.share", SHARE),
+                        guardedLog);
                 DayFlood stockFlood = new DayFlood(stock, WARM_UP + PRODUCERS);
                 DayFlood guardedFlood = new DayFlood(guarded, WARM_UP + PRODUCERS)) {
             sendInTurns(stockFlood, guardedFlood, WARM_UP);
