@@ -32,7 +32,7 @@ class LivesIT {
     /** Each generation between the two ends gets fewer, to save CI's time. */
     private static final int SEEDS_AT_ENDS = 80;
 
-    private static final int SEEDS_BETWEEN = 25;
+    private static final int SEEDS_BETWEEN = 40;
 
     /** The fixed lives must have had each of these. */
     private static final List<String> COVERED = List.of(
