@@ -1,4 +1,4 @@
-//! What the agent does with a heap. The formulas are those of the agent's package `heap`, which
+//! What the agent does with a heap. The formulas are those of the agent's class `Plan`, which
 //! docs/heap.md explains. Both are tested with tests/vectors/heap.csv.
 
 use serde::Serialize;
@@ -17,7 +17,7 @@ pub const WIDE_POINTERS_FROM: u64 = 32 << 30;
 const PACKED_ENTRY_BYTES: u64 = 16;
 /// A smaller budget does not make Kafka's snapshots smaller.
 const LEAST_SHARE_FOR_SNAPSHOTS: f64 = 0.25;
-/// The last resort forgets entries until this share of its threshold is left.
+/// The last resort leaves at least this share of its threshold.
 const LEFT_BY_LAST_RESORT: f64 = 0.9;
 const HOUR_MS: f64 = 3_600_000.0;
 
@@ -265,7 +265,6 @@ impl Budget {
             let in_use = demand.in_use.saturating_add(demand.burst);
             self.step(&Demand { in_use, added: demand.added.saturating_add(demand.burst), ..*demand })
         });
-        let too_many_id_bytes = self.budget_bytes.max(self.refusal_bytes - self.budget_bytes / 2);
         Outlook {
             budget: self,
             partitions_per_id,
@@ -276,7 +275,7 @@ impl Budget {
             step,
             idle_kept_ms,
             refuses_bursts: step == Some(Step::ForgetIdle) && step_in_burst == Some(Step::Refuse),
-            refuses_transactional_ids: self.transactional_id_bytes >= too_many_id_bytes.max(1),
+            refuses_transactional_ids: self.transactional_id_bytes >= self.budget_bytes.max(1),
             switched_off_by: None,
         }
     }
