@@ -10,6 +10,15 @@ public final class Eventually {
 
     private Eventually() {}
 
+    /** Waits until a number is small enough. A failure shows the last one. */
+    public static void assertAtMost(double most, Callable<? extends Number> reading) throws Exception {
+        String expected = "at most " + most;
+        assertEquals(expected, () -> {
+            Number number = reading.call();
+            return number.doubleValue() <= most ? expected : number;
+        });
+    }
+
     /** Waits until a reading is as expected. A JMX attribute may be missing at first. */
     public static void assertEquals(Object expected, Callable<?> reading) throws Exception {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
@@ -25,6 +34,7 @@ public final class Eventually {
             }
             Thread.sleep(20);
         }
-        throw new AssertionError("expected " + expected + " within " + PATIENCE_S + " s, but the last reading was " + last);
+        throw new AssertionError(
+                "expected " + expected + " within " + PATIENCE_S + " s, but the last reading was " + last);
     }
 }

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Sends all that producers can bring, at once, to three brokers with Kafka's default settings and
  * with quotas by client ID. Each broker stops and starts meanwhile. The agent has no setting.
+ * These floods end at step 2. RandomFloodsTest mixes floods that also reach steps 1 and 3.
  */
 @Release
 class AllFloods {
@@ -154,15 +155,15 @@ class AllFloods {
         for (String counter : List.of("Forgotten", "Faults", "PartsOff")) {
             assertEquals(0, Guarded.total(broker, counter), counter);
         }
+        long budget = Guarded.total(broker, "HeapBudgetBytes");
+        long used = Guarded.total(broker, "HeapUsedBytes");
+        long sensors = Guarded.total(broker, "ClientSensorBytes");
+        assertTrue(used <= 2.5 * budget, used + " bytes of producer state " + when);
+        assertTrue(sensors <= budget, sensors + " bytes of sensors " + when);
         try (Jmx jmx = broker.openJmx()) {
             progress.tell(
                     "broker %d %s: %.0f of %d MB live; producer state %d MB, sensors %d MB",
-                    id,
-                    when,
-                    jmx.live().mb(),
-                    HEAP_MB,
-                    Guarded.total(broker, "HeapUsedBytes") >> 20,
-                    Guarded.total(broker, "ClientSensorBytes") >> 20);
+                    id, when, jmx.live().mb(), HEAP_MB, used >> 20, sensors >> 20);
         }
     }
 }

@@ -69,14 +69,14 @@ record Heap(BrokerProcess broker) {
     /** Waits until the packed entries take no more than so many budgets, and not much less. */
     void assertCutTo(double budgets) throws Exception {
         awaitPacking();
-        Eventually.assertEquals(true, () -> packedBudgets() <= budgets);
+        Eventually.assertAtMost(budgets, this::packedBudgets);
         assertTrue(packedBudgets() > 0.8 * budgets, "kept " + packedBudgets() + " budgets of " + budgets);
     }
 
     /** Waits until no more entries are unpacked than may stay so. */
     void awaitPacking() throws Exception {
         int most = entriesIn(2);
-        Eventually.assertEquals(true, () -> broker.producerIdCount() - get("PackedEntries") <= most);
+        Eventually.assertAtMost(most, () -> broker.producerIdCount() - get("PackedEntries"));
     }
 
     /**

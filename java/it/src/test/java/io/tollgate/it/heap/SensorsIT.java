@@ -118,15 +118,22 @@ class SensorsIT {
             long expired = heap.get("ExpiredClientSensors");
             long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
             long refused = 0;
+            int timelyChecks = 0;
             assertTrue(throttleOfSlowClient(20_000) > 0);
-            while (refused < 200 || heap.get("ExpiredClientSensors") < expired + 100) {
-                assertTrue(System.nanoTime() < deadline, refused + " were refused");
+            while (refused < 200 || timelyChecks < 3 || heap.get("ExpiredClientSensors") < expired + 100) {
+                assertTrue(
+                        System.nanoTime() < deadline,
+                        refused + " were refused, " + timelyChecks + " checks came in time");
                 // Only what it has sent before can throttle so small a request.
                 long sentNs = System.nanoTime();
                 assertTrue(throttleOfSlowClient(20_000) > 0);
                 refused += floodWithNewClientIds(flood, 40);
                 int throttleMs = throttleOfSlowClient(1);
-                assertTrue(throttleMs > 0 || System.nanoTime() - sentNs > (WINDOW_S - 1) * 1_000_000_000L);
+                // After its window, Kafka itself no longer throttles it.
+                if (System.nanoTime() - sentNs <= (WINDOW_S - 1) * 1_000_000_000L) {
+                    assertTrue(throttleMs > 0, "its sensor has gone");
+                    timelyChecks++;
+                }
                 assertTrue(heap.get("ClientSensorBytes") < heap.get("HeapBudgetBytes"));
             }
             heap.assertLine("Tollgate refuses new producers: ", "sensors of client quotas", "127.0.0.3");
@@ -162,7 +169,7 @@ class SensorsIT {
     }
 
     private static void awaitShare() throws Exception {
-        Eventually.assertEquals(true, () -> heap.get("ClientSensorBytes") <= heap.get("HeapBudgetBytes") / 4);
+        Eventually.assertAtMost(heap.get("HeapBudgetBytes") / 4.0, () -> heap.get("ClientSensorBytes"));
     }
 
     private static List<String> clientsWithSensors() {
