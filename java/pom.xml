@@ -28,6 +28,7 @@
   </modules>
 
   <properties>
+    <unit.jvm>-XX:TieredStopAtLevel=1</unit.jvm>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
@@ -210,7 +211,7 @@
           <version>3.6.1</version>
           <configuration>
             <!-- The tests end before the second compiler pays. So does Maven: see .mvn/jvm.config. -->
-            <argLine>-XX:TieredStopAtLevel=1</argLine>
+            <argLine>${unit.jvm}</argLine>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>10 m</junit.jupiter.execution.timeout.default>
             </systemPropertyVariables>

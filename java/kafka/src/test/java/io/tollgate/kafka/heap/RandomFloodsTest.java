@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RandomFloodsTest {
     static LongStream seeds() {
         long first = Long.getLong("floods.seed", 1);
-        return LongStream.range(first, first + Long.getLong("floods.seeds", 10));
+        return LongStream.range(first, first + Long.getLong("floods.seeds", 50));
     }
 
     @ParameterizedTest(name = "seed {0}")
