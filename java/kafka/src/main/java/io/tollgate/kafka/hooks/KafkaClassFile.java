@@ -4,6 +4,7 @@ import static net.bytebuddy.matcher.ElementMatchers.fieldType;
 import static net.bytebuddy.matcher.ElementMatchers.hasDescriptor;
 import static net.bytebuddy.matcher.ElementMatchers.isConstructor;
 import static net.bytebuddy.matcher.ElementMatchers.named;
+import static net.bytebuddy.matcher.ElementMatchers.none;
 import static net.bytebuddy.matcher.ElementMatchers.takesArgument;
 
 import io.tollgate.kafka.broker.Generation;
@@ -14,7 +15,6 @@ import net.bytebuddy.asm.AsmVisitorWrapper;
 import net.bytebuddy.description.method.MethodDescription;
 import net.bytebuddy.description.type.TypeDescription;
 import net.bytebuddy.dynamic.ClassFileLocator;
-import net.bytebuddy.dynamic.scaffold.InstrumentedType;
 import net.bytebuddy.dynamic.scaffold.MethodGraph;
 import net.bytebuddy.dynamic.scaffold.TypeValidation;
 import net.bytebuddy.implementation.Implementation;
@@ -34,7 +34,8 @@ final class KafkaClassFile {
     KafkaClassFile(String name, byte[] code, ClassLoader loader) {
         files = new ClassFileLocator.Compound(
                 ClassFileLocator.Simple.of(name, code), ClassFileLocator.ForClassLoader.of(loader));
-        types = TypePool.Default.of(files);
+        // Otherwise ByteBuddy reads the file of each type that a method of the class names.
+        types = TypePool.Default.WithLazyResolution.of(files);
         type = types.describe(name).resolve();
     }
 
@@ -151,10 +152,10 @@ final class KafkaClassFile {
     byte[] with(List<AsmVisitorWrapper> advice) {
         return new ByteBuddy()
                 .with(TypeValidation.DISABLED)
-                .with(InstrumentedType.Factory.Default.FROZEN)
                 .with(MethodGraph.Compiler.ForDeclaredMethods.INSTANCE)
                 .with(Implementation.Context.Disabled.Factory.INSTANCE)
-                .redefine(type, files)
+                .ignore(none())
+                .decorate(type, files)
                 .visit(new AsmVisitorWrapper.Compound(advice))
                 .make()
                 .getBytes();
