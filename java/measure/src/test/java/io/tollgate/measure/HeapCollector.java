@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures the processor time and the collector's pauses under a flood. Two brokers with the same heap
- * take it in turns.
+ * Measures the processor time and the collector's pauses under a flood. Two brokers with the same
+ * heap take it in turns.
  */
 class HeapCollector {
     private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapCollector");

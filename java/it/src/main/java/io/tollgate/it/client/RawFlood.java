@@ -10,8 +10,8 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * The worst client: it sends Produce requests at a steady rate, each to all partitions of a topic
- * and with a new producer ID. Its pods take turns. If the broker mutes a pod's connection for longer
- * than {@value #PATIENCE_MS} ms, the client opens another one. Rate and number are limited.
+ * and with a new producer ID. Its pods take turns. If the broker mutes a pod's connection for
+ * longer than {@value #PATIENCE_MS} ms, the client opens another one. Rate and number are limited.
  */
 public final class RawFlood implements AutoCloseable {
     private static final int PATIENCE_MS = 1_000;

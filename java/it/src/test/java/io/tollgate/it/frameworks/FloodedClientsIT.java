@@ -54,7 +54,8 @@ class FloodedClientsIT {
                 .heapMb(128)
                 // 350 transactional IDs and 20,000 packed entries bring the heap into danger.
                 .property("producer.id.quota.heap.share", "0.001")
-                // An ID then gets a turn in about a second. Kafka removes none within the first hour.
+                // An ID then gets a turn in about a second. Kafka removes none within the first
+                // hour.
                 .property("transactional.id.expiration.ms", "20000")
                 // The newest entries would stay unpacked for longer than these producers live.
                 .jvmArgument("-Dtollgate.test.unpacked.bytes=0")

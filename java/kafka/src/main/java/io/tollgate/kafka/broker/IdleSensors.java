@@ -89,9 +89,9 @@ final class IdleSensors {
     }
 
     /**
-     * Kafka registers a sensor first, and then adds its metrics one by one. A metric that it adds to
-     * a removed sensor stays for ever, and makes each later sensor of that client fail. Only a metric
-     * with a quota can tell that a quota's sensor is idle, so we wait for that one.
+     * Kafka registers a sensor first, and then adds its metrics one by one. A metric that it adds
+     * to a removed sensor stays for ever, and makes each later sensor of that client fail. Only a
+     * metric with a quota can tell that a quota's sensor is idle, so we wait for that one.
      */
     private static boolean isComplete(List<KafkaMetric> metrics) {
         return metrics.stream()

@@ -5,9 +5,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the agent can do without. A part is off if this Kafka lacks what it needs. {@link Misfit} then
- * logs why, and JMX shows it for as long as the broker runs. The brokers of one JVM have the same
- * classes, so they have the same parts.
+ * What the agent can do without. A part is off if this Kafka lacks what it needs. {@link Misfit}
+ * then logs why, and JMX shows it for as long as the broker runs. The brokers of one JVM have the
+ * same classes, so they have the same parts.
  */
 public enum Part {
     /** Only off while another tool has taken the hooks out of KafkaApis. */

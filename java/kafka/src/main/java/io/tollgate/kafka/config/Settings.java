@@ -96,7 +96,9 @@ public final class Settings {
         return String.join("; ", wrong.values());
     }
 
-    /** False if a wrong value leaves open what the quotas should be, or whether they should hold. */
+    /**
+     * False if a wrong value leaves open what the quotas should be, or whether they should hold.
+     */
     public boolean hasQuotas() {
         return wrong.keySet().stream().allMatch(Setting::isOfHeap);
     }

@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 /**
  * Climbs the ladder of the {@link Plan} for as long as the packed entries exceed a rung's room.
  *
- * <p>A rung that spares small topics cuts the fullest ones down to one level. The level depends only
- * on what each topic holds, not on what is idle. So a quiet topic loses nothing, until its idle
- * entries are all that stands between the flood and a greater harm.
+ * <p>A rung that spares small topics cuts the fullest ones down to one level. The level depends
+ * only on what each topic holds, not on what is idle. So a quiet topic loses nothing, until its
+ * idle entries are all that stands between the flood and a greater harm.
  *
  * <p>What has expired by Kafka's rule goes before all that. Kafka itself checks only every ten
  * minutes, and never while it replays a log.
@@ -72,8 +72,9 @@ final class Forgetter {
     }
 
     /**
-     * A thread that adds entries takes the last resort itself, if the budget's thread lags. A writer
-     * cuts only its own log. A thread that loads holds no lock, so it cuts the open logs, too.
+     * A thread that adds entries takes the last resort itself, if the budget's thread lags. A
+     * writer cuts only its own log. A thread that loads holds no lock, so it cuts the open logs,
+     * too.
      */
     void help(Plan plan, TrackedLog own) {
         Room room = plan.lastResort();

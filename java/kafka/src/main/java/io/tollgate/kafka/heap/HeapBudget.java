@@ -137,7 +137,10 @@ public final class HeapBudget {
 
     // What the hooks call:
 
-    /** Whether a broker has configured it, in any mode, or has packed. Only then does it hear of entries. */
+    /**
+     * Whether a broker has configured it, in any mode, or has packed. Only then does it hear of
+     * entries.
+     */
     public boolean isInUse() {
         return isInUse || disks.hasPacked();
     }

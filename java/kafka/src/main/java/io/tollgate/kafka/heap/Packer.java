@@ -17,7 +17,9 @@ final class Packer {
         this.steps = steps;
     }
 
-    /** Cuts the logs with most unpacked entries down to one level. The caller holds no log's lock. */
+    /**
+     * Cuts the logs with most unpacked entries down to one level. The caller holds no log's lock.
+     */
     void tick(Plan plan) {
         if (usage.held(Kind.UNPACKED) <= plan.unpacked().bytes()) {
             return;
@@ -45,8 +47,8 @@ final class Packer {
     }
 
     /**
-     * A thread that adds entries packs a slice of its own log, if the budget's thread lags behind or
-     * cannot reach that log. A load waits until it has a whole slice, which is much faster.
+     * A thread that adds entries packs a slice of its own log, if the budget's thread lags behind
+     * or cannot reach that log. A load waits until it has a whole slice, which is much faster.
      */
     void help(Plan plan, TrackedLog own) {
         long entries = own.size().unpackedEntries();

@@ -5,9 +5,9 @@ import io.tollgate.kafka.heap.Kind.Remedy;
 import java.util.List;
 
 /**
- * Decides how much is packed, what is forgotten, and who has to wait. {@link #of} is a pure function
- * of the settings and a {@link Census}, and all its numbers stand below. docs/design.md explains the
- * policy as a whole.
+ * Decides how much is packed, what is forgotten, and who has to wait. {@link #of} is a pure
+ * function of the settings and a {@link Census}, and all its numbers stand below. docs/design.md
+ * explains the policy as a whole.
  *
  * @param unpacked the room of unpacked entries
  * @param growsWithUse whether an entry that a look-up unpacks makes that room larger
@@ -49,7 +49,9 @@ record Plan(
     /** In budgets. Other threads that load get so long to cut their own logs. */
     private static final double PATIENCE_OF_LOADS = 1.0 / 4;
 
-    /** Of the reserve. The ledger has four pools, and the rest is for requests that are under way. */
+    /**
+     * Of the reserve. The ledger has four pools, and the rest is for requests that are under way.
+     */
     private static final double POOL = 1.0 / 5;
     /** Of what a pool has left. So one client takes a seventh of it, and a hundred leave some. */
     private static final double LITTLE = 1.0 / 6;
@@ -154,7 +156,9 @@ record Plan(
         };
     }
 
-    /** Fixed state may take one budget, because the packed entries can claim the other at any time. */
+    /**
+     * Fixed state may take one budget, because the packed entries can claim the other at any time.
+     */
     private static boolean isAtCap(Census census, Limits limits) {
         return census.expected().fixed() >= limits.budget();
     }
@@ -175,7 +179,9 @@ record Plan(
         return displaces ? Math.min(ownMs, policy.windowMs()) : ownMs;
     }
 
-    /** For how long these bytes hold up the next turn. The limited kinds share one pool for turns. */
+    /**
+     * For how long these bytes hold up the next turn. The limited kinds share one pool for turns.
+     */
     double turnMs(Kind kind, long bytes) {
         return (double) poolMs(kind) * bytes * limited.size() / Math.max(1, poolBytes);
     }

@@ -33,8 +33,8 @@ record Policy(Limits limits, boolean enforces, boolean isOnlyForLoads, long minI
      * For the loads of a broker that has packed before, while these settings do not protect it. Its
      * disks may hold more than its heap can, and a stored mode arrives only after the loads.
      *
-     * <p>Kafka's snapshots keep within these limits, too. A small share does not lower them, because
-     * it does not change what a broker without the agent can load.
+     * <p>Kafka's snapshots keep within these limits, too. A small share does not lower them,
+     * because it does not change what a broker without the agent can load.
      */
     static Policy forLoads(Settings settings, long heapBytes, long workingBytes) {
         double share = Math.max(settings.decimal(Setting.HEAP_SHARE), LEAST_SHARE_FOR_LOADS);

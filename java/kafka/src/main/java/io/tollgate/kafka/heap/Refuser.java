@@ -7,8 +7,9 @@ import io.tollgate.kafka.heap.Tickets.Ticket;
 import java.util.List;
 
 /**
- * Works out what a request would add of each {@link Kind}, asks the {@link Ledger} whether its client
- * has to wait for that, and charges what passes. Each method that asks returns 0, or the time to wait.
+ * Works out what a request would add of each {@link Kind}, asks the {@link Ledger} whether its
+ * client has to wait for that, and charges what passes. Each method that asks returns 0, or the
+ * time to wait.
  */
 final class Refuser {
     private final Jvm jvm;

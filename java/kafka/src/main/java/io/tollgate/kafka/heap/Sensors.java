@@ -9,8 +9,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts the sensors of Kafka's client quotas. Beyond their room in the {@link Plan}, it removes idle
- * ones sooner than Kafka would. The others still throttle their clients, so they stay.
+ * Counts the sensors of Kafka's client quotas. Beyond their room in the {@link Plan}, it removes
+ * idle ones sooner than Kafka would. The others still throttle their clients, so they stay.
  */
 final class Sensors {
     /** The budget's thread looks at so many at once, and then sees to its other work. */

@@ -10,7 +10,10 @@ import java.util.List;
 final class Situation {
     /** The log names no user unless all users together added this part of the budget, packed. */
     private static final int BLAME_DIVISOR = 30_000;
-    /** Nor unless they added this part of the recent entries. Other leaders add some for each replica. */
+    /**
+     * Nor unless they added this part of the recent entries. Other leaders add some for each
+     * replica.
+     */
     private static final int RECENT_DIVISOR = 30;
 
     private final Jvm jvm;

@@ -16,11 +16,13 @@ import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Loads the snapshots that are split or too large for Kafka's own code, in each mode. Kafka calls it
- * with the log's lock, unless it is still loading the log.
+ * Loads the snapshots that are split or too large for Kafka's own code, in each mode. Kafka calls
+ * it with the log's lock, unless it is still loading the log.
  */
 public final class SnapshotLoads {
-    /** So many entries are packed at once. More would change too many blocks if their IDs scatter. */
+    /**
+     * So many entries are packed at once. More would change too many blocks if their IDs scatter.
+     */
     private static final int ENTRIES_IN_PART = 4_096;
 
     private static final int BLOCKS_IN_PART = 32;
@@ -75,7 +77,8 @@ public final class SnapshotLoads {
         }
 
         /**
-         * Loads a snapshot into the log's empty map, as packed entries. If it throws, the map is empty.
+         * Loads a snapshot into the log's empty map, as packed entries. If it throws, the map is
+         * empty.
          *
          * @return the entries with an open transaction, which Kafka has to add. Null if Kafka is to
          *     read the snapshot
@@ -153,7 +156,9 @@ public final class SnapshotLoads {
         load.flush();
     }
 
-    /** Half of what the state and other loads leave of the budget. Several threads may load at once. */
+    /**
+     * Half of what the state and other loads leave of the budget. Several threads may load at once.
+     */
     private long reserveBuffer() {
         long budgetBytes = shares.limits().budget();
         long free = budgetBytes - usage.all() - buffers.get();

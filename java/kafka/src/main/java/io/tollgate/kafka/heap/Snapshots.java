@@ -26,7 +26,9 @@ public final class Snapshots {
     private final SnapshotShares shares;
     private final Disks disks;
 
-    /** By the latest settings. Kafka writes its last snapshots after the broker's guard has stopped. */
+    /**
+     * By the latest settings. Kafka writes its last snapshots after the broker's guard has stopped.
+     */
     private volatile Policy settings = Policy.OFF;
 
     private volatile boolean hasEnforced;
@@ -160,8 +162,8 @@ public final class Snapshots {
 
     /**
      * Kafka is about to close a log, and takes no further snapshot unless it has had a write. Its
-     * latest one may have got little room, in a flood or at a start. A start without the agent would
-     * then forget more than it must.
+     * latest one may have got little room, in a flood or at a start. A start without the agent
+     * would then forget more than it must.
      */
     public void closing(Object manager) {
         TrackedLog log = logs.ifOpen(manager);

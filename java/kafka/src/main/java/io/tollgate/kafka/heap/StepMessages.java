@@ -56,7 +56,8 @@ final class StepMessages {
     /**
      * The users that added most. A user is named only if this broker's clients caused a good part
      * of the growth. Otherwise a follower would blame whoever started a producer lately. If no
-     * user has a large share, it names the applications of all users, because each pod may have one.
+     * user has a large share, it names the applications of all users, because each pod may have
+     * one.
      *
      * @param shares the heaviest first
      * @param leastBytes what all users together must have added

@@ -5,8 +5,9 @@ import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
- * Shortens the list of packed entries for DescribeProducers, whose answer is in the heap as a whole.
- * It hooks the partition and not the log, because a fork may use the log's list for other ends.
+ * Shortens the list of packed entries for DescribeProducers, whose answer is in the heap as a
+ * whole. It hooks the partition and not the log, because a fork may use the log's list for other
+ * ends.
  */
 final class DescribeHook implements Hook {
     private static final String ANSWER =

@@ -11,9 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * The table of what the agent does in Kafka, and the one place that finds which hooks fit this Kafka.
- * A row has the feature that it builds on, its hooks, and the {@link Misfit} that is reported if one
- * of them does not fit. That report also speaks for the features that build on this one.
+ * The table of what the agent does in Kafka, and the one place that finds which hooks fit this
+ * Kafka. A row has the feature that it builds on, its hooks, and the {@link Misfit} that is
+ * reported if one of them does not fit. That report also speaks for the features that build on this
+ * one.
  *
  * <p>{@link HookTransformer} records the outcome of each hook. A new broker calls {@link #check}.
  */
@@ -113,7 +114,10 @@ enum Feature {
         return (base == null || base.fits(kafka, properties)) && lack(kafka, properties) == null;
     }
 
-    /** @return what this Kafka lacks for the feature's own hooks, or null. Loads and tries their classes */
+    /**
+     * @return what this Kafka lacks for the feature's own hooks, or null. Loads and tries their
+     *     classes
+     */
     String lack(ClassLoader kafka, Map<String, ?> properties) {
         List<Hook> needed = hooks.stream()
                 .filter(hook -> hook.isNeeded(hasZooKeeper(properties)))

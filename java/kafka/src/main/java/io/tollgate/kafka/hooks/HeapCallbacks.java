@@ -65,7 +65,10 @@ public final class HeapCallbacks {
         }
     }
 
-    /** It also holds on a broker that the agent does not guard. The mode of its metadata does not matter. */
+    /**
+     * It also holds on a broker that the agent does not guard. The mode of its metadata does not
+     * matter.
+     */
     private static boolean canPack() {
         return Feature.HEAP_BUDGET.fits(HeapCallbacks.class.getClassLoader(), Map.of("process.roles", "broker"));
     }
@@ -101,7 +104,8 @@ public final class HeapCallbacks {
     /** In any mode, because the broker may have packed before. */
     static void prepareLoads(ClassLoader kafka, Map<String, ?> properties, Settings settings) {
         BUDGET.prepareLoads(settings);
-        // Only its own hook counts here, so that a broker in mode off runs no proof unless it has packed.
+        // Only its own hook counts here, so that a broker in mode off runs no proof unless it has
+        // packed.
         if (Feature.CLEANER_BUFFER.lack(kafka, properties) == null) {
             BUDGET.cleanerBuffer().expectCleaner();
         }

@@ -14,8 +14,8 @@ import java.util.List;
  * <p>It has a thread of its own. So a start need not wait for a disk that hangs, and the hooks can
  * tell the proof's calls from those of a log.
  *
- * <p>Only Kafka's behaviour can fail the proof. If the machine keeps it from ending, packing stays on:
- * otherwise a full disk or heap would cost the packed producers, and the heap its protection.
+ * <p>Only Kafka's behaviour can fail the proof. If the machine keeps it from ending, packing stays
+ * on: otherwise a full disk or heap would cost the packed producers, and the heap its protection.
  */
 final class ProofRun extends Thread {
     private static final long PATIENCE_MS = 5_000;

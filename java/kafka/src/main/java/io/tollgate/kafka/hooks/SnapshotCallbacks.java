@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Called when Kafka writes, reads, syncs or deletes a producer snapshot. Public only because Kafka's
- * package calls it. The methods throw only what Kafka's own code would, for Kafka's own file.
+ * Called when Kafka writes, reads, syncs or deletes a producer snapshot. Public only because
+ * Kafka's package calls it. The methods throw only what Kafka's own code would, for Kafka's own
+ * file.
  */
 public final class SnapshotCallbacks {
     /** Kafka's reader is static, and tools call it, too. This says for which log it reads. */

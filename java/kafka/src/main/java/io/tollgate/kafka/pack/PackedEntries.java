@@ -157,7 +157,9 @@ public final class PackedEntries {
         return ranges(page -> true, matches);
     }
 
-    /** The same for the blocks with an entry of this time or older. It is quick if there is none. */
+    /**
+     * The same for the blocks with an entry of this time or older. It is quick if there is none.
+     */
     List<Range> rangesUpTo(long timeMs) {
         return ranges(page -> page.oldestTimeMs() <= timeMs, block -> block.oldestTimeMs() <= timeMs);
     }

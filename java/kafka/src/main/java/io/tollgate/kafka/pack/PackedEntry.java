@@ -23,7 +23,9 @@ public record PackedEntry(
 
     static final Comparator<PackedEntry> BY_ID = (one, other) -> Long.compare(one.producerId, other.producerId);
 
-    /** In a packed file, it hides the entry of the file's base. By Kafka's rule it has long expired. */
+    /**
+     * In a packed file, it hides the entry of the file's base. By Kafka's rule it has long expired.
+     */
     static PackedEntry tombstone(long producerId) {
         return new PackedEntry(producerId, (short) 0, NONE, 0, NONE, new long[0]);
     }

@@ -149,7 +149,9 @@ public final class PackedFolder {
         return Files.exists(snapshot) ? SplitSnapshot.open(snapshot) : null;
     }
 
-    /** Writes a snapshot anew. After a crash, the old one or the new one is there, with its file. */
+    /**
+     * Writes a snapshot anew. After a crash, the old one or the new one is there, with its file.
+     */
     public synchronized void replace(SplitSnapshot snapshot, Selection selection, int number) throws IOException {
         Path temporary = Listing.temporary(snapshot.path().getParent());
         // A tidying may still have the old one open.

@@ -31,8 +31,8 @@ import java.util.function.Predicate;
  * <p>The least recently used entries are packed first. That alone would be the worst choice if more
  * producers write in turn than may stay unpacked, because it always packs the one that comes next.
  * So an entry that was unpacked without room is a <i>guest</i>, and guests are packed before all
- * others. Some of them stay, so that producers that have stopped still give way. This is the bimodal
- * insertion of Qureshi and others.
+ * others. Some of them stay, so that producers that have stopped still give way. This is the
+ * bimodal insertion of Qureshi and others.
  *
  * <p>A walk over the map shows the packed entries, too, and leaves them packed ({@link Walk}).
  *
@@ -63,7 +63,9 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
          */
         boolean willUnpack();
 
-        /** How many packed entries a walk by this thread shows. Only DescribeProducers has a limit. */
+        /**
+         * How many packed entries a walk by this thread shows. Only DescribeProducers has a limit.
+         */
         int mostListed();
     }
 
@@ -198,8 +200,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Packs guests, and then the least recently used entries. Those that cannot be packed count as used now, so the
-     * next call gets past them. If it throws, each entry is still there.
+     * Packs guests, and then the least recently used entries. Those that cannot be packed count as
+     * used now, so the next call gets past them. If it throws, each entry is still there.
      *
      * @param most how many entries it looks at
      * @return how many it packed
@@ -276,7 +278,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
 
     /**
      * Removes packed entries that have expired, before Kafka's next check. It needs no lock of the
-     * log: Kafka holds on to no packed entry, and its check could have come just before its look-up.
+     * log: Kafka holds on to no packed entry, and its check could have come just before its
+     * look-up.
      *
      * @param gone gets each producer ID just before it goes
      * @return whether it found any
@@ -409,7 +412,9 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
             };
         }
 
-        /** A stream must not rely on the size, because packed entries expire without the log's lock. */
+        /**
+         * A stream must not rely on the size, because packed entries expire without the log's lock.
+         */
         @Override
         public Spliterator<T> spliterator() {
             return Spliterators.spliteratorUnknownSize(iterator(), 0);

@@ -17,7 +17,9 @@ final class Rewrite {
         void writeTo(PackedFileWriter out) throws IOException;
     }
 
-    /** Chooses between the two files' entries for one producer ID. Each of the three may be null. */
+    /**
+     * Chooses between the two files' entries for one producer ID. Each of the three may be null.
+     */
     private interface Choice {
         PackedEntry of(PackedEntry own, PackedEntry ofBase);
     }

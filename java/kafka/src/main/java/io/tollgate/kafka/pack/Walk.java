@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 
 /**
- * One walk over the entries that a {@link ProducerMap} had at its beginning: first the unpacked ones,
- * then the packed ones from the highest ID down. It holds one decoded block at a time. The walker may
- * look entries up meanwhile, although that reorders, unpacks and packs them.
+ * One walk over the entries that a {@link ProducerMap} had at its beginning: first the unpacked
+ * ones, then the packed ones from the highest ID down. It holds one decoded block at a time. The
+ * walker may look entries up meanwhile, although that reorders, unpacks and packs them.
  *
  * <p>A packed entry is shown as a copy, so a change in place does not reach the map.
  */

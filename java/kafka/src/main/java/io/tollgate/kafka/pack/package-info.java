@@ -7,8 +7,8 @@
  * which shares most blocks with the old one. So a change that fails has changed nothing, and a
  * reader needs no lock.
  *
- * <p>On disk, {@link PackedFolder} writes a {@link SplitSnapshot} and its {@link PackedFile}. {@link
- * Tidying} shrinks the older files, and {@link Chains} reads them.
+ * <p>On disk, {@link PackedFolder} writes a {@link SplitSnapshot} and its {@link PackedFile}.
+ * {@link Tidying} shrinks the older files, and {@link Chains} reads them.
  *
  * <p>{@link PackingProof} tries what all this assumes about Kafka.
  */

@@ -5,8 +5,9 @@ import io.tollgate.kafka.log.AgentLog;
 import java.util.regex.Pattern;
 
 /**
- * Clients that count as one application in the log, whatever their addresses are. They have the same
- * library, and their IDs differ only in numbers, UUIDs and the generated parts of a pod's name.
+ * Clients that count as one application in the log, whatever their addresses are. They have the
+ * same library, and their IDs differ only in numbers, UUIDs and the generated parts of a pod's
+ * name.
  *
  * @param idPattern their client.id, with {@code *} for those parts
  * @param library the name and version of their library; empty if it does not send them

@@ -1,8 +1,8 @@
 package io.tollgate.kafka.report;
 
 /**
- * Estimates how many different values it has seen. This is HyperLogLog, by Flajolet and others. With
- * {@value #REGISTERS} registers of one byte, its standard error is 4.6 %. Not thread-safe.
+ * Estimates how many different values it has seen. This is HyperLogLog, by Flajolet and others.
+ * With {@value #REGISTERS} registers of one byte, its standard error is 4.6 %. Not thread-safe.
  */
 final class DistinctCount {
     static final int REGISTERS = 512;

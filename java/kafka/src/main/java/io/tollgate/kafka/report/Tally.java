@@ -10,10 +10,10 @@ import java.util.stream.Collectors;
 /**
  * Who has brought how many new producer IDs since a point in time, and whom to name for them.
  *
- * <p>It has {@value #GROUPS} counters for groups, so a share is at most a sixteenth of the whole too
- * low. IDs may vary in a way that no pattern catches. So once the counters run out, it also counts
- * by the first word of the ID, and by address alone. It names the narrowest groups that explain
- * enough. Not thread-safe.
+ * <p>It has {@value #GROUPS} counters for groups, so a share is at most a sixteenth of the whole
+ * too low. IDs may vary in a way that no pattern catches. So once the counters run out, it also
+ * counts by the first word of the ID, and by address alone. It names the narrowest groups that
+ * explain enough. Not thread-safe.
  */
 final class Tally {
     static final int GROUPS = 16;

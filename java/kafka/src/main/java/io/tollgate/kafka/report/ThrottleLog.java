@@ -134,8 +134,8 @@ public final class ThrottleLog {
     }
 
     /**
-     * One of the user's applications creates producers in a loop. Only a user without a quota needs a
-     * line. The client may need them all, as Flink does. So the proposed quota is above its rate.
+     * One of the user's applications creates producers in a loop. Only a user without a quota needs
+     * a line. The client may need them all, as Flink does. So the proposed quota is above its rate.
      */
     public void addFlood(String userName, long nowMs) {
         if (Double.isNaN(quotas.of(userName).perHour())) {

@@ -13,8 +13,9 @@ import java.util.concurrent.atomic.LongAdder;
  * <p>Counts cover the current period of {@value #MINUTES} minutes and the one before. A producer ID
  * that is tried again is not counted again, unless {@value #REMEMBERED_IDS} others came in between.
  *
- * <p>Bounds: the users' counts take {@value #MOST_BYTES} bytes, which is enough for over 2,000 users
- * with one client each. Those of all users together take up to 2 MB more. Each call takes one lock.
+ * <p>Bounds: the users' counts take {@value #MOST_BYTES} bytes, which is enough for over 2,000
+ * users with one client each. Those of all users together take up to 2 MB more. Each call takes one
+ * lock.
  */
 public final class TopClients {
     /** In place of a name: all users together. */
@@ -75,7 +76,9 @@ public final class TopClients {
 
     private record Seen(Client client, Member member) {}
 
-    /** To find a client's group takes longer than all the counting, and a flood repeats its client. */
+    /**
+     * To find a client's group takes longer than all the counting, and a flood repeats its client.
+     */
     private volatile Seen latest;
 
     private final LongAdder dropped = new LongAdder();

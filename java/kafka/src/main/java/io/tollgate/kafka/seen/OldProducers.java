@@ -73,7 +73,9 @@ public final class OldProducers {
         this(heapBytes, nowMs, () -> new SecureRandom().nextLong());
     }
 
-    /** @param seeds with the filter's seed, a client could choose IDs that it mistakes for old ones */
+    /**
+     * @param seeds with the filter's seed, a client could choose IDs that it mistakes for old ones
+     */
     public OldProducers(long heapBytes, LongSupplier nowMs, LongSupplier seeds) {
         this.seeds = seeds;
         this.heapBytes = heapBytes;

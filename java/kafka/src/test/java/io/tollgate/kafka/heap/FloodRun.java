@@ -19,7 +19,9 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/** Runs the {@link Scenario} of one seed, and checks the promises of docs/heap.md after each step. */
+/**
+ * Runs the {@link Scenario} of one seed, and checks the promises of docs/heap.md after each step.
+ */
 final class FloodRun implements AutoCloseable {
     private static final int STEPS_IN_WINDOW = 64;
     /** The ID of a producer that keeps writing. */
@@ -28,7 +30,9 @@ final class FloodRun implements AutoCloseable {
     // In budgets, as heap.md has them:
     private static final double STEP_2 = 2;
     private static final double STEP_3 = 2.5;
-    /** What "about" leaves open: unpacked entries, and what comes until the budget's thread runs. */
+    /**
+     * What "about" leaves open: unpacked entries, and what comes until the budget's thread runs.
+     */
     private static final double ABOUT = 0.25;
 
     private static final double RESERVE = STEP_3 - STEP_2;
@@ -298,7 +302,9 @@ final class FloodRun implements AutoCloseable {
         assertEquals(0, broker.jmx("Faults"), "Faults");
     }
 
-    /** When Kafka has let the floods' state expire, each step has ended, and the log has said so. */
+    /**
+     * When Kafka has let the floods' state expire, each step has ended, and the log has said so.
+     */
     private void checkThatAllEnds() {
         broker.beforeWrite = (log, id) -> {};
         long lifeMs = scenario.ms(scenario.transactionalIdWindows());

@@ -40,7 +40,9 @@ final class Flooder {
         return flood.habit() + "-" + number;
     }
 
-    /** Sends what is due between two times, in windows. Refused clients rest until the next call. */
+    /**
+     * Sends what is due between two times, in windows. Refused clients rest until the next call.
+     */
     void send(double from, double to) {
         if (from < flood.from() || from >= flood.to()) {
             return;

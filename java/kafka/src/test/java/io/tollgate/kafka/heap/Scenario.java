@@ -37,7 +37,9 @@ record Scenario(
         SPREADS(8, 15),
         COMMITS(6, 25),
         LEAVES_OPEN(6, 25),
-        /** It commits in the first half of the flood, and leaves a transaction open in the second. */
+        /**
+         * It commits in the first half of the flood, and leaves a transaction open in the second.
+         */
         OPENS_LATER(6, 15),
         LEAVES_VERIFICATIONS(4, 15),
         ADDS_PARTITIONS(4, 15),

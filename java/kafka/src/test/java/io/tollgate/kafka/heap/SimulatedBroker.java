@@ -45,8 +45,8 @@ final class SimulatedBroker implements AutoCloseable {
 
     private final FakeRequests requests = new FakeRequests();
     /**
-     * This broker leads the first log of each list. The others stand for partitions that it follows.
-     * Their leaders are in the same state, so they decide alike.
+     * This broker leads the first log of each list. The others stand for partitions that it
+     * follows. Their leaders are in the same state, so they decide alike.
      */
     private final Map<FakeLog, List<FakeLog>> replicas = new HashMap<>();
 

@@ -105,8 +105,8 @@ abstract class Simulation {
     }
 
     /**
-     * A new producer writes to each of the partitions. A client that was refused rests for a second,
-     * as it is told to.
+     * A new producer writes to each of the partitions. A client that was refused rests for a
+     * second, as it is told to.
      *
      * @return whether it passed
      */

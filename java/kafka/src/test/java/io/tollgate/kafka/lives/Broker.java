@@ -40,7 +40,10 @@ final class Broker {
     boolean hasBadFile;
 
     private final Twins twins;
-    /** A crash came before their sync. Kafka may load such a snapshot, if it has to rebuild an index. */
+    /**
+     * A crash came before their sync. Kafka may load such a snapshot, if it has to rebuild an
+     * index.
+     */
     private final Set<Path> torn = new HashSet<>();
 
     private final Random secrets;
@@ -276,7 +279,9 @@ final class Broker {
         }
     }
 
-    /** @param changed these are compared in full. The agent may have removed entries of the others */
+    /**
+     * @param changed these are compared in full. The agent may have removed entries of the others
+     */
     private void compare(List<Partition> changed) throws Exception {
         for (Partition one : partitions) {
             if (hasReplayed) {

@@ -47,7 +47,10 @@ public final class Disk {
     final Path root;
     /** Null, or what goes wrong now. */
     Fault fault;
-    /** Whether a snapshot with all entries finds no room either, after a write of the agent has failed. */
+    /**
+     * Whether a snapshot with all entries finds no room either, after a write of the agent has
+     * failed.
+     */
     boolean isFull;
 
     int failedCalls;
@@ -71,7 +74,9 @@ public final class Disk {
         return folder == null || folder.getParent() == null ? null : BY_ROOT.get(folder.getParent());
     }
 
-    /** The step goes on after so many calls, and {@link #crash} then takes the files back to there. */
+    /**
+     * The step goes on after so many calls, and {@link #crash} then takes the files back to there.
+     */
     void planCrash(int calls, boolean withThoseOfAgent) {
         callsToCrash = calls;
         countsAgent = withThoseOfAgent;
@@ -96,7 +101,10 @@ public final class Disk {
         }
     }
 
-    /** At a clean stop, the agent may write a snapshot again and sync it. The twin must keep its own, too. */
+    /**
+     * At a clean stop, the agent may write a snapshot again and sync it. The twin must keep its
+     * own, too.
+     */
     void syncSnapshotsLike(Disk other) {
         image.syncedBytes.keySet().removeIf(file -> {
             Path twin = other.root.resolve(root.relativize(file));
@@ -228,7 +236,10 @@ public final class Disk {
         syncedBytes.remove(file);
     }
 
-    /** A crash must not cost the snapshot whose file this one replaces. docs/design.md has the header. */
+    /**
+     * A crash must not cost the snapshot whose file this one replaces. docs/design.md has the
+     * header.
+     */
     private void checkReplacement(Path file) throws IOException {
         ByteBuffer header = ByteBuffer.wrap(Files.readAllBytes(file));
         boolean isPacked = header.get(0) == 'T';

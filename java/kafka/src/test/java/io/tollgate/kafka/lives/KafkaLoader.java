@@ -16,7 +16,9 @@ import net.bytebuddy.jar.asm.MethodVisitor;
 import net.bytebuddy.jar.asm.Opcodes;
 import net.bytebuddy.jar.asm.Type;
 
-/** Loads one copy of Kafka, with the agent's hooks or without. Its files go through {@link Disk}. */
+/**
+ * Loads one copy of Kafka, with the agent's hooks or without. Its files go through {@link Disk}.
+ */
 final class KafkaLoader extends URLClassLoader {
     private static final String SHARED = KafkaLoader.class.getPackageName();
     private static final Set<String> DISK_CALLS = Set.of(

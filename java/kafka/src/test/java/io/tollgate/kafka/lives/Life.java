@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Draws all that happens to a broker from one seed. The seed also draws how often each kind of event
- * comes, and leaves some kinds out, so that rare mixes get lives of their own.
+ * Draws all that happens to a broker from one seed. The seed also draws how often each kind of
+ * event comes, and leaves some kinds out, so that rare mixes get lives of their own.
  */
 final class Life {
     private static final int STEPS = 40;

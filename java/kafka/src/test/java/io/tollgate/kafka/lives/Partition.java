@@ -23,7 +23,9 @@ import java.util.zip.CRC32C;
  * over, so that each later answer has to be equal again.
  */
 final class Partition {
-    /** The times of a producer's batches. Those that overflow Kafka's rule count as the end of time. */
+    /**
+     * The times of a producer's batches. Those that overflow Kafka's rule count as the end of time.
+     */
     private static final class Times {
         long oldestMs = Long.MAX_VALUE;
         long newestMs = Long.MIN_VALUE;
@@ -46,7 +48,9 @@ final class Partition {
     Checkpoint checkpoint = new Checkpoint(0, 0);
 
     private final Map<Long, Times> written = new HashMap<>();
-    /** They had written before a loss that the manual names. An older snapshot may show that later. */
+    /**
+     * They had written before a loss that the manual names. An older snapshot may show that later.
+     */
     private final Set<Long> mayBeLost = new HashSet<>();
     /** They had written before a replay, which knows other earlier batches than a snapshot. */
     private final Set<Long> replayed = new HashSet<>();
@@ -94,7 +98,9 @@ final class Partition {
         }
     }
 
-    /** The agent has let Kafka replay the log. The twin gets the same damage, in Kafka's own files. */
+    /**
+     * The agent has let Kafka replay the log. The twin gets the same damage, in Kafka's own files.
+     */
     void willReplayFrom(long offset) throws IOException {
         replayed.addAll(written.keySet());
         for (long later : snapshots(stockFolder).tailSet(offset, false)) {
@@ -173,7 +179,8 @@ final class Partition {
         if (mayBeLost.contains(id)) {
             return true;
         }
-        // Kafka's own check for expired entries may come at any time, and then has the same effects.
+        // Kafka's own check for expired entries may come at any time, and then has the same
+        // effects.
         if (expected == null || actual == null) {
             return (expected == null ? actual : expected).isExpired(latestMs);
         }

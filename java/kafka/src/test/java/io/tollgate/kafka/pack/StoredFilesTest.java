@@ -13,7 +13,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StoredFilesTest {
     private static final Path COMPAT = Path.of("../../tests/compat");
 
-    /** In version 2, the oldest snapshot's file has a base, and that one has a base with another name. */
+    /**
+     * In version 2, the oldest snapshot's file has a base, and that one has a base with another
+     * name.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"packed-1", "packed-2"})
     void the_oldest_snapshot_loads_with_exactly_the_promised_entries(String version) throws Exception {
