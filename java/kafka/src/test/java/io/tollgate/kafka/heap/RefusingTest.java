@@ -63,14 +63,15 @@ class RefusingTest extends Simulation {
         assertNoLastResort();
     }
 
-    @Test
-    void a_user_that_floods_from_many_addresses_leaves_room_for_other_users() {
+    @ParameterizedTest
+    @ValueSource(ints = {3_000, Integer.MAX_VALUE})
+    void a_user_that_floods_from_many_addresses_leaves_room_for_other_users(int addresses) {
         run(30 * MINUTE, second -> {
-            atRate(second, 4 * BUDGET, () -> produce("pods", random.nextInt(), one));
+            atRate(second, 4 * BUDGET, () -> produce("pods", random.nextInt(addresses), one));
             atRate(second, BUDGET / 100.0, () -> assertTrue(produce("busy neighbour", 1, one)));
         });
         assertNoLastResort();
-        assertTrue(budget.ledger.withoutAccount() > 0);
+        assertEquals(addresses > Ledger.ACCOUNTS, budget.ledger.withoutAccount() > 0);
     }
 
     @Test
