@@ -153,6 +153,20 @@ class LastResortTest extends Simulation {
     }
 
     @Test
+    void loads_that_stand_still_leave_the_next_one_only_the_rest() throws Exception {
+        // Each thread stays alive, and its log is never opened.
+        ExecutorService threads = Executors.newFixedThreadPool(4);
+        try {
+            for (String topic : List.of("a", "b", "c", "d")) {
+                FakeLog log = threads.submit(() -> load(topic, 3 * BUDGET)).get();
+                assertTrue(log.has(0) && log.has(3 * BUDGET - 1));
+            }
+        } finally {
+            threads.shutdown();
+        }
+    }
+
+    @Test
     @Timeout(120)
     void many_threads_load_at_once_while_the_budgets_thread_runs() throws Exception {
         machine.hasThreads = true;
