@@ -130,8 +130,6 @@ record Plan(
         Room active = Room.of(forPacked(limits.forgetActiveAbove(), limits, census), slack);
         return List.of(
                 new Rung(Scope.IDLE_PLAIN, true, harmless),
-                new Rung(Scope.IDLE_PLAIN, false, anyIdle),
-                new Rung(Scope.IDLE, true, anyIdle),
                 new Rung(Scope.IDLE, false, anyIdle),
                 new Rung(Scope.ACTIVE, true, active));
     }
