@@ -143,7 +143,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     @Override
     public Count count() {
-        return new Count(coordinated, transactionalIds);
+        // In Kafka, each partition of a transaction belongs to an ID.
+        return new Count(coordinated, Math.max(transactionalIds, Long.signum(partitionBytes)));
     }
 
     @Override
