@@ -9,6 +9,9 @@
 //! Moments are in ticks of 2^-20 ms, counted from `ORIGIN` ticks before the bucket's first moment.
 //! So a bucket that begins at time 0 can be full.
 //!
+//! Callers pass whole milliseconds. So a bucket that had no token a millisecond ago keeps all that
+//! has come since, even beyond its capacity. Otherwise one without a burst would miss its rate.
+//!
 //! Limits: an interval is a whole number of ticks. At 10^9 tokens an hour that is exact to 1 in
 //! 3,775; above that it gets coarser. An interval is at most 2^60 ticks (35 years). The bucket
 //! refills for 139 years after its first moment and then stands still.
@@ -58,8 +61,15 @@ impl Refill {
         Self { interval, full }
     }
 
+    /// At most the capacity.
     pub(crate) fn tokens(self, ticks: u64) -> f64 {
-        ticks as f64 / self.interval as f64
+        ticks.min(self.full) as f64 / self.interval as f64
+    }
+
+    /// Up to so many ticks after the empty time, nothing runs over.
+    #[inline]
+    fn kept(self) -> u64 {
+        self.full.max(self.interval + TICKS_PER_MS - 1)
     }
 
     /// Milliseconds in which the bucket fills.
@@ -99,12 +109,16 @@ impl Bucket {
 
     /// Ticks in the bucket at `now`.
     pub(crate) fn level(&self, now: u64) -> u64 {
-        now.saturating_sub(self.empty).min(self.refill.full)
+        now.saturating_sub(self.empty) - self.overflow(now)
     }
 
     /// Ticks that came while the bucket was full, since its last charge or its start.
     pub(crate) fn overflow(&self, now: u64) -> u64 {
-        (now - self.refill.full).saturating_sub(self.empty)
+        let came = now.saturating_sub(self.empty);
+        if came <= self.refill.kept() {
+            return 0;
+        }
+        came - self.refill.full
     }
 
     /// The empty time after one more token is taken, or the milliseconds until there is one.
@@ -113,7 +127,8 @@ impl Bucket {
         let Refill { interval, full } = self.refill;
         // A bucket cannot have been empty longer ago than it takes to fill. Two branches instead of
         // a maximum: what follows then only waits for one addition.
-        let next = if self.empty >= now - full { self.empty + interval } else { now - full + interval };
+        let has_kept_all = self.empty >= now - self.refill.kept();
+        let next = if has_kept_all { self.empty + interval } else { now - full + interval };
         if next <= now {
             Ok(next)
         } else {

@@ -34,6 +34,9 @@ pub enum Charge {
 /// Times are milliseconds from any origin. A caller whose time is behind finds fewer tokens,
 /// because the latest ones have not come yet by its clock. No token is lost by that.
 ///
+/// A bucket that had no token a millisecond ago keeps all that have come since. So its rate holds
+/// even if its capacity is smaller than that.
+///
 /// If a time is behind by more than a minute, and by more than the bucket takes to fill, then the
 /// clock was set back. An empty bucket fills from the new time on. So the clocks of threads must
 /// not differ that much, or they would refill the bucket in turn.

@@ -154,6 +154,6 @@ impl SharedBucket {
 
     pub(crate) fn is_full(&self, now_ms: u64) -> bool {
         let (now, full) = (self.ticks(now_ms), self.refill().full);
-        self.bucket.level(now) == full && self.reserve(now) == full
+        self.bucket.level(now) >= full && self.reserve(now) == full
     }
 }

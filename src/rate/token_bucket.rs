@@ -9,9 +9,9 @@
 //!
 //! The word holds *used*, the bits of a double: the tokens taken since the first moment, including
 //! those that ran over. The level at `now` is `capacity + arrived - used`, where
-//! `arrived = rate x (now - first)` is calculated anew each time. So no rounding adds up. `used` is
-//! never below `arrived`, or the level would exceed the capacity. Nothing else depends on the word,
-//! so all orderings are relaxed.
+//! `arrived = rate x (now - first)` is calculated anew each time. So no rounding adds up. A charge
+//! first raises `used` to `arrived`, or the level would exceed the capacity. Nothing else depends
+//! on the word, so all orderings are relaxed.
 //!
 //! Limits: amounts are exact to 1e-16 of what has arrived since the first moment, and a smaller
 //! amount counts as that much. For a gigabyte a second, after a year, that is four bytes or 4 ns. A
@@ -44,6 +44,9 @@ const MAX_AMOUNT: f64 = (1_u64 << 53) as f64;
 /// - If a full bucket is read and then the clock goes back, Kafka loses tokens until the clock has
 ///   caught up. Here a reading changes nothing.
 ///
+/// Kafka's buckets hold at least the tokens of a second. A far smaller one would miss its rate. So
+/// a bucket that owed a millisecond ago keeps all that has come since, even beyond its capacity.
+///
 /// # Examples
 /// ```
 /// use tollgate::rate::TokenBucket;
@@ -57,6 +60,8 @@ const MAX_AMOUNT: f64 = (1_u64 << 53) as f64;
 #[derive(Debug)]
 pub struct TokenBucket {
     per_second: f64,
+    /// The tokens of a millisecond, and a thousandth more for rounding.
+    per_ms: f64,
     capacity: f64,
     first_ms: u64,
     used: AtomicU64,
@@ -71,7 +76,8 @@ impl TokenBucket {
     pub fn full(per_second: f64, capacity: f64, now_ms: u64) -> Result<Self, ConfigError> {
         above_zero("rate", per_second, "tokens per second")?;
         above_zero("capacity", capacity, "tokens")?;
-        Ok(Self { per_second, capacity, first_ms: now_ms, used: AtomicU64::new(0.0_f64.to_bits()) })
+        let used = AtomicU64::new(0.0_f64.to_bits());
+        Ok(Self { per_second, per_ms: per_second / 999.0, capacity, first_ms: now_ms, used })
     }
 
     /// Tokens that have arrived since the first moment, including those that ran over.
@@ -82,8 +88,13 @@ impl TokenBucket {
         (elapsed as f64 / 1000.0 * self.per_second).min(f64::MAX)
     }
 
+    /// The level if nothing had run over since the last charge.
+    fn uncut_level(&self, used: f64, arrived: f64) -> f64 {
+        self.capacity + (arrived - used)
+    }
+
     fn level(&self, used: f64, arrived: f64) -> f64 {
-        (self.capacity + (arrived - used)).min(self.capacity)
+        self.uncut_level(used, arrived).min(self.capacity)
     }
 
     /// Takes `amount` if `may(level)` allows it. Returns the level afterwards, and whether it was
@@ -99,8 +110,9 @@ impl TokenBucket {
             if !may(level) {
                 return (level, false);
             }
+            let has_just_owed = self.uncut_level(used, arrived) < self.per_ms;
             // The bits of doubles from 0 on have the order of the doubles, and compare faster.
-            let from = f64::from_bits(bits.max(arrived.to_bits()));
+            let from = if has_just_owed { used } else { f64::from_bits(bits.max(arrived.to_bits())) };
             // Kafka cuts the level at the capacity after the charge too, when an amount below zero
             // gives tokens back.
             let next = if amount >= 0.0 { from + amount } else { (from + amount).max(arrived) };

@@ -5,6 +5,7 @@ mod cases;
 mod model;
 mod properties;
 mod racing;
+mod without_burst;
 
 use tollgate::rate::{Policy, WindowedRate};
 
