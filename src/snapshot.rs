@@ -77,7 +77,7 @@ pub struct Restored {
     /// Principals that were left out, because of `max_principals` or for lack of memory.
     pub principals_left_out: u64,
     /// Layers that were left out, because they have expired under the new window or for lack of
-    /// memory.
+    /// memory. A period under a key limit counts if it has lost any keys.
     pub layers_left_out: u64,
 }
 

@@ -2,16 +2,19 @@
 //!
 //! Principals are saved one by one while calls go on, and restored as if their names were interned.
 //! A restore adds all names first. Then it shares out the memory that is left in rounds: the newest
-//! layer of each principal, then the next of each, and so on.
+//! layer of each principal, then the next of each, and so on. Within a round, the principal that
+//! has least comes first.
 
 use super::registry::{Rows, Seat};
 use super::{Engine, Principal, PrincipalId};
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
-use crate::filter::{SavedKeys, Window};
+use crate::filter::{SavedKeys, Window, SLICES};
 use crate::memory::NameMemory;
 use crate::quota::gate::Gate;
 use crate::snapshot::{out_of_memory, Reader, Restored, SnapshotError, Writer};
 use crate::sync::Ordering::Relaxed;
+use std::cmp::Reverse;
+use std::collections::BinaryHeap;
 use std::io;
 
 /// When a snapshot was taken, and under which layer period. Older versions have 0 for the period.
@@ -109,8 +112,9 @@ impl Engine {
         }
         share_out(engine.budget.limit - engine.budget.used(), &mut principals);
         for saved in principals {
-            restored.layers += saved.parts as u64;
-            restored.layers_left_out += (saved.keys.parts() - saved.parts) as u64;
+            let whole = saved.keys.layers_in(saved.parts);
+            restored.layers += whole as u64;
+            restored.layers_left_out += (saved.keys.layers() - whole) as u64;
             engine.fill_in(saved, window)?;
         }
         Some((engine, restored))
@@ -135,7 +139,7 @@ impl Engine {
             if is_overflow { Some(PrincipalId::OVERFLOW) } else { self.add_saved(name, last_call_ms, rows) };
         let Some(id) = id else {
             restored.principals_left_out += 1;
-            restored.layers_left_out += keys.parts() as u64;
+            restored.layers_left_out += keys.layers() as u64;
             return Some(None);
         };
         restored.principals += u64::from(!is_overflow);
@@ -226,18 +230,17 @@ fn read_head(reader: &mut Reader<'_>) -> Option<(u64, Taken, u64)> {
     Some((seed, Taken { at_ms, period_ms }, lead_ms))
 }
 
-/// Gives each principal one more part of its keys in each round, while that fits into `room`.
+/// Gives the principals the parts of their keys, while those fit into `room`.
 fn share_out(mut room: u64, principals: &mut [Saved<'_>]) {
-    let mut waiting: Vec<_> = principals.iter_mut().collect();
-    while !waiting.is_empty() {
-        waiting.retain_mut(|saved| {
-            let Some(bytes) = saved.keys.cost_of(saved.parts).filter(|&bytes| bytes <= room) else {
-                return false;
-            };
+    // The round that each principal is in, and the bytes that it has.
+    let mut waiting: BinaryHeap<_> = (0..principals.len()).map(|index| Reverse((0, 0, index))).collect();
+    while let Some(Reverse((_, given, index))) = waiting.pop() {
+        let saved = &mut principals[index];
+        if let Some(bytes) = saved.keys.cost_of(saved.parts).filter(|&bytes| bytes <= room) {
             room -= bytes;
             saved.parts += 1;
-            true
-        });
+            waiting.push(Reverse((saved.keys.layers_in(saved.parts), given + bytes, index)));
+        }
     }
 }
 
@@ -248,7 +251,8 @@ fn most_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
     let length = reader.rest.len() as u64;
     let saved_principals = read_head(&mut reader).and_then(|_| reader.numbers()).map_or(0, |[count]| count);
     let slots = u64::from(config.max_principals());
-    let principals = saved_principals.min(2 * slots) * BYTES_PER_PRINCIPAL;
+    let costs_of_slices = u64::from(config.layers() + 1) * (SLICES * size_of::<u64>()) as u64;
+    let principals = saved_principals.min(2 * slots) * (BYTES_PER_PRINCIPAL + costs_of_slices);
     // A page is a little larger than its keys.
     let keys = (length + length / 4).min(config.max_memory_bytes());
     BYTES_PER_ENGINE + slots * BYTES_PER_PRINCIPAL_SLOT + principals + keys

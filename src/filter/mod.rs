@@ -38,5 +38,5 @@ pub(crate) use saved::SavedKeys;
 pub(crate) use shape::Sizing;
 pub use size::FilterSize;
 pub(crate) use small::SmallSet;
-pub(crate) use table::{most_bytes as most_table_bytes, Rebuild};
+pub(crate) use table::{most_bytes as most_table_bytes, Rebuild, SLICES};
 pub(crate) use window::Window;

@@ -1,13 +1,13 @@
 //! Writes what a principal remembers into a snapshot, and reads it.
 //!
-//! What is saved has *parts*: the periods of the table, and then the layers, each the newest first.
-//! A restore that is short of memory keeps only the first ones.
+//! What is saved has *parts*: the slices of the table's periods, and then the layers, each the
+//! newest first. A restore that is short of memory keeps only the first ones.
 
 use super::hash::KeyHash;
 use super::keys::Keys;
 use super::layer::{Layer, SavedLayer};
 use super::small::SmallSet;
-use super::table::{SavedTable, Table};
+use super::table::{SavedTable, Table, SLICES};
 use super::window::Window;
 use crate::memory::Budget;
 use crate::snapshot::{Reader, Writer};
@@ -22,8 +22,8 @@ pub(crate) struct SavedKeys<'a> {
     table: SavedTable<'a>,
     /// The bytes of each part that has not expired.
     costs: Vec<u64>,
-    /// How many of these parts are periods of the table.
-    live_periods: usize,
+    /// How many of these parts are slices of the table.
+    live_slices: usize,
 }
 
 impl Keys {
@@ -56,15 +56,21 @@ impl<'a> SavedKeys<'a> {
             *time_ms = converted(*time_ms);
         }
         let mut costs = table.costs(window);
-        let live_periods = costs.len();
+        let live_slices = costs.len();
         let retained = layers.iter().take_while(|layer| window.is_retained(layer.start_ms));
         costs.extend(retained.map(|layer| Layer::bytes_for(layer.shape)));
-        Some(Self { entries, layers, table, costs, live_periods })
+        Some(Self { entries, layers, table, costs, live_slices })
     }
 
-    /// All parts, expired ones too.
-    pub(crate) fn parts(&self) -> usize {
+    /// All layers, expired ones too. A period of the table counts as one.
+    pub(crate) fn layers(&self) -> usize {
         self.table.starts_ms.len() + self.layers.len()
+    }
+
+    /// How many of those the first `parts` hold whole.
+    pub(crate) fn layers_in(&self, parts: usize) -> usize {
+        let slices = parts.min(self.live_slices);
+        slices / SLICES + (parts - slices)
     }
 
     /// The bytes of a part. `None` if it has expired, or there is no such part.
@@ -74,12 +80,12 @@ impl<'a> SavedKeys<'a> {
 
     /// The exact set and the first `parts`, for which the budget must have room.
     pub(crate) fn restore(&self, parts: usize, window: Window, seed: u64, budget: &Budget) -> Option<Keys> {
-        let periods = parts.min(self.live_periods);
-        let table = self.table.restore(periods, window, budget);
+        let slices = parts.min(self.live_slices);
+        let table = self.table.restore(slices, window, budget);
         let restore_layer =
             |saved: &SavedLayer<'_>| Some(saved.restore(budget.reserve(Layer::bytes_for(saved.shape))?));
         let layers: Vec<_> =
-            self.layers[..parts - periods].iter().map(restore_layer).collect::<Option<_>>()?;
+            self.layers[..parts - slices].iter().map(restore_layer).collect::<Option<_>>()?;
         let mut small = SmallSet::new();
         for &[key, recorded_ms] in &self.entries {
             let hash = KeyHash::new(key, seed);

@@ -221,6 +221,27 @@ fn a_restore_with_less_memory_keeps_the_newest_keys_of_each_tenant() {
 }
 
 #[test]
+fn a_restore_with_a_tenth_less_memory_takes_a_little_from_each_of_the_largest_tenants() {
+    for sizes in [vec![200_000], vec![2_000; 100], [vec![200_000], vec![500; 20]].concat()] {
+        let config = || builder().max_principals(100).default_key_limit(Some(200_000));
+        let before = engine(config());
+        for (id, &keys) in tenants(&before, 100, 0).into_iter().zip(&sizes) {
+            assert_eq!(admitted(&before, id, 0..keys, 0), keys);
+        }
+        let snapshot = before.snapshot(0);
+        let (whole, _) = Engine::restore(config().build().unwrap(), &snapshot, 0).unwrap();
+        let less = config().max_memory_bytes(whole.totals(0).memory_bytes / 10 * 9).build().unwrap();
+        let (after, restored) = Engine::restore(less, &snapshot, 0).unwrap();
+        assert!(restored.layers_left_out > 0, "{restored:?}");
+        for (id, &keys) in tenants(&after, 100, 0).into_iter().zip(&sizes) {
+            let kept = (0..keys).filter(|&key| after.contains(id, key, 0)).count() as u64;
+            assert!(kept >= if keys == sizes[0] { keys * 3 / 4 } else { keys }, "{kept} of {keys}");
+            assert_eq!(after.stats(id, 0).unwrap().live_pids, kept);
+        }
+    }
+}
+
+#[test]
 fn the_snapshot_of_a_full_memory_opens_whole() {
     let before = engine(small(MEBIBYTE));
     let alice = before.intern("alice", 0);

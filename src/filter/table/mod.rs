@@ -15,6 +15,7 @@ mod writes;
 
 pub(crate) use rebuild::{most_bytes, Rebuild};
 pub(super) use saved::SavedTable;
+pub(crate) use saved::SLICES;
 
 use super::block::WORDS;
 use super::hash::KeyHash;

@@ -16,6 +16,9 @@ use crate::sync::Arc;
 /// page must suffice for both.
 const MOST_PERIODS: usize = 512;
 
+/// The keys of a period are equally new. A restore can keep them in so many slices.
+pub(crate) const SLICES: usize = 32;
+
 /// A table in a snapshot, before it takes memory.
 #[derive(Default)]
 pub(crate) struct SavedTable<'a> {
@@ -31,11 +34,16 @@ struct SavedPage<'a> {
 }
 
 impl SavedPage<'_> {
-    /// The fingerprint and the age in periods of each key that is younger than `periods`.
-    fn keys(&self, periods: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
-        let words = self.words.iter().map(|&word| u64::from_le_bytes(word));
-        let keys = words.map(|word| (word % FINGERPRINTS, (word >> FINGERPRINT_BITS) as usize));
-        keys.filter(move |(fingerprint, age)| *age < periods && (self.first..self.end).contains(fingerprint))
+    /// The fingerprint and the slice of each key in so many of the newest slices.
+    fn keys(&self, slices: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
+        let keys = self.words.iter().map(|&word| {
+            let word = u64::from_le_bytes(word);
+            let age = (word >> FINGERPRINT_BITS) as usize;
+            (word % FINGERPRINTS, age * SLICES + word as usize % SLICES)
+        });
+        keys.filter(move |(fingerprint, slice)| {
+            *slice < slices && (self.first..self.end).contains(fingerprint)
+        })
     }
 }
 
@@ -74,13 +82,13 @@ impl<'a> SavedTable<'a> {
         (covers_all && is_sorted).then_some(Self { starts_ms, pages })
     }
 
-    /// For each live period, the bytes that it takes beyond those of the newer ones.
+    /// For each slice of the live periods, the bytes that it takes beyond those of the newer ones.
     pub(crate) fn costs(&self, window: Window) -> Vec<u64> {
         let live = self.starts_ms.iter().take_while(|&&start_ms| window.is_live(start_ms));
-        let mut costs = vec![0; live.take(MOST_PERIODS).count()];
+        let mut costs = vec![0; live.take(MOST_PERIODS).count() * SLICES];
         for page in &self.pages {
             let mut counts = vec![0; costs.len()];
-            page.keys(costs.len()).for_each(|(_, age)| counts[age] += 1);
+            page.keys(costs.len()).for_each(|(_, slice)| counts[slice] += 1);
             let mut keys = 0;
             let mut bytes_before = 0;
             for (cost, count) in costs.iter_mut().zip(counts) {
@@ -93,13 +101,9 @@ impl<'a> SavedTable<'a> {
         costs
     }
 
-    /// The table with so many of the newest periods. `None` if there are none, or they do not fit.
-    pub(in crate::filter) fn restore(
-        &self,
-        periods: usize,
-        window: Window,
-        budget: &Budget,
-    ) -> Option<Table> {
+    /// The table with so many of the newest slices. `None` if there are none, or they do not fit.
+    pub(in crate::filter) fn restore(&self, slices: usize, window: Window, budget: &Budget) -> Option<Table> {
+        let periods = slices.div_ceil(SLICES);
         if periods == 0 {
             return None;
         }
@@ -108,11 +112,11 @@ impl<'a> SavedTable<'a> {
         let mut cohorts: Box<[_]> = self.starts_ms[..periods].iter().map(empty).collect();
         let mut pages = Vec::new();
         for saved in &self.pages {
-            let buckets = page::tight_buckets(saved.keys(periods).count() as u64);
+            let buckets = page::tight_buckets(saved.keys(slices).count() as u64);
             let memory = Arc::new(budget.reserve(bytes_for(saved.first, buckets, window))?);
             let entries = saved
-                .keys(periods)
-                .map(|(fingerprint, age)| Entry { fingerprint, period: newest - age as u64 });
+                .keys(slices)
+                .map(|(fingerprint, slice)| Entry { fingerprint, period: newest - (slice / SLICES) as u64 });
             let page = Page::new(saved.first, buckets, 1, entries, memory);
             page.entries_since(1).for_each(|entry| cohorts[(newest - entry.period) as usize].count += 1);
             pages.push(page);
