@@ -7,8 +7,9 @@ import io.tollgate.kafka.broker.Opening;
  * its next one in the same partition takes no further room. A busy client thus pays for what it
  * holds, and not for how often it commits.
  *
- * <p>Bounded: a table of hashes, with a slot for each kilobyte of the budget, from 1,024 to a
- * million. It is emptied after each window. When it is full, further openings pay each time.
+ * <p>Bounded: a table of hashes, with a slot for each 256 bytes of the budget, from 1,024 to a
+ * million. It is emptied after each window, and when it is full. Everybody then pays once more. A
+ * flood can fill it only a few times in a window, because it has to pay for each opening.
  */
 final class PaidOpenings {
     private static final int LEAST_SLOTS = 1 << 10;
@@ -35,15 +36,15 @@ final class PaidOpenings {
     }
 
     synchronized void add(Opening opening, Limits limits, long nowMs) {
-        if (hashes == null) {
-            long wanted = Math.max(LEAST_SLOTS, Math.min(MOST_SLOTS, limits.budget() >> 10));
+        if (hashes == null || size >= hashes.length * 3 / 4) {
+            long wanted = Math.max(LEAST_SLOTS, Math.min(MOST_SLOTS, limits.budget() >> 8));
             hashes = new long[Integer.highestOneBit((int) wanted)];
             size = 0;
             sinceMs = nowMs;
         }
         long hash = hash(opening);
         int slot = slotOf(hash);
-        if (hashes[slot] == EMPTY && size < hashes.length * 3 / 4) {
+        if (hashes[slot] == EMPTY) {
             hashes[slot] = hash;
             size++;
         }
