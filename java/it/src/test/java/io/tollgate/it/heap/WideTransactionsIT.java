@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Ci
 class WideTransactionsIT {
     private static final int WIDE = 100;
+    private static final int LEAST_BYTES_OF_ID = 400;
 
     private interface Step {
         Errors take(Transactional producer) throws Exception;
@@ -75,7 +76,7 @@ class WideTransactionsIT {
     }
 
     @Test
-    void verifications_are_bounded_and_their_client_gets_no_new_ids() throws Exception {
+    void verifications_are_bounded_and_their_client_gets_few_new_ids() throws Exception {
         try (BrokerProcess broker = start(KafkaVersion.ends().get(0), WIDE)) {
             Heap heap = new Heap(broker);
             try (BatchSender flood = heap.connect(2)) {
@@ -83,9 +84,15 @@ class WideTransactionsIT {
                     Errors error = producer.send().error();
                     return error == Errors.INVALID_TXN_STATE ? Errors.NONE : error;
                 });
-                assertEquals(
-                        Errors.COORDINATOR_LOAD_IN_PROGRESS.code(),
-                        TransactionalIds.ask(flood.connection(), "one more").errorCode());
+                // Small requests may use up the pool for transactional producers, a tenth of a
+                // budget.
+                long most = heap.get("HeapBudgetBytes") / 10 / LEAST_BYTES_OF_ID;
+                short error = Errors.NONE.code();
+                for (int i = 0; i <= most && error == Errors.NONE.code(); i++) {
+                    error = TransactionalIds.ask(flood.connection(), "more-" + i)
+                            .errorCode();
+                }
+                assertEquals(Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), error);
             }
         }
     }
