@@ -7,11 +7,12 @@ import io.tollgate.kafka.broker.Opening;
  * its next one in the same partition takes no further room. A busy client thus pays for what it
  * holds, and not for how often it commits.
  *
- * <p>Bounded: a table of hashes, with a slot for each 256 bytes of the budget, from 1,024 to a
- * million. It is emptied after each window, and when it is full. Everybody then pays once more. A
- * flood can fill it only a few times in a window, because it has to pay for each opening.
+ * <p>Bounded: a table of hashes that grows with the budget, from 1,024 slots to a million. It is
+ * emptied after each window, and when it is full. Every producer then pays once more. A flood pays
+ * for each opening, too, so the {@link Ledger}'s pools limit how often it can fill the table.
  */
 final class PaidOpenings {
+    private static final int BUDGET_BYTES_FOR_A_SLOT = 256;
     private static final int LEAST_SLOTS = 1 << 10;
     private static final int MOST_SLOTS = 1 << 20;
     private static final long ODD_MULTIPLIER = 0x9e37_79b9_7f4a_7c15L;
@@ -37,7 +38,7 @@ final class PaidOpenings {
 
     synchronized void add(Opening opening, Limits limits, long nowMs) {
         if (hashes == null || size >= hashes.length * 3 / 4) {
-            long wanted = Math.max(LEAST_SLOTS, Math.min(MOST_SLOTS, limits.budget() >> 8));
+            long wanted = Math.max(LEAST_SLOTS, Math.min(MOST_SLOTS, limits.budget() / BUDGET_BYTES_FOR_A_SLOT));
             hashes = new long[Integer.highestOneBit((int) wanted)];
             size = 0;
             sinceMs = nowMs;

@@ -12,7 +12,8 @@ class PaidOpeningsTest {
         PaidOpenings paid = new PaidOpenings(1);
         Opening busy = new Opening(0, "orders", 0);
         int payments = 0;
-        // At 80 bytes each, these openings take more than the whole reserve.
+        // At 80 bytes each, these openings take more than the whole reserve. The busy producer
+        // comes halfway, when the flood has filled the table once.
         for (int flooding = 1; flooding <= 10_000; flooding++) {
             paid.add(new Opening(flooding, "flooded", 0), limits, 0);
             if (flooding > 5_000 && !paid.contains(busy)) {
