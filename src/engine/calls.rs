@@ -138,7 +138,7 @@ impl Engine {
     /// ```
     #[must_use]
     pub fn refusal(&self, id: PrincipalId, source: Option<u64>, key: u64, now_ms: u64) -> Option<Refusal> {
-        let window = self.window(self.time.without_leap(now_ms));
+        let window = self.window(self.time.at(now_ms));
         let key = self.hashed(key);
         let reason = |principal: &Principal| {
             let keys = &principal.keys;

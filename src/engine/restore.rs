@@ -190,10 +190,11 @@ impl Engine {
     /// # Errors
     /// Returns `OutOfMemory` if the system has no memory for the bytes.
     pub fn try_snapshot(&self, now_ms: u64) -> io::Result<Vec<u8>> {
-        let window = self.window(self.time.without_leap(now_ms));
+        let (now_ms, lead_ms) = self.time.with_lead_at(now_ms);
+        let window = self.window(now_ms);
         let most_bytes = self.budget.used();
         let mut writer = Writer::new(most_bytes);
-        writer.numbers([self.config.seed(), window.now_ms, self.time.lead_ms(), window.period_ms]);
+        writer.numbers([self.config.seed(), window.now_ms, lead_ms, window.period_ms]);
         // A new principal holds nothing yet, and may still lose the race for its name.
         let principals = self.registry.principals().filter(|principal| !principal.is_new);
         let seated = principals.filter_map(|principal| Some((self.registry.seat(principal.id)?, principal)));

@@ -182,6 +182,65 @@ fn a_busy_host_that_was_silent_goes_on_after_five_seconds() {
     }
 }
 
+/// Alice has had 900 of her 1,000 keys in use for ten minutes, until `TODAY`.
+fn busy_host_under_a_key_limit() -> (Engine, PrincipalId) {
+    let engine = engine(builder().default_key_limit(Some(1_000)));
+    let alice = engine.intern("alice", TODAY - 10 * MINUTE);
+    (0..=10).rev().for_each(|ago| remember(&engine, alice, 0..900, TODAY - ago * MINUTE));
+    (engine, alice)
+}
+
+#[test]
+fn all_calls_agree_on_the_time_while_a_leap_is_in_doubt() {
+    let (engine, alice) = busy_host_under_a_key_limit();
+    engine.set_key_limit("alice", Some(900), TODAY).unwrap();
+    for later in [0, 1, 4_999, 5_000] {
+        let now = TODAY + 6 * HOUR + later;
+        let is_believed = later == 5_000;
+        // The readers come first, so they must foresee what `track` will do.
+        assert_eq!(engine.wait_ms(alice, 0, now) == Some(0), is_believed);
+        assert_eq!(engine.refusal(alice, None, 5_000, now).is_none(), is_believed);
+        assert_eq!(engine.contains(alice, 0, now), !is_believed);
+        assert_eq!(engine.stats(alice, now).unwrap().live_pids, if is_believed { 0 } else { 900 });
+        assert_eq!(admitted(&engine, alice, 5_000..5_001, now) == 1, is_believed);
+    }
+}
+
+#[test]
+fn a_key_that_comes_while_a_leap_is_in_doubt_stays_for_its_window() {
+    for silence in [11 * MINUTE, 40 * MINUTE, 6 * HOUR] {
+        for is_charged in [true, false] {
+            let (engine, alice) = busy_host_under_a_key_limit();
+            let back = TODAY + silence;
+            if is_charged {
+                assert_eq!(admitted(&engine, alice, 5_000..5_100, back), 100);
+            } else {
+                remember(&engine, alice, 5_000..5_100, back);
+            }
+            let active = |now| (5_000..5_100).filter(|&key| engine.contains(alice, key, now)).count();
+            for now in (back..=back + 45 * MINUTE).step_by(5_000) {
+                let _ = engine.touch(alice, 0, now);
+                assert_eq!(active(now), 100, "{} ms after a silence of {silence} ms", now - back);
+            }
+            assert_eq!(active(back + HOUR), 0);
+        }
+    }
+}
+
+/// If each of its pauses were left out, the keys of six runs would count together.
+#[test]
+fn a_host_that_works_in_runs_loses_only_its_first_pause() {
+    let (engine, alice) = busy_host_under_a_key_limit();
+    let run = |number: u64| {
+        let minute = |minute: u64| {
+            let first = 10_000 * number + 90 * minute;
+            admitted(&engine, alice, first..first + 90, TODAY + 6 * number * HOUR + minute * MINUTE)
+        };
+        (0..10).map(minute).sum::<u64>()
+    };
+    assert_eq!([1, 2, 3, 4].map(run), [100, 900, 900, 900]);
+}
+
 #[test]
 fn a_monotonic_clock_may_leap_ahead_by_years() {
     let engine = engine(builder().monotonic_clock(true).default_quota(quota(100.0, 1.0)));

@@ -3,8 +3,8 @@
 //! A run rises in steps. A call that is at least a step ahead of the last step makes the next one.
 //! So a run is long only if it has several calls and covers some time. It fits into one word.
 
-use super::LATE_BOUND_MS;
-
+/// A time that is late by no more than this is never taken for a corrected clock.
+pub(super) const LATE_BOUND_MS: u64 = 10 * 60_000;
 /// Steps of a long run.
 const LONG_RUN_STEPS: u64 = 5;
 const STEPS_MASK: u64 = 0b111;
