@@ -8,16 +8,9 @@
 use super::keys::Keys;
 use super::layer::{Counts, Layer};
 use super::small::SMALL_CAPACITY;
-use super::window::Window;
+use super::window::{Cohort, Window};
 use crate::stats::Stats;
 use std::cmp::Ordering;
-
-/// Live keys that expire together, a window after `recorded_ms`.
-#[derive(Clone, Copy)]
-pub(super) struct Cohort {
-    pub(super) recorded_ms: u64,
-    pub(super) count: u64,
-}
 
 impl Keys {
     /// The oldest layer first.

@@ -2,10 +2,13 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | keys | what a principal remembers at one moment, and the rules of growth and expiry |
-//! | pending | keys whose bits may not be set yet |
+//! | keys | what a principal remembers at one moment, and how a key is found in it |
+//! | record | where a key is recorded, and how it ends |
+//! | ring | when layers are added and dropped |
+//! | pages | when the table's pages are replaced |
 //! | live | how many keys are live, and when there will be fewer |
 //! | saved | the keys in a snapshot |
+//! | pending | keys whose bits may not be set yet |
 //! | layer | one Bloom filter, for the keys of one stretch of time |
 //! | block, vector | one cache line of a layer, and its test in vector instructions |
 //! | small | the exact set of a principal with up to 64 keys |
@@ -14,6 +17,8 @@
 //! | hash | a key's place in a layer |
 //! | window | what an age means |
 //!
+//! The files up to saved are about `Keys`. Those after it do not know `Keys`.
+//!
 //! All are plain values, except the bits and counts of a layer, and the words of a table.
 
 mod block;
@@ -21,7 +26,10 @@ mod hash;
 mod keys;
 mod layer;
 mod live;
+mod pages;
 mod pending;
+mod record;
+mod ring;
 mod saved;
 mod shape;
 mod size;
@@ -31,9 +39,10 @@ mod vector;
 mod window;
 
 pub(crate) use hash::{key_of, HashedKey};
-pub(crate) use keys::{Destination, Found, Keys, Overfill};
+pub(crate) use keys::{Found, Keys};
 pub(crate) use layer::Layer;
 pub(crate) use pending::MOST_PENDING;
+pub(crate) use record::{Destination, Overfill};
 pub(crate) use saved::SavedKeys;
 pub(crate) use shape::Sizing;
 pub use size::FilterSize;

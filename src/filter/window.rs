@@ -24,3 +24,10 @@ impl Window {
         self.now_ms.saturating_sub(start_ms) < self.window_ms + self.period_ms
     }
 }
+
+/// Live keys that expire together, a window after `recorded_ms`.
+#[derive(Clone, Copy)]
+pub(super) struct Cohort {
+    pub(super) recorded_ms: u64,
+    pub(super) count: u64,
+}

@@ -19,9 +19,8 @@ pub(crate) use saved::SLICES;
 
 use super::block::WORDS;
 use super::hash::KeyHash;
-use super::live::Cohort;
 use super::pending::MOST_PENDING;
-use super::window::Window;
+use super::window::{Cohort, Window};
 use crate::sync::Arc;
 use page::{Entry, Page, EMPTY, FINGERPRINT_BITS};
 use writes::{Write, Writes};

@@ -9,10 +9,8 @@
 use super::page::{self, Entry, Info, Page, FINGERPRINTS, FINGERPRINT_BITS};
 use super::{fingerprint_of, Table, Writes};
 use crate::filter::hash::KeyHash;
-use crate::filter::keys::Keys;
-use crate::filter::live::Cohort;
 use crate::filter::small::SMALL_CAPACITY;
-use crate::filter::window::Window;
+use crate::filter::window::{Cohort, Window};
 use crate::memory::Reservation;
 use crate::sync::{Arc, Ordering::Relaxed};
 use std::ops::Range;
@@ -155,58 +153,61 @@ impl Table {
         pages.extend_from_slice(&self.pages[index + 1..]);
         Some(self.with_pages(pages.into()))
     }
-}
 
-impl Keys {
     /// The rebuild that makes room for a key. `None` if there is room.
-    pub(crate) fn rebuild_for(&self, hash: KeyHash, key_limit: u64, window: Window) -> Option<Rebuild> {
-        let Some(table) = &self.table else {
-            let first_page = Part::new(0..FINGERPRINTS, 0, key_limit);
-            return Some(Rebuild { old: None, grown: vec![first_page], in_place: None });
-        };
-        if table.spot_for(hash, window).is_some() {
+    pub(in crate::filter) fn rebuild_for(
+        &self,
+        hash: KeyHash,
+        key_limit: u64,
+        window: Window,
+    ) -> Option<Rebuild> {
+        if self.spot_for(hash, window).is_some() {
             return None;
         }
-        let is_live = table.recorded_ms(hash).is_some_and(|recorded_ms| window.is_live(recorded_ms));
-        Some(table.plan(table.page_of(fingerprint_of(hash)), !is_live, key_limit, window))
+        let is_live = self.recorded_ms(hash).is_some_and(|recorded_ms| window.is_live(recorded_ms));
+        Some(self.plan(self.page_of(fingerprint_of(hash)), !is_live, key_limit, window))
     }
 
     /// The rebuilds of all pages that are at least twice as large as their keys need.
-    pub(crate) fn rebuilds_that_shrink(&self, key_limit: u64, window: Window) -> Vec<Rebuild> {
-        let Some(table) = &self.table else { return Vec::new() };
-        let live: u64 = table.live_periods(window).iter().map(|period| period.count).sum();
-        if 2 * live > table.capacity() {
+    pub(in crate::filter) fn rebuilds_that_shrink(&self, key_limit: u64, window: Window) -> Vec<Rebuild> {
+        let live: u64 = self.live_periods(window).iter().map(|period| period.count).sum();
+        if 2 * live > self.capacity() {
             return Vec::new();
         }
-        let shrinking = table.pages.iter().enumerate().filter_map(|(index, page)| {
-            let rebuild = table.plan(index, false, key_limit, window);
+        let shrinking = self.pages.iter().enumerate().filter_map(|(index, page)| {
+            let rebuild = self.plan(index, false, key_limit, window);
             (2 * rebuild.in_place.as_ref()?.buckets <= page.bucket_count()).then_some(rebuild)
         });
         shrinking.collect()
     }
+}
 
-    /// Puts the copy in place of the old page, in a value that `successor` has made. `memory` is
-    /// for [`Rebuild::wanted_bytes`], or empty to do without. `false` if the plan is out of date.
-    pub(crate) fn rebuild(&mut self, plan: &Rebuild, memory: &[Arc<Reservation>], window: Window) -> bool {
-        let rebuilt = match (&self.table, &plan.old) {
+impl Rebuild {
+    pub(in crate::filter) fn of_first_page(key_limit: u64) -> Self {
+        Self { old: None, grown: vec![Part::new(0..FINGERPRINTS, 0, key_limit)], in_place: None }
+    }
+
+    /// The table with the copy in place of the old page. `None` if the plan is out of date.
+    pub(in crate::filter) fn carry_out(
+        &self,
+        table: Option<&Table>,
+        memory: &[Arc<Reservation>],
+        window: Window,
+    ) -> Option<Table> {
+        match (table, &self.old) {
             (None, None) => {
-                let page = Page::new(0, plan.grown[0].buckets, 1, [].into_iter(), Arc::clone(&memory[0]));
+                let page = Page::new(0, self.grown[0].buckets, 1, [].into_iter(), Arc::clone(&memory[0]));
                 let periods = [Cohort { recorded_ms: window.now_ms, count: 0 }].into();
                 Some(Table { pages: [page].into(), newest: 1, periods, writes: Writes::default() })
             }
             (Some(table), Some(old)) if memory.is_empty() => {
-                table.rebuilt(old, plan.in_place.as_slice(), &[Arc::clone(&old.memory)], window)
+                table.rebuilt(old, self.in_place.as_slice(), &[Arc::clone(&old.memory)], window)
             }
-            (Some(table), Some(old)) => table.rebuilt(old, &plan.grown, memory, window),
+            (Some(table), Some(old)) => table.rebuilt(old, &self.grown, memory, window),
             (Some(_), None) | (None, Some(_)) => None,
-        };
-        let Some(rebuilt) = rebuilt else { return false };
-        self.table = Some(Arc::new(rebuilt));
-        true
+        }
     }
-}
 
-impl Rebuild {
     /// The bytes of each page that needs memory of its own.
     pub(crate) fn wanted_bytes(&self, window: Window) -> impl Iterator<Item = u64> + '_ {
         self.grown.iter().map(move |part| part.bytes(window))

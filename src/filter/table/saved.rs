@@ -6,8 +6,7 @@
 use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS};
 use super::rebuild::bytes_for;
 use super::{Table, Writes};
-use crate::filter::live::Cohort;
-use crate::filter::window::Window;
+use crate::filter::window::{Cohort, Window};
 use crate::memory::Budget;
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
