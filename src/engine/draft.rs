@@ -30,8 +30,6 @@ pub(super) struct Draft<'a> {
     throttled: u32,
     refused_for_memory: u32,
     re_recorded: u32,
-    /// The layer of each key that has moved out of the layers.
-    left_layers: Vec<usize>,
 }
 
 impl<'a> Draft<'a> {
@@ -46,7 +44,6 @@ impl<'a> Draft<'a> {
             throttled: 0,
             refused_for_memory: 0,
             re_recorded: 0,
-            left_layers: Vec::new(),
         }
     }
 
@@ -145,7 +142,7 @@ impl<'a> Draft<'a> {
             if destination == Destination::Nowhere {
                 return Ok(Outcome::Known);
             }
-            self.left_layers.push(index);
+            self.change().keys.leave_layer(index);
         }
         self.change().keys.record(key, destination, window);
         self.re_recorded += 1;
@@ -202,8 +199,6 @@ impl<'a> Draft<'a> {
         }
         step();
         next.keys.settle();
-        // Until here these keys count twice, which admits nobody too many.
-        self.left_layers.iter().for_each(|&index| next.keys.layers[index].note_moved());
         true
     }
 

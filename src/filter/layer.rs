@@ -52,6 +52,8 @@ pub(crate) struct Layer {
     pub(crate) info: Arc<Info>,
     /// Keys that came with a swap. While the layer is the newest, `Keys` counts the further ones.
     pub(super) published: u64,
+    /// Keys that a swap has moved to the exact set or the table.
+    pub(super) left: u64,
 }
 
 /// On a cache line of its own, away from what every lookup reads.
@@ -115,6 +117,7 @@ impl Layer {
             blocks: (0..shape.blocks as usize).map(|_| Block::default()).collect(),
             info: Arc::new(Info { shape, memory, inserted: AtomicU64::new(0), moved: AtomicU64::new(0) }),
             published: 0,
+            left: 0,
         }
     }
 
@@ -136,10 +139,10 @@ impl Layer {
 
     /// Read it before the counts of newer layers.
     pub(super) fn moved(&self) -> u64 {
-        self.info.moved.load(Acquire)
+        self.left.saturating_add(self.info.moved.load(Acquire))
     }
 
-    /// Notes that a key of this layer was recorded again somewhere else.
+    /// Notes that a key of this layer was recorded again in a newer one.
     pub(crate) fn note_moved(&self) {
         // Whoever sees this layer lose the key must see the newer one gain it. Otherwise a limit on
         // keys would seem to have room.

@@ -4,6 +4,7 @@ mod bounds;
 mod clock;
 mod full_memory;
 mod key_limit;
+mod lives;
 mod many;
 mod memory;
 mod quota;
