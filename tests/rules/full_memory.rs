@@ -247,6 +247,10 @@ fn the_snapshot_of_a_full_memory_opens_whole() {
     let alice = before.intern("alice", 0);
     let keys = passed(&before, alice, 0..140_000, 0);
     assert!(before.refused_for_memory() > 0);
+    // Logouts and logins move the borders of the pages.
+    for key in 0..20_000 {
+        assert!(before.forget(alice, key, 0) && before.track(alice, 1 << 40 | key, 0) == Decision::Admitted);
+    }
     let (after, _) = Engine::restore(before.config().clone(), &before.snapshot(0), 0).unwrap();
     assert_eq!(after.stats(after.intern("alice", 0), 0).unwrap().live_pids, keys);
 }

@@ -1,12 +1,12 @@
 //! Draws a life of one tenant from a seed, and compares each answer with an exact model.
 //!
 //! Keys come alone and in requests, come again and end. The limit is changed, removed and set again.
-//! The host restarts.
+//! The host restarts, and another tenant fills the memory.
 
 use super::random::Random;
 use super::{builder, engine, HOUR, PERIOD};
 use std::collections::HashMap;
-use tollgate::{Decision, Engine, PrincipalId};
+use tollgate::{Decision, Engine, PrincipalId, Refusal};
 
 const MEBIBYTE: u64 = 1 << 20;
 
@@ -148,4 +148,36 @@ fn a_limit_that_comes_and_goes_counts_each_key_once() {
         refusals += life.refusals;
     }
     assert!(refusals > 3_000, "{refusals}");
+}
+
+#[test]
+fn a_login_after_a_logout_passes_in_a_full_memory() {
+    for seed in 1..=6 {
+        let mut life = Life::new(seed, MEBIBYTE);
+        let keys = [300, 3_000, 30_000][seed as usize % 3];
+        // The tenant is either at its limit, or below it for lack of memory.
+        life.set_limit(Some(if seed % 2 == 0 { keys } else { 10 * keys }));
+        assert!((0..keys).all(|key| life.passes(key)));
+        life.engine.set_key_limit("bob", Some(MEBIBYTE), 0).unwrap();
+        let bobs_keys: Vec<_> = (0..150_000).collect();
+        for step in 0..8 {
+            life.now += life.random.below(PERIOD);
+            let bob = life.engine.intern("bob", life.now);
+            life.engine.track_many(bob, &bobs_keys, life.now, &mut vec![Decision::Stale; bobs_keys.len()]);
+            assert_eq!(life.engine.refusal(bob, None, u64::MAX, life.now), Some(Refusal::Memory));
+            if step % 5 == 0 {
+                // A long name takes what is too little for a page of bob's.
+                let free = MEBIBYTE - life.engine.totals(life.now).memory_bytes;
+                let _ = life.engine.set_quota(&"x".repeat(free.saturating_sub(256) as usize), None, life.now);
+            }
+            life.work(2 * keys, 3 * keys);
+            life.check_count();
+            assert!(life.engine.totals(life.now).memory_bytes <= MEBIBYTE);
+            if step == 4 {
+                life.restart();
+                life.engine.set_key_limit("bob", Some(MEBIBYTE), life.now).unwrap();
+            }
+        }
+        assert!(life.logins > keys / 4 && life.refusals > 0, "seed {seed}: {} logins", life.logins);
+    }
 }

@@ -8,6 +8,7 @@
 //! period. So the counts are exact, and a copy of a page is whole if its swap succeeds.
 //! A call with an old value may read newer words. Then its swap fails, and it begins again.
 
+mod even;
 mod page;
 mod rebuild;
 mod saved;
@@ -33,8 +34,14 @@ pub(super) struct Table {
     newest: u64,
     /// The keys that were last recorded in each period, the newest first. Never empty.
     periods: Box<[Cohort]>,
+    /// With so many live keys the table is full, and a further one needs memory. With fewer, each
+    /// key finds a word (even.rs). So a key that ends always makes room for another.
+    most_keys: u64,
     writes: Writes,
 }
+
+/// A table keeps this part of its words free, unless it was restored fuller.
+const SPARE_WORDS_DIVISOR: u64 = 64;
 
 /// The word for a key.
 #[derive(Clone, Copy, PartialEq)]
@@ -62,6 +69,13 @@ fn ones(mut bits: u64) -> impl Iterator<Item = usize> {
 }
 
 impl Table {
+    /// A table of new pages. It takes at least `keys`, as far as they have room.
+    fn new(pages: Arc<[Page]>, newest: u64, periods: Box<[Cohort]>, keys: u64) -> Self {
+        let capacity: u64 = pages.iter().map(Page::capacity).sum();
+        let most_keys = keys.clamp(capacity - capacity / SPARE_WORDS_DIVISOR, capacity);
+        Self { pages, newest, periods, most_keys, writes: Writes::default() }
+    }
+
     /// The table for the next value. It names no writes, so settle this one first.
     #[inline]
     pub(super) fn successor(self: &Arc<Self>) -> Arc<Self> {
@@ -71,8 +85,9 @@ impl Table {
         Arc::new(self.with_pages(Arc::clone(&self.pages)))
     }
 
+    /// The pages must have the capacity of the old ones.
     fn with_pages(&self, pages: Arc<[Page]>) -> Self {
-        Self { pages, newest: self.newest, periods: self.periods.clone(), writes: Writes::default() }
+        Self { pages, periods: self.periods.clone(), writes: Writes::default(), ..*self }
     }
 
     /// Carries out the writes that this value names.
@@ -107,6 +122,22 @@ impl Table {
     fn live_periods(&self, window: Window) -> &[Cohort] {
         let live = self.periods.iter().take_while(|period| window.is_live(period.recorded_ms)).count();
         &self.periods[..live]
+    }
+
+    #[inline]
+    fn live_count(&self, window: Window) -> u64 {
+        self.live_periods(window).iter().map(|period| period.count).sum()
+    }
+
+    #[inline]
+    fn is_full(&self, window: Window) -> bool {
+        self.live_count(window) >= self.most_keys
+    }
+
+    /// The live keys of a page. The table must be settled.
+    fn live_entries(&self, index: usize, window: Window) -> impl Iterator<Item = Entry> + '_ {
+        // A later period is the write of a newer value, and no swap can follow on this one.
+        self.pages[index].entries_since(self.oldest_live(window)).filter(|entry| entry.period <= self.newest)
     }
 
     /// Keys of earlier periods have expired.
@@ -220,22 +251,25 @@ impl Table {
         let page = &self.pages[index];
         let current = self.current(window);
         page.word_of(Entry { fingerprint, period: current })?;
-        if let Some(own) = self.own_spot(fingerprint) {
-            return Some(own);
-        }
         let oldest_live = self.oldest_live(window);
+        match self.own_spot(fingerprint) {
+            Some(own) if own.own_period >= Some(oldest_live) => return Some(own),
+            _ if self.is_full(window) => return None,
+            Some(own) => return Some(own),
+            None => {}
+        }
         let (place, word) = self.search(index, fingerprint, |place, word| {
             let free_before = if Page::has_ended(word) { current } else { oldest_live };
             (word == EMPTY || page.period_of(word) < free_before).then_some((place, word))
         })?;
-        if word == EMPTY && self.is_full(index) {
+        if word == EMPTY && self.is_page_full(index) {
             return None;
         }
         Some(Spot { page: index, place, own_period: None })
     }
 
     /// Whether a page may use no further word, once the writes of this value are carried out.
-    fn is_full(&self, index: usize) -> bool {
+    fn is_page_full(&self, index: usize) -> bool {
         let page = &self.pages[index];
         let room = page.capacity().saturating_sub(page.used());
         if room > MOST_PENDING as u64 {

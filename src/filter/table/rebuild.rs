@@ -6,8 +6,8 @@
 //! A copy that is no larger takes over the memory of the old page. So a full memory never keeps a
 //! page from being tidied, and never costs an active key its place.
 
-use super::page::{self, Entry, Info, Page, FINGERPRINTS, FINGERPRINT_BITS};
-use super::{fingerprint_of, Table, Writes};
+use super::page::{self, Info, Page, FINGERPRINTS, FINGERPRINT_BITS};
+use super::{fingerprint_of, Table};
 use crate::filter::hash::KeyHash;
 use crate::filter::small::SMALL_CAPACITY;
 use crate::filter::window::{Cohort, Window};
@@ -36,8 +36,15 @@ pub(crate) struct Rebuild {
     old: Option<Arc<Info>>,
     /// The larger page, or the two halves. Empty if no more memory is wanted.
     grown: Vec<Part>,
-    /// A page that fits into the old one's memory, if that leaves room.
-    in_place: Option<Part>,
+    /// What makes room without memory. `None` if the table is full.
+    in_place: Option<InPlace>,
+}
+
+enum InPlace {
+    /// A page that fits into the old one's memory.
+    Copy(Part),
+    /// The page is too full for the key with this fingerprint, but others have room.
+    EvenOut(u64),
 }
 
 /// The bytes of a page. The first page also pays for the table and its periods.
@@ -82,41 +89,49 @@ impl Table {
         self.pages[index].first..self.pages.get(index + 1).map_or(FINGERPRINTS, |next| next.first)
     }
 
-    /// Whether a key's page has just found no memory to grow.
+    /// Whether the table is full, and a key's page has just found no memory to grow.
     pub(in crate::filter) fn has_given_up(&self, hash: KeyHash, window: Window) -> bool {
         let page = &self.pages[self.page_of(fingerprint_of(hash))];
-        window.now_ms < page.info.gives_up_until_ms.load(Relaxed)
+        window.now_ms < page.info.gives_up_until_ms.load(Relaxed) && self.is_full(window)
     }
 
-    /// `needs_a_word` if a key is waiting that the page does not hold.
-    fn plan(&self, index: usize, needs_a_word: bool, key_limit: u64, window: Window) -> Rebuild {
+    /// `waiting` is the fingerprint of a key that needs a word of the page.
+    fn plan(&self, index: usize, waiting: Option<u64>, key_limit: u64, window: Window) -> Rebuild {
         self.settle();
         let page = &self.pages[index];
         let all = self.fingerprints_of(index);
         let middle = u64::midpoint(all.start, all.end);
         let mut live = 0;
         let mut lower = 0;
-        for entry in page.entries_since(self.oldest_live(window)) {
+        for entry in self.live_entries(index, window) {
             live += 1;
             lower += u64::from(entry.fingerprint < middle);
         }
         let old = Some(Arc::clone(&page.info));
-        let whole = Part::new(all.clone(), live, key_limit);
+        // A full table must grow, even if this page has room.
+        let must_grow = waiting.is_some() && self.is_full(window);
+        let whole =
+            Part::new(all.clone(), if must_grow { live.max(page.capacity()) } else { live }, key_limit);
         if whole.buckets <= page.bucket_count() {
-            return Rebuild { old, grown: Vec::new(), in_place: Some(whole) };
+            return Rebuild { old, grown: Vec::new(), in_place: Some(InPlace::Copy(whole)) };
         }
-        let same = Part { fingerprints: all.clone(), buckets: page.bucket_count() };
-        if !needs_a_word {
-            return Rebuild { old, grown: Vec::new(), in_place: Some(same) };
-        }
-        // With less room than that, nearly each new key would copy the page again.
-        let in_place = (live + live / 64 < page.capacity()).then_some(same);
+        let Some(waiting) = waiting else {
+            let same = Part { fingerprints: all, buckets: page.bucket_count() };
+            return Rebuild { old, grown: Vec::new(), in_place: Some(InPlace::Copy(same)) };
+        };
+        let in_place = (!must_grow).then_some(InPlace::EvenOut(waiting));
         if live < MOST_KEYS_OF_A_PAGE {
             return Rebuild { old, grown: vec![whole], in_place };
         }
         let lower_half = Part::new(all.start..middle, lower, key_limit);
         let upper_half = Part::new(middle..all.end, live - lower, key_limit);
         Rebuild { old, grown: vec![lower_half, upper_half], in_place }
+    }
+
+    /// `None` if another page has this fingerprint by now.
+    fn index_of(&self, page: &Arc<Info>, fingerprint: u64) -> Option<usize> {
+        let index = self.page_of(fingerprint);
+        Arc::ptr_eq(&self.pages[index].info, page).then_some(index)
     }
 
     /// `None` if the plan is out of date. The table must be settled.
@@ -127,15 +142,10 @@ impl Table {
         memory: &[Arc<Reservation>],
         window: Window,
     ) -> Option<Self> {
-        let index = self.page_of(parts[0].fingerprints.start);
-        if !Arc::ptr_eq(&self.pages[index].info, old) {
-            return None;
-        }
+        let index = self.index_of(old, parts[0].fingerprints.start)?;
         let oldest_live = self.oldest_live(window);
-        // A later period is the write of a newer value, and this swap will fail.
-        let of_this_value = |entry: &Entry| entry.period <= self.newest;
         let mut live = Vec::with_capacity(self.pages[index].used() as usize);
-        live.extend(self.pages[index].entries_since(oldest_live).filter(of_this_value));
+        live.extend(self.live_entries(index, window));
         let mut pages = self.pages[..index].to_vec();
         for (part, memory) in parts.iter().zip(memory) {
             let entries = live.iter().copied().filter(|entry| part.fingerprints.contains(&entry.fingerprint));
@@ -151,7 +161,10 @@ impl Table {
             ));
         }
         pages.extend_from_slice(&self.pages[index + 1..]);
-        Some(self.with_pages(pages.into()))
+        if matches!(parts, [same] if same.buckets == self.pages[index].bucket_count()) {
+            return Some(self.with_pages(pages.into()));
+        }
+        Some(Self::new(pages.into(), self.newest, self.periods.clone(), self.live_count(window) + 1))
     }
 
     /// The rebuild that makes room for a key. `None` if there is room.
@@ -165,18 +178,18 @@ impl Table {
             return None;
         }
         let is_live = self.recorded_ms(hash).is_some_and(|recorded_ms| window.is_live(recorded_ms));
-        Some(self.plan(self.page_of(fingerprint_of(hash)), !is_live, key_limit, window))
+        let fingerprint = fingerprint_of(hash);
+        Some(self.plan(self.page_of(fingerprint), (!is_live).then_some(fingerprint), key_limit, window))
     }
 
     /// The rebuilds of all pages that are at least twice as large as their keys need.
     pub(in crate::filter) fn rebuilds_that_shrink(&self, key_limit: u64, window: Window) -> Vec<Rebuild> {
-        let live: u64 = self.live_periods(window).iter().map(|period| period.count).sum();
-        if 2 * live > self.capacity() {
+        if 2 * self.live_count(window) > self.capacity() {
             return Vec::new();
         }
         let shrinking = self.pages.iter().enumerate().filter_map(|(index, page)| {
-            let rebuild = self.plan(index, false, key_limit, window);
-            (2 * rebuild.in_place.as_ref()?.buckets <= page.bucket_count()).then_some(rebuild)
+            let rebuild = self.plan(index, None, key_limit, window);
+            (2 * rebuild.copy()?.buckets <= page.bucket_count()).then_some(rebuild)
         });
         shrinking.collect()
     }
@@ -198,11 +211,17 @@ impl Rebuild {
             (None, None) => {
                 let page = Page::new(0, self.grown[0].buckets, 1, [].into_iter(), Arc::clone(&memory[0]));
                 let periods = [Cohort { recorded_ms: window.now_ms, count: 0 }].into();
-                Some(Table { pages: [page].into(), newest: 1, periods, writes: Writes::default() })
+                Some(Table::new([page].into(), 1, periods, 0))
             }
-            (Some(table), Some(old)) if memory.is_empty() => {
-                table.rebuilt(old, self.in_place.as_slice(), &[Arc::clone(&old.memory)], window)
-            }
+            (Some(table), Some(old)) if memory.is_empty() => match self.in_place.as_ref()? {
+                InPlace::Copy(part) => {
+                    table.rebuilt(old, std::slice::from_ref(part), &[Arc::clone(&old.memory)], window)
+                }
+                InPlace::EvenOut(fingerprint) => {
+                    table.index_of(old, *fingerprint)?;
+                    table.evened_out_for(*fingerprint, window)
+                }
+            },
             (Some(table), Some(old)) => table.rebuilt(old, &self.grown, memory, window),
             (Some(_), None) | (None, Some(_)) => None,
         }
@@ -211,6 +230,13 @@ impl Rebuild {
     /// The bytes of each page that needs memory of its own.
     pub(crate) fn wanted_bytes(&self, window: Window) -> impl Iterator<Item = u64> + '_ {
         self.grown.iter().map(move |part| part.bytes(window))
+    }
+
+    fn copy(&self) -> Option<&Part> {
+        match &self.in_place {
+            Some(InPlace::Copy(part)) => Some(part),
+            _ => None,
+        }
     }
 
     pub(crate) fn can_do_without_memory(&self) -> bool {
@@ -225,7 +251,7 @@ impl Rebuild {
 
     /// After a copy without memory of its own is published, this gives back what it does not need.
     pub(crate) fn free_the_rest(&self, window: Window) {
-        if let (Some(old), Some(part)) = (&self.old, &self.in_place) {
+        if let (Some(old), Some(part)) = (&self.old, self.copy()) {
             old.memory.shrink_to(part.bytes(window));
         }
     }

@@ -5,7 +5,7 @@
 
 use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS};
 use super::rebuild::bytes_for;
-use super::{Table, Writes};
+use super::Table;
 use crate::filter::window::{Cohort, Window};
 use crate::memory::Budget;
 use crate::snapshot::{Reader, Writer};
@@ -120,6 +120,7 @@ impl<'a> SavedTable<'a> {
             page.entries_since(1).for_each(|entry| cohorts[(newest - entry.period) as usize].count += 1);
             pages.push(page);
         }
-        Some(Table { pages: pages.into(), newest, periods: cohorts, writes: Writes::default() })
+        let keys = cohorts.iter().map(|period| period.count).sum();
+        Some(Table::new(pages.into(), newest, cohorts, keys))
     }
 }
