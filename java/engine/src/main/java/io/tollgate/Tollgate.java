@@ -5,7 +5,6 @@ import java.lang.ref.Reference;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.stream.IntStream;
 
 /**
  * An admission engine: is this key new to its owner, and may it pass? Every method can be called by
@@ -74,7 +73,8 @@ public final class Tollgate extends NativeObject {
         Objects.requireNonNull(snapshot, "snapshot");
         long[] counts = new long[NativeEngine.RESTORED_COUNTS];
         try (TollgateConfig.Native checked = config.toNative()) {
-            return restored(NativeEngine.restore(checked.handle(), snapshot, nowMs, counts), counts);
+            long handle = NativeEngine.restore(checked.handle(), snapshot, nowMs, counts);
+            return NativeAnswers.restored(new Tollgate(handle), counts);
         }
     }
 
@@ -87,12 +87,9 @@ public final class Tollgate extends NativeObject {
         String path = file.toFile().getPath();
         long[] counts = new long[NativeEngine.RESTORED_COUNTS];
         try (TollgateConfig.Native checked = config.toNative()) {
-            return restored(NativeEngine.restoreFile(checked.handle(), path, nowMs, counts), counts);
+            long handle = NativeEngine.restoreFile(checked.handle(), path, nowMs, counts);
+            return NativeAnswers.restored(new Tollgate(handle), counts);
         }
-    }
-
-    private static Restored restored(long handle, long[] counts) {
-        return new Restored(new Tollgate(handle), counts[0], counts[1], counts[2], counts[3]);
     }
 
     /**
@@ -271,7 +268,7 @@ public final class Tollgate extends NativeObject {
     public long waitMs(int principal, int ahead, long nowMs) {
         ensureOpen();
         try {
-            return zeroIfFault(unlessClosed(NativeEngine.waitMs(handle, principal, ahead, nowMs)));
+            return NativeAnswers.waitMs(unlessClosed(NativeEngine.waitMs(handle, principal, ahead, nowMs)));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -284,7 +281,7 @@ public final class Tollgate extends NativeObject {
     public long waitMsFrom(int principal, long source, int ahead, long nowMs) {
         ensureOpen();
         try {
-            return zeroIfFault(unlessClosed(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs)));
+            return NativeAnswers.waitMs(unlessClosed(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs)));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -300,7 +297,7 @@ public final class Tollgate extends NativeObject {
     public long await(int principal, int ahead, long nowMs) {
         ensureOpen();
         try {
-            return packWait(unlessClosed(NativeEngine.waitMs(handle, principal, ahead, nowMs)));
+            return NativeAnswers.waitAsDecision(unlessClosed(NativeEngine.waitMs(handle, principal, ahead, nowMs)));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -315,7 +312,8 @@ public final class Tollgate extends NativeObject {
     public long awaitFrom(int principal, long source, int ahead, long nowMs) {
         ensureOpen();
         try {
-            return packWait(unlessClosed(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs)));
+            return NativeAnswers.waitAsDecision(
+                    unlessClosed(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs)));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -524,10 +522,8 @@ public final class Tollgate extends NativeObject {
     /** Returns the counts of one principal; null if its handle is stale. */
     public TollgateStats stats(int principal, long nowMs) {
         ensureOpen();
-        long[] counts = new long[NativeEngine.STATS_COUNTS];
-        double[] gauges = new double[NativeEngine.STATS_GAUGES];
         try {
-            return NativeEngine.stats(handle, principal, nowMs, counts, gauges) ? stats(counts, gauges) : null;
+            return NativeAnswers.stats(handle, principal, nowMs);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -539,15 +535,8 @@ public final class Tollgate extends NativeObject {
      */
     public List<SourceCount> sources(int principal, long nowMs) {
         ensureOpen();
-        long[] sources = new long[NativeEngine.MAX_SOURCES];
-        double[] newPids = new double[NativeEngine.MAX_SOURCES];
         try {
-            int count = NativeEngine.sources(handle, principal, nowMs, sources, newPids);
-            return count < 0
-                    ? null
-                    : IntStream.range(0, count)
-                            .mapToObj(i -> new SourceCount(sources[i], newPids[i]))
-                            .toList();
+            return NativeAnswers.sources(handle, principal, nowMs);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -576,14 +565,11 @@ public final class Tollgate extends NativeObject {
     /** Returns the counts of all principals together. */
     public TollgateTotals totals(long nowMs) {
         ensureOpen();
-        long[] counts = new long[NativeEngine.TOTALS_COUNTS];
-        double[] gauges = new double[NativeEngine.STATS_GAUGES];
         try {
-            NativeEngine.totals(handle, nowMs, counts, gauges);
+            return NativeAnswers.totals(handle, nowMs);
         } finally {
             Reference.reachabilityFence(this);
         }
-        return new TollgateTotals(stats(counts, gauges), counts[8], counts[9], counts[10], counts[11], counts[12]);
     }
 
     /** Returns the names of the live principals, in no particular order. */
@@ -667,20 +653,6 @@ public final class Tollgate extends NativeObject {
         return answer;
     }
 
-    private static long zeroIfFault(long waitMs) {
-        return waitMs == NativeEngine.FAULT ? 0 : waitMs;
-    }
-
-    private static long packWait(long waitMs) {
-        if (waitMs == NativeEngine.FAULT) {
-            return Decision.FAULT;
-        }
-        if (waitMs == STALE) {
-            return Decision.STALE;
-        }
-        return waitMs == 0 ? Decision.NEW : Decision.throttled(waitMs);
-    }
-
     private static void ensureSameLength(long[] keys, long[] decisions) {
         if (keys.length != decisions.length) {
             throw new IllegalArgumentException(
@@ -691,11 +663,5 @@ public final class Tollgate extends NativeObject {
     private static void ensureWithin(long[] keys, long[] decisions, int offset, int count) {
         Objects.checkFromIndexSize(offset, count, keys.length);
         Objects.checkFromIndexSize(offset, count, decisions.length);
-    }
-
-    private static TollgateStats stats(long[] counts, double[] gauges) {
-        return new TollgateStats(
-                counts[0], counts[1], counts[2], counts[3], counts[4], counts[5], counts[6], counts[7], gauges[0],
-                gauges[1], gauges[2], gauges[3], gauges[4]);
     }
 }

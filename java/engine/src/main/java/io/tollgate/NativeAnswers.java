@@ -1,0 +1,67 @@
+package io.tollgate;
+
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Turns the arrays and codes of {@link NativeEngine} into the types of the API. Not API.
+ *
+ * <p>The caller keeps the owner of the handle reachable, as {@link NativeObject} says.
+ */
+final class NativeAnswers {
+    private NativeAnswers() {}
+
+    /** Returns null for a stale principal. */
+    static TollgateStats stats(long handle, int principal, long nowMs) {
+        long[] counts = new long[NativeEngine.STATS_COUNTS];
+        double[] gauges = new double[NativeEngine.STATS_GAUGES];
+        return NativeEngine.stats(handle, principal, nowMs, counts, gauges) ? stats(counts, gauges) : null;
+    }
+
+    static TollgateTotals totals(long handle, long nowMs) {
+        long[] counts = new long[NativeEngine.TOTALS_COUNTS];
+        double[] gauges = new double[NativeEngine.STATS_GAUGES];
+        NativeEngine.totals(handle, nowMs, counts, gauges);
+        return new TollgateTotals(stats(counts, gauges), counts[8], counts[9], counts[10], counts[11], counts[12]);
+    }
+
+    private static TollgateStats stats(long[] counts, double[] gauges) {
+        return new TollgateStats(
+                counts[0], counts[1], counts[2], counts[3], counts[4], counts[5], counts[6], counts[7], gauges[0],
+                gauges[1], gauges[2], gauges[3], gauges[4]);
+    }
+
+    /** Returns null for a stale principal. */
+    static List<SourceCount> sources(long handle, int principal, long nowMs) {
+        long[] sources = new long[NativeEngine.MAX_SOURCES];
+        double[] newPids = new double[NativeEngine.MAX_SOURCES];
+        int count = NativeEngine.sources(handle, principal, nowMs, sources, newPids);
+        if (count < 0) {
+            return null;
+        }
+        return IntStream.range(0, count)
+                .mapToObj(i -> new SourceCount(sources[i], newPids[i]))
+                .toList();
+    }
+
+    /** @param counts what a restore has filled in */
+    static Restored restored(Tollgate engine, long[] counts) {
+        return new Restored(engine, counts[0], counts[1], counts[2], counts[3]);
+    }
+
+    /** Nobody waits because of an internal error. */
+    static long waitMs(long answer) {
+        return answer == NativeEngine.FAULT ? 0 : answer;
+    }
+
+    /** Returns a wait as a packed {@link Decision}. */
+    static long waitAsDecision(long answer) {
+        if (answer == NativeEngine.FAULT) {
+            return Decision.FAULT;
+        }
+        if (answer == Tollgate.STALE) {
+            return Decision.STALE;
+        }
+        return answer == 0 ? Decision.NEW : Decision.throttled(answer);
+    }
+}
