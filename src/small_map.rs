@@ -25,21 +25,22 @@ pub(crate) struct SmallMap<V, const OLDER: usize> {
     newest: [Entry<V>; INLINE],
     /// A bit for each place of `older` that holds an entry. No key has two entries.
     older_used: u64,
-    older: Arc<[Entry<V>; OLDER]>,
+    /// Only there while it is needed, so that small principals lie close together.
+    older: Option<Arc<[Entry<V>; OLDER]>>,
 }
 
 impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
-    /// The bytes of the shared array.
+    /// The bytes of the shared array. They count even while there is none, so it never lacks them.
     pub(crate) const BYTES: u64 = size_of::<[Entry<V>; OLDER]>() as u64 + ARC_BYTES;
 
     pub(crate) fn new() -> Self {
         const { assert!(OLDER <= u64::BITS as usize) };
-        Self {
-            newest_count: 0,
-            newest: [Entry::default(); INLINE],
-            older_used: 0,
-            older: Arc::new([Entry::default(); OLDER]),
-        }
+        Self { newest_count: 0, newest: [Entry::default(); INLINE], older_used: 0, older: None }
+    }
+
+    #[inline]
+    fn older(&self) -> &[Entry<V>] {
+        self.older.as_deref().map_or(&[], |older| older)
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -63,7 +64,7 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
         if let Some(place) = self.newest_place_of(key) {
             return Some(self.newest[place].value);
         }
-        self.older_place_of(key).map(|place| self.older[place].value)
+        self.older_place_of(key).map(|place| self.older()[place].value)
     }
 
     #[inline]
@@ -80,7 +81,7 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
     #[inline]
     fn older_place_of(&self, key: u64) -> Option<usize> {
         let end = (u64::BITS - self.older_used.leading_zeros()) as usize;
-        let mut entries = self.older[..end].iter().enumerate();
+        let mut entries = self.older()[..end].iter().enumerate();
         entries.position(|(place, entry)| entry.key == key && self.is_used(place))
     }
 
@@ -102,7 +103,7 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
 
     /// Moves as many as fit. That is at least one, because the map is not full.
     fn move_newest_to_older(&mut self) {
-        let older = Arc::make_mut(&mut self.older);
+        let older = Arc::make_mut(self.older.get_or_insert_with(|| Arc::new([Entry::default(); OLDER])));
         while self.newest_count > 0 {
             let free = self.older_used.trailing_ones();
             let Some(place) = older.get_mut(free as usize) else { break };
@@ -124,7 +125,14 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
             self.newest_count -= 1;
             self.newest[place] = self.newest[self.newest_count];
         } else if let Some(place) = self.older_place_of(key) {
-            self.older_used &= !(1 << place);
+            self.remove_older(place);
+        }
+    }
+
+    fn remove_older(&mut self, place: usize) {
+        self.older_used &= !(1 << place);
+        if self.older_used == 0 {
+            self.older = None;
         }
     }
 
@@ -136,8 +144,8 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
             }
         }
         for place in self.older_places() {
-            if !keep(self.older[place].value) {
-                self.older_used &= !(1 << place);
+            if !keep(self.older()[place].value) {
+                self.remove_older(place);
             }
         }
     }
@@ -154,7 +162,7 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
 
     /// The keys and their values, in no order.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, V)> + '_ {
-        let older = self.older_places().map(|place| &self.older[place]);
+        let older = self.older_places().map(|place| &self.older()[place]);
         older.chain(&self.newest[..self.newest_count]).map(|entry| (entry.key, entry.value))
     }
 }
@@ -210,7 +218,7 @@ mod tests {
             let copied = |key: &u64| {
                 let before = map.clone();
                 map.insert(*key, 0);
-                !Arc::ptr_eq(&before.older, &map.older)
+                before.older.as_ref().map(Arc::as_ptr) != map.older.as_ref().map(Arc::as_ptr)
             };
             keys.filter(copied).count()
         };
