@@ -23,6 +23,7 @@ mod decide;
 mod draft;
 mod free;
 mod growth;
+mod hints;
 mod known;
 mod many;
 mod names;
@@ -139,7 +140,12 @@ impl Engine {
     ///
     /// A name with a [key limit of its own](Self::set_key_limit) also gets a slot beyond
     /// `max_principals`.
+    #[inline]
     pub fn intern(&self, name: &str, now_ms: u64) -> PrincipalId {
+        self.registry.find_by_hint(name).unwrap_or_else(|| self.intern_by_map(name, now_ms))
+    }
+
+    fn intern_by_map(&self, name: &str, now_ms: u64) -> PrincipalId {
         let mut found = self.registry.find(name);
         if let Some(id) = found {
             match self.registry.with(id, |principal| principal.is_new) {

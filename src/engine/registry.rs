@@ -12,7 +12,8 @@
 //! A name with a key limit of its own must not share the overflow gate, where that limit would not
 //! hold. So if it finds the row full, a second row is made for such names.
 
-use super::{free::FreeSlots, known::KnownCounts, names::Names, slot::Slot, Principal, PrincipalId};
+use super::{free::FreeSlots, hints::Hints, known::KnownCounts, names::Names, slot::Slot};
+use super::{Principal, PrincipalId};
 use crate::config::{Config, BYTES_PER_PRINCIPAL_SLOT};
 use crate::memory::NameMemory;
 use crate::sync::{Arc, OnceLock, Ordering::Relaxed};
@@ -24,6 +25,7 @@ pub(super) struct Registry {
     spare: OnceLock<Box<(Row, NameMemory)>>,
     slot_bits: u32,
     names: Names<PrincipalId>,
+    hints: Hints,
 }
 
 struct Row {
@@ -88,11 +90,13 @@ impl Registry {
         let count = config.max_principals();
         let main = Row::new(count + 1, count);
         main.slots[count as usize].store(Some(overflow), 0);
+        let slot_bits = count.ilog2() + 2;
         Self {
             main,
             spare: OnceLock::new(),
-            slot_bits: count.ilog2() + 2,
+            slot_bits,
             names: Names::new(count, config.seed()),
+            hints: Hints::new(count, slot_bits),
         }
     }
 
@@ -164,6 +168,15 @@ impl Registry {
         self.names.get(name, |&id| id)
     }
 
+    /// The quick way to nearly all principals that are no longer new. Wait-free.
+    #[inline]
+    pub(super) fn find_by_hint(&self, name: &str) -> Option<PrincipalId> {
+        let loaded = self.seat_at(self.hints.slot_of(self.names.hash_of(name))?)?.slot.load();
+        let principal = loaded.as_deref()?;
+        // Of two principals with one name, the loser of the race stays new.
+        (!principal.is_new && *principal.shared.name == *name).then_some(principal.id)
+    }
+
     /// The number of a free slot, which no other thread gets.
     fn take_slot(&self, rows: Rows, reserve: impl Fn(u64) -> Option<NameMemory>) -> Option<u32> {
         let in_main = self.main.free.pop();
@@ -204,8 +217,11 @@ impl Registry {
         let principal = Principal::new(id, Arc::clone(&name), memory, seat.known());
         // Stored before the map publishes its handle, so whoever finds the handle finds it.
         slot.store(Some(principal), at_ms);
+        let hash = self.names.hash_of(&name);
+        self.hints.add(hash, number);
         let winner = self.names.update(&name, |entry| Some(*entry.unwrap_or(&id)));
         if winner != Some(id) {
+            self.hints.remove(hash, number);
             // No sweep has taken it, because it is new, and no caller has its handle.
             slot.store(None, 0);
             seat.free();
@@ -221,6 +237,7 @@ impl Registry {
     /// Frees the slot of a principal that a sweep has taken out.
     pub(super) fn free(&self, principal: &Principal) {
         self.forget(&principal.shared.name, principal.id);
+        self.hints.remove(self.names.hash_of(&principal.shared.name), self.slot_of(principal.id) as u32);
         if let Some(seat) = self.seat(principal.id) {
             seat.free();
         }
