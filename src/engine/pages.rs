@@ -41,7 +41,7 @@ impl Engine {
             let mut next = old.successor();
             // Read after the value, so that none of its periods begins later.
             let window = self.window(self.time.latest_ms());
-            next.keys.rebuild(plan, memory, window).then_some(next)
+            next.keys.rebuild(plan, memory, self.config.seed(), window).then_some(next)
         });
         if is_published && memory.is_empty() {
             plan.free_the_rest(self.window(self.time.latest_ms()));

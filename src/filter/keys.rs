@@ -136,7 +136,7 @@ impl Keys {
             if let Some(table) = &self.table {
                 count += table.count_recent(&keys[count..], seed, window);
             }
-            // In a table's first period, some keys are still in the set.
+            // A table that is out of memory leaves some keys to the set.
             let in_set = keys[count..].iter().take_while(|&&key| self.is_recent_in_set(key, window)).count();
             count += in_set;
             if in_set == 0 || count == keys.len() {

@@ -2,7 +2,7 @@
 
 use super::hash::KeyHash;
 use super::keys::Keys;
-use super::table::Rebuild;
+use super::table::{Rebuild, Table};
 use super::window::Window;
 use crate::memory::Reservation;
 use crate::sync::Arc;
@@ -23,9 +23,36 @@ impl Keys {
 
     /// Puts the copy in place of the old page, in a value that `successor` has made. `memory` is
     /// for [`Rebuild::wanted_bytes`], or empty to do without. `false` if the plan is out of date.
-    pub(crate) fn rebuild(&mut self, plan: &Rebuild, memory: &[Arc<Reservation>], window: Window) -> bool {
-        let Some(rebuilt) = plan.carry_out(self.table.as_deref(), memory, window) else { return false };
+    pub(crate) fn rebuild(
+        &mut self,
+        plan: &Rebuild,
+        memory: &[Arc<Reservation>],
+        seed: u64,
+        window: Window,
+    ) -> bool {
+        let rebuilt = match &self.table {
+            Some(table) => plan.carry_out(table, memory, window),
+            None => self.first_table(plan, memory, seed, window),
+        };
+        let Some(rebuilt) = rebuilt else { return false };
         self.table = Some(Arc::new(rebuilt));
         true
+    }
+
+    /// The set's recent keys move in, so that calls need not search both. The first period begins
+    /// with the oldest of them. Older keys would not stay for their window there.
+    fn first_table(
+        &mut self,
+        plan: &Rebuild,
+        memory: &[Arc<Reservation>],
+        seed: u64,
+        window: Window,
+    ) -> Option<Table> {
+        let recent = self.small.entries().filter(|&(_, recorded_ms)| window.is_recent(recorded_ms));
+        let moving: Vec<_> = recent.take(plan.room_of_first_page()?).collect();
+        let start_ms = moving.iter().map(|&(_, recorded_ms)| recorded_ms).fold(window.now_ms, u64::min);
+        moving.iter().for_each(|&(key, _)| self.small.remove(key));
+        let hashes = moving.iter().map(|&(key, _)| KeyHash::new(key, seed));
+        Some(plan.first_table(hashes, start_ms, Arc::clone(&memory[0])))
     }
 }

@@ -6,7 +6,7 @@
 //! A copy that is no larger takes over the memory of the old page. So a full memory never keeps a
 //! page from being tidied, and never costs an active key its place.
 
-use super::page::{self, Info, Page, FINGERPRINTS, FINGERPRINT_BITS};
+use super::page::{self, Entry, Info, Page, FINGERPRINTS, FINGERPRINT_BITS};
 use super::{fingerprint_of, Table};
 use crate::filter::hash::KeyHash;
 use crate::filter::small::SMALL_CAPACITY;
@@ -17,7 +17,7 @@ use std::ops::Range;
 
 /// A page with so many live keys is split when it is rebuilt.
 const MOST_KEYS_OF_A_PAGE: u64 = 4096;
-/// The exact set's keys will move in, and more will come.
+/// The exact set's keys move in, and more will come.
 const LEAST_KEYS_OF_A_PAGE: u64 = 2 * SMALL_CAPACITY as u64;
 
 /// A plan reads the whole page. A flood must not cause one for each key that it is refused.
@@ -200,30 +200,43 @@ impl Rebuild {
         Self { old: None, grown: vec![Part::new(0..FINGERPRINTS, 0, key_limit)], in_place: None }
     }
 
+    /// How many keys the first page takes. `None` if the plan is for another page.
+    pub(in crate::filter) fn room_of_first_page(&self) -> Option<usize> {
+        self.old.is_none().then(|| page::capacity(self.grown[0].buckets) as usize)
+    }
+
+    /// A table with these keys in its first period. They must have room.
+    pub(in crate::filter) fn first_table(
+        &self,
+        keys: impl Iterator<Item = KeyHash>,
+        start_ms: u64,
+        memory: Arc<Reservation>,
+    ) -> Table {
+        let entries = keys.map(|hash| Entry { fingerprint: fingerprint_of(hash), period: 1 });
+        let page = Page::new(0, self.grown[0].buckets, 1, entries, memory);
+        let count = page.used();
+        Table::new([page].into(), 1, [Cohort { recorded_ms: start_ms, count }].into(), count)
+    }
+
     /// The table with the copy in place of the old page. `None` if the plan is out of date.
     pub(in crate::filter) fn carry_out(
         &self,
-        table: Option<&Table>,
+        table: &Table,
         memory: &[Arc<Reservation>],
         window: Window,
     ) -> Option<Table> {
-        match (table, &self.old) {
-            (None, None) => {
-                let page = Page::new(0, self.grown[0].buckets, 1, [].into_iter(), Arc::clone(&memory[0]));
-                let periods = [Cohort { recorded_ms: window.now_ms, count: 0 }].into();
-                Some(Table::new([page].into(), 1, periods, 0))
+        let old = self.old.as_ref()?;
+        if !memory.is_empty() {
+            return table.rebuilt(old, &self.grown, memory, window);
+        }
+        match self.in_place.as_ref()? {
+            InPlace::Copy(part) => {
+                table.rebuilt(old, std::slice::from_ref(part), &[Arc::clone(&old.memory)], window)
             }
-            (Some(table), Some(old)) if memory.is_empty() => match self.in_place.as_ref()? {
-                InPlace::Copy(part) => {
-                    table.rebuilt(old, std::slice::from_ref(part), &[Arc::clone(&old.memory)], window)
-                }
-                InPlace::EvenOut(fingerprint) => {
-                    table.index_of(old, *fingerprint)?;
-                    table.evened_out_for(*fingerprint, window)
-                }
-            },
-            (Some(table), Some(old)) => table.rebuilt(old, &self.grown, memory, window),
-            (Some(_), None) | (None, Some(_)) => None,
+            InPlace::EvenOut(fingerprint) => {
+                table.index_of(old, *fingerprint)?;
+                table.evened_out_for(*fingerprint, window)
+            }
         }
     }
 
