@@ -12,12 +12,12 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 COPY = ROOT / "target/weakened"
-TESTS = ["orderings", "registry", "rates"]
+TESTS = ["orderings", "tally", "registry", "rates"]
 
 # What is weakened, the file under src/, a pattern, its replacement, and the models that must fail.
 ROWS: list[tuple[str, str, str, str, str]] = [
     ("a cell is loaded relaxed", "sync/modelled.rs",
-     r"load\(Acquire\)", "load(Ordering::Relaxed)",
+     r"current.load\(Acquire\)", "current.load(Ordering::Relaxed)",
      "a_reader_against_the_bits_of_an_earlier_id two_callers_intern_one_name"),
     ("a cell is swapped relaxed", "sync/modelled.rs",
      r"next, AcqRel, Acquire", "next, Acquire, Acquire",
@@ -30,6 +30,24 @@ ROWS: list[tuple[str, str, str, str, str]] = [
     ("the pending ID is not settled before a swap", "filter/keys.rs",
      r"self.settle\(\);", "",
      "racers_on_one_new_id racers_on_many_new_ids racers_on_one_new_id_in_a_table"),
+    ("the last key of a tally is not written before the next", "engine/draft.rs",
+     r"loaded.settle\(tallied\);", "",
+     "racers_on_one_tallied_key"),
+    ("a tally is read relaxed", "engine/tally.rs",
+     r"load\(Acquire\)", "load(Relaxed)",
+     "a_reader_against_an_earlier_tallied_key"),
+    ("a tally is replaced relaxed", "engine/tally.rs",
+     r"next.0, Release", "next.0, Relaxed",
+     "a_reader_against_an_earlier_tallied_key tallied_keys_against_a_change"),
+    ("a tally is closed relaxed", "engine/tally.rs",
+     r"CLOSED, Acquire", "CLOSED, Relaxed",
+     "tallied_keys_against_a_change"),
+    ("a tally stays open when its value is replaced", "engine/tally.rs",
+     r"fetch_or\(CLOSED,", "fetch_or(0,",
+     "tallied_keys_against_a_change a_tallied_key_against_a_draft a_tallied_key_against_a_sweep"),
+    ("a call that has lost the race for a tally is admitted", "engine/tally.rs",
+     r"\.is_ok\(\)", ".is_ok() || true",
+     "racers_for_the_last_place_in_a_tally"),
     ("a word of a table is stored, whatever came in between", "filter/table/page.rs",
      r"cell.fetch_max", "cell.swap",
      "a_late_write_revives_no_id_that_has_ended"),
@@ -71,6 +89,9 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      "totals_stay_while_a_principal_is_dropped"),
     ("who finds a new principal does not apply its quota", "engine/mod.rs",
      r"Some\(false\) =>", "Some(_) =>",
+     "two_callers_intern_one_name"),
+    ("a hint is taken for a new principal", "engine/registry.rs",
+     r"!principal.is_new && ", "",
      "two_callers_intern_one_name"),
     ("no fence before a name and its quota are read", "engine/quotas.rs",
      r"fence.*before the name.*", "",

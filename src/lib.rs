@@ -33,8 +33,8 @@
 //! layer can wait for a thread that makes it, or that still reads evicted ones. Each such wait ends
 //! after about a tenth of a second.
 //!
-//! Each thread that has used an engine makes it a little slower to admit a key, with a quota or
-//! without: see docs/design.md.
+//! Each thread that has used an engine makes it a little slower to replace a principal's value.
+//! docs/design.md says which calls do that.
 //!
 //! # `fork()`
 //! The child has a copy of each engine and may use it, even if other threads of the parent were in

@@ -89,13 +89,31 @@ impl Drop for Reservation {
 /// Bytes that belong to a name. They count twice: in the names' part of the memory, and in all of
 /// it.
 pub(crate) struct NameMemory {
-    _in_names_part: Reservation,
+    /// Not a second `Reservation`: a larger principal would not fit where older releases' did.
+    names_part: Option<Arc<Counts>>,
     in_total: Reservation,
 }
 
+impl Drop for NameMemory {
+    fn drop(&mut self) {
+        if let Some(names_part) = &self.names_part {
+            names_part.used.fetch_sub(self.bytes(), Relaxed);
+        }
+    }
+}
+
 impl NameMemory {
-    pub(crate) fn new(in_names_part: Reservation, in_total: Reservation) -> Self {
-        Self { _in_names_part: in_names_part, in_total }
+    /// Takes over two reservations of the same size.
+    pub(crate) fn new(mut in_names_part: Reservation, in_total: Reservation) -> Self {
+        debug_assert_eq!(in_names_part.bytes(), in_total.bytes());
+        // From here on this value gives the bytes back.
+        in_names_part.bytes = AtomicU64::new(0);
+        Self { names_part: Some(Arc::clone(&in_names_part.budget)), in_total }
+    }
+
+    /// For the overflow gate, which has no name.
+    pub(crate) fn outside_names_part(in_total: Reservation) -> Self {
+        Self { names_part: None, in_total }
     }
 
     pub(crate) fn bytes(&self) -> u64 {

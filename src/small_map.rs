@@ -52,7 +52,7 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
     }
 
     #[inline]
-    fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.newest_count == 0 && self.older_used == 0
     }
 

@@ -1,5 +1,5 @@
-//! Atomics, `Swap` cells and waiting. No other module names `std::sync`, `arc_swap` or a model
-//! checker.
+//! Atomics, `Swap` cells and waiting. No other module names `std::sync`, `arc_swap`,
+//! `portable_atomic` or a model checker.
 //!
 //! So a model checker can replace them all. Under the private cfg `tollgate_loom` the atomics are
 //! loom's, and with `tollgate_shuttle` shuttle's. What a checker cannot see into has a stand-in in
@@ -13,6 +13,7 @@ pub(crate) const ARC_BYTES: u64 = 2 * size_of::<usize>() as u64;
 #[cfg(not(tollgate_loom))]
 mod real {
     use super::{step, Arc};
+    pub(crate) use portable_atomic::AtomicU128;
     pub(crate) use std::sync::atomic::{fence, AtomicU32, AtomicU64, Ordering};
 
     pub(crate) type Guard<T> = arc_swap::Guard<Option<Arc<T>>>;

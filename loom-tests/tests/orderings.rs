@@ -4,7 +4,7 @@
 
 use loom::sync::Arc;
 use tollgate::Decision::{self, Admitted, Known, Stale};
-use tollgate::{Engine, PrincipalId, Stats, Touch};
+use tollgate::{Engine, Limiter, PrincipalId, Stats, Touch};
 use tollgate_loom_tests::{config, explore, quota, race, PERIOD, WINDOW};
 
 /// An engine and its only principal.
@@ -38,9 +38,11 @@ impl Model {
     }
 }
 
-/// The exact set holds two IDs. So with three, new ones go to a layer.
+/// The exact set holds two IDs. So with three, new ones go to a layer. Under the windowed limiter,
+/// each takes a swap. tally.rs has the other way.
 fn model(tokens: u32, pids: std::ops::Range<u64>) -> Arc<Model> {
-    let engine = Engine::new(config(1).default_quota(quota(tokens)).build().unwrap());
+    let engine =
+        Engine::new(config(1).limiter(Limiter::Windowed).default_quota(quota(tokens)).build().unwrap());
     let id = engine.intern("alice", 0);
     pids.for_each(|pid| assert_eq!(engine.track(id, pid, 0), Admitted));
     Arc::new(Model(engine, id))
@@ -157,9 +159,10 @@ fn two_calls_move_one_id_and_it_counts_once() {
     });
 }
 
-/// Under a key limit, the IDs after the first two go to a table. Its first page holds six.
+/// Under a key limit, the third ID moves all to a table. Its first page holds six.
 fn model_with_table(pids: std::ops::Range<u64>) -> Arc<Model> {
-    let engine = Engine::new(config(1).default_key_limit(Some(20)).build().unwrap());
+    let config = config(1).limiter(Limiter::Windowed).default_quota(quota(100));
+    let engine = Engine::new(config.default_key_limit(Some(20)).build().unwrap());
     let id = engine.intern("alice", 0);
     pids.for_each(|pid| assert_eq!(engine.track(id, pid, 0), Admitted));
     Arc::new(Model(engine, id))
@@ -183,7 +186,7 @@ fn racers_on_one_new_id_in_a_table() {
 #[test]
 fn a_re_record_against_a_rebuild() {
     explore(2, || {
-        let model = model_with_table(1..9);
+        let model = model_with_table(1..7);
         let bytes_before = model.stats(0).bytes;
         let decisions = race(&model, [|model| model.track(5, PERIOD), |model| model.track(9, PERIOD)]);
         assert_eq!(decisions, [Known, Admitted]);

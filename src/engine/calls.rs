@@ -115,7 +115,7 @@ impl Engine {
             Some(next)
         });
         // The quick test of a known key reads only the table's words.
-        self.registry.with(id, |principal| principal.keys.settle());
+        self.registry.peek(id, |principal| principal.keys.settle());
         has_ended
     }
 
@@ -151,7 +151,7 @@ impl Engine {
             // A page knows that it has found no memory. For the first one, only the engine does.
             let lacks_first_page = !keys.has_table() && self.shortage.is_fresh(window.now_ms);
             let overfill = if lacks_first_page { Overfill::Any } else { Overfill::None };
-            let has_no_place = keys.exact_destination(key, window, overfill) == Some(Destination::Nowhere);
+            let has_no_place = keys.exact_destination(key, 0, window, overfill) == Some(Destination::Nowhere);
             (principal.has_key_limit() && has_no_place).then_some(Refusal::Memory)
         };
         self.registry.with(id, reason).flatten()
@@ -164,7 +164,7 @@ impl Engine {
         let window = self.window(self.time.at(now_ms));
         let key = self.hashed(key);
         let is_known = |principal: &Principal| principal.keys.find(key, window) != Found::Absent;
-        self.registry.with(id, is_known).unwrap_or(false)
+        self.registry.peek(id, is_known).unwrap_or(false)
     }
 
     /// Returns the milliseconds until [`track`](Self::track) would admit a new key.

@@ -2,16 +2,17 @@
 //!
 //! A call loads its principal's value and looks for the key. If it was recorded within the last
 //! layer period, it is Known: that is the way of nearly all calls. Otherwise the call makes a draft
-//! of the next value (draft.rs) and swaps it in. If another call was faster, it begins again.
+//! of the next value (draft.rs) and publishes it. If another call was faster, it begins again.
 //!
 //! So to admit a key and to charge it are one atomic step. A thread that is stopped in between
-//! holds up nobody: either its swap has not come, and nothing is charged; or it has, and the value
+//! holds up nobody: either that step has not come, and nothing is charged; or it has, and the value
 //! holds all that others need. What takes memory comes before, with a swap of its own (growth.rs).
 
 use super::call::{Ask, Attempt, Call, Outcome};
 use super::draft::{Draft, Lack};
 use super::slot::Loaded;
-use super::{Engine, PrincipalId};
+use super::tally::Tallied;
+use super::{Engine, Principal, PrincipalId};
 use crate::filter::HashedKey;
 
 /// The cache lines of so many keys are on their way while one is decided. A processor has room for
@@ -49,7 +50,7 @@ impl Engine {
             call.count_known(1);
             return Outcome::Known;
         }
-        principal.keys.prefetch(key.hash);
+        principal.keys.prefetch_layers(key.hash);
         self.decide_one(call, loaded, key)
     }
 
@@ -73,16 +74,20 @@ impl Engine {
         // It belongs to the first key that is not decided, and begins again with each such key.
         let mut attempt = Attempt::default();
         loop {
+            // Before the time, so that no key of the tally is later than this call.
+            let tallied = loaded.as_deref().map_or(Tallied::NONE, Principal::tallied);
             self.move_to_latest_time(call);
             let Some(principal) = call.enter(&loaded) else {
                 outcomes[decided..].fill(Outcome::Stale);
                 break;
             };
-            let mut draft = Draft::new(self, call, principal);
-            let filled = Self::fill(&mut draft, &keys[decided..], &mut outcomes[decided..], &attempt);
-            let is_published = draft.publish(&loaded);
+            let (filled, is_published) = {
+                let next = &mut None;
+                let mut draft = Draft::new(self, call, principal, tallied, keys.len() - decided, next);
+                let filled = Self::fill(&mut draft, &keys[decided..], &mut outcomes[decided..], &attempt);
+                (filled, draft.publish(&loaded))
+            };
             // A draft or a loaded value would keep evicted layers in memory.
-            drop(draft);
             drop(loaded);
             if is_published {
                 decided += filled.decided;

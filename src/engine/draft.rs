@@ -1,14 +1,16 @@
 //! Decides about keys on one value of a principal, and makes the next value on the way.
 //!
 //! A draft is private to its call. Its outcomes hold only once it is published, and if another
-//! thread was faster, they are thrown away. A draft that has changed nothing needs no swap.
+//! thread was faster, they are thrown away. A draft that has changed nothing needs no swap. Nor
+//! does one whose only change fits into the value's tally (tally.rs).
 
 use super::call::{Ask, Attempt, Call, Outcome};
 use super::retry::retry_after;
 use super::slot::Loaded;
+use super::tally::{Tallied, Tally};
 use super::{Engine, Principal};
 use crate::filter::{Destination, Found, HashedKey};
-use crate::quota::gate::Refused;
+use crate::quota::gate::{Payment, Refused};
 use crate::sync::{step, Arc, Ordering::Relaxed};
 
 /// Memory that a principal needs before a key can be decided.
@@ -24,8 +26,14 @@ pub(super) struct Draft<'a> {
     engine: &'a Engine,
     call: &'a Call<'a>,
     loaded: &'a Principal,
-    /// Made at the first change. In an `Arc`, each change would cost a locked instruction.
-    next: Option<Principal>,
+    tallied: Tallied,
+    /// A tally takes one key at a time. Many keys are faster with one swap.
+    is_for_one_key: bool,
+    /// What replaces `tallied`. Then there is no `next`.
+    next_tallied: Option<Tallied>,
+    /// Made at the first change, and includes `tallied`. In an `Arc`, each change would cost a locked
+    /// instruction. The caller has the room for it, so that the draft stays small.
+    next: &'a mut Option<Principal>,
     admitted: u32,
     throttled: u32,
     refused_for_memory: u32,
@@ -33,13 +41,24 @@ pub(super) struct Draft<'a> {
 }
 
 impl<'a> Draft<'a> {
-    #[inline]
-    pub(super) fn new(engine: &'a Engine, call: &'a Call<'a>, loaded: &'a Principal) -> Self {
+    #[inline(always)]
+    pub(super) fn new(
+        engine: &'a Engine,
+        call: &'a Call<'a>,
+        loaded: &'a Principal,
+        tallied: Tallied,
+        keys: usize,
+        next: &'a mut Option<Principal>,
+    ) -> Self {
+        loaded.settle(tallied);
         Self {
             engine,
             call,
             loaded,
-            next: None,
+            tallied,
+            is_for_one_key: keys == 1,
+            next_tallied: None,
+            next,
             admitted: 0,
             throttled: 0,
             refused_for_memory: 0,
@@ -53,12 +72,22 @@ impl<'a> Draft<'a> {
         self.next.as_ref().unwrap_or(self.loaded)
     }
 
+    /// What [`current`](Self::current) does not include.
+    #[inline]
+    fn tallied(&self) -> Tallied {
+        if self.next.is_some() {
+            Tallied::NONE
+        } else {
+            self.tallied
+        }
+    }
+
     #[inline(always)]
     fn change(&mut self) -> &mut Principal {
-        match &mut self.next {
+        match &mut *self.next {
             Some(next) => next,
             // Not `get_or_insert_with`, which is not inlined, and copies the value once more.
-            none => none.insert(self.loaded.successor()),
+            none => none.insert(self.loaded.with(self.tallied)),
         }
     }
 
@@ -89,7 +118,7 @@ impl<'a> Draft<'a> {
         if source.is_some() && principal.sources.is_none() && !attempt.has_asked_for_source_counts {
             return Err(Lack::SourceCounts);
         }
-        let payment = match principal.payment(source, window) {
+        let payment = match principal.payment(source, self.tallied(), window) {
             Ok(payment) => payment,
             Err(refused) => {
                 if let Some(second) = source.filter(|&source| principal.is_second_source(source)) {
@@ -107,6 +136,10 @@ impl<'a> Draft<'a> {
         }
         let is_ghost = principal.keys.is_ghost(key, window);
         self.engine.time.note_new_key();
+        self.admitted += 1;
+        if self.is_for_one_key && source.is_none() && !is_ghost && self.tally(key, destination, payment) {
+            return Ok(Outcome::Admitted);
+        }
 
         let next = self.change();
         next.gate.pay(payment);
@@ -116,8 +149,19 @@ impl<'a> Draft<'a> {
         if let Some(source) = source {
             next.count_source(source, window);
         }
-        self.admitted += 1;
         Ok(Outcome::Admitted)
+    }
+
+    /// Puts an admitted key into the tally. `false` if it takes a swap.
+    #[inline(always)]
+    fn tally(&mut self, key: HashedKey, destination: Destination, payment: Payment) -> bool {
+        let place = self.loaded.keys.place_to_tally(key.hash, destination, self.call.window);
+        let Some((place, ticks)) = place.zip(self.loaded.gate.ticks_after(payment)) else { return false };
+        self.next_tallied = self.tallied.with(place, ticks);
+        if self.next_tallied.is_none() {
+            self.change().tally = Some(Box::new(Tally::new()));
+        }
+        self.next_tallied.is_some()
     }
 
     #[inline(always)]
@@ -167,24 +211,28 @@ impl<'a> Draft<'a> {
     fn destination(&self, key: HashedKey, found: Found, attempt: &Attempt) -> Result<Destination, Lack> {
         let principal = self.current();
         let window = self.call.window;
+        let tallied = self.tallied().keys();
         let overfill = attempt.growth.overfill;
         if found == Found::OlderInTable {
             // Its page can always be rebuilt, whatever an earlier try for memory has given.
-            return principal.keys.destination_in_table(key.hash, window).ok_or(Lack::Page(key));
+            return principal.keys.destination_in_table(key.hash, tallied, window).ok_or(Lack::Page(key));
         }
         if principal.has_key_limit() {
-            return principal.keys.exact_destination(key, window, overfill).ok_or(Lack::Page(key));
+            return principal.keys.exact_destination(key, tallied, window, overfill).ok_or(Lack::Page(key));
         }
-        principal.keys.destination(key.key, window, overfill).ok_or(Lack::Layer)
+        principal.keys.destination(key.key, tallied, window, overfill).ok_or(Lack::Layer)
     }
 
-    /// Makes the outcomes hold, and counts them. `false` if another thread was faster. Call it
-    /// once: it borrows the draft only because a move would copy the whole value.
+    /// Makes the outcomes hold, and counts them. `false` if another thread was faster.
     #[must_use]
     #[inline(always)]
-    pub(super) fn publish(&mut self, loaded: &Loaded) -> bool {
-        // Asked first, because `take` copies the room of a whole value even if there is none.
-        if self.next.is_some() && !self.swap(loaded) {
+    pub(super) fn publish(mut self, loaded: &Loaded) -> bool {
+        let is_published = match self.next_tallied {
+            Some(next) => self.replace_tally(next),
+            // Asked first, because `take` copies the room of a whole value even if there is none.
+            None => self.next.is_none() || self.swap(loaded),
+        };
+        if !is_published {
             return false;
         }
         self.count();
@@ -192,7 +240,20 @@ impl<'a> Draft<'a> {
     }
 
     #[inline(always)]
+    fn replace_tally(&self, next: Tallied) -> bool {
+        if !self.loaded.tally.as_ref().is_some_and(|tally| tally.replace(self.tallied, next)) {
+            return false;
+        }
+        step();
+        self.loaded.settle(next);
+        true
+    }
+
+    #[inline(always)]
     fn swap(&mut self, loaded: &Loaded) -> bool {
+        if self.loaded.close_tally().keys() != self.tallied.keys() {
+            return false;
+        }
         let next = Arc::new(self.next.take().expect("the draft has a change"));
         if !self.call.seat.slot.replace(loaded, Some(Arc::clone(&next))) {
             return false;

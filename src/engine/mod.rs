@@ -39,6 +39,7 @@ mod slot;
 #[cfg(all(test, not(tollgate_loom)))]
 pub(crate) mod stopped;
 mod sweep;
+mod tally;
 mod time;
 mod totals;
 
@@ -95,7 +96,7 @@ impl Engine {
         let reserve = |bytes| budget.reserve(bytes).expect("Config checks that the fixed part fits");
         let registry_bytes = u64::from(config.max_principals()) * BYTES_PER_PRINCIPAL_SLOT;
         let overflow_memory =
-            NameMemory::new(reserve(0), reserve(Principal::bytes_for("", config.limiter())));
+            NameMemory::outside_names_part(reserve(Principal::bytes_for("", config.limiter())));
         let overflow = Principal::new(PrincipalId::OVERFLOW, "".into(), overflow_memory, 0);
         let largest_layer_bytes = budget.limit / LARGEST_LAYER_DIVISOR;
         let engine = Self {
@@ -148,7 +149,7 @@ impl Engine {
     fn intern_by_map(&self, name: &str, now_ms: u64) -> PrincipalId {
         let mut found = self.registry.find(name);
         if let Some(id) = found {
-            match self.registry.with(id, |principal| principal.is_new) {
+            match self.registry.peek(id, |principal| principal.is_new) {
                 Some(false) => return id,
                 // Another thread has made the principal, but may not have applied its quota.
                 Some(true) => {}
@@ -177,13 +178,13 @@ impl Engine {
     /// Returns `true` if the handle still stands for its principal. Changes nothing.
     #[must_use]
     pub fn is_live(&self, id: PrincipalId) -> bool {
-        self.registry.with(id, |_| ()).is_some()
+        self.registry.peek(id, |_| ()).is_some()
     }
 
     /// Returns the name of a principal, or `None` for a stale handle.
     #[must_use]
     pub fn name(&self, id: PrincipalId) -> Option<Arc<str>> {
-        self.registry.with(id, |principal| Arc::clone(&principal.shared.name))
+        self.registry.peek(id, |principal| Arc::clone(&principal.shared.name))
     }
 
     /// Calls `visit` with the handle and name of each principal, except the overflow gate.

@@ -1,8 +1,10 @@
 //! One owner of keys at one moment: what it remembers, its quota, and its counts of new keys.
 //!
-//! All that decides about a new key stands in this value. It never changes; src/engine/slot.rs
-//! replaces it as a whole. What changes with nearly every call stands beside it, in [`Shared`].
+//! All that decides about a new key stands in this value. Only its tally changes;
+//! src/engine/slot.rs replaces the rest as a whole. What changes with nearly every call stands beside
+//! it, in [`Shared`].
 
+use super::tally::{Tallied, Tally};
 use crate::decision::Refusal;
 use crate::filter::{Keys, SmallSet, Window};
 use crate::quota::gate::{Gate, Payment, Refused};
@@ -90,6 +92,8 @@ pub(crate) struct Principal {
     pub(crate) admitted: u64,
     pub(crate) ghost_hits: u64,
     pub(crate) shared: Arc<Shared>,
+    /// Keys that came after this value was published. It has one if its own key would have fitted.
+    pub(crate) tally: Option<Box<Tally>>,
 }
 
 impl Principal {
@@ -123,12 +127,61 @@ impl Principal {
             admitted: 0,
             ghost_hits: 0,
             shared: Arc::new(shared),
+            tally: None,
         }
     }
 
-    /// A copy to change, and then to publish in place of this value.
+    /// A copy to change, and then to publish in place of this value. It closes the tally.
     #[inline(always)]
     pub(crate) fn successor(&self) -> Self {
+        self.with(self.close_tally())
+    }
+
+    /// A copy that includes the tally. `None` if that holds no key.
+    pub(super) fn with_tally(&self) -> Option<Self> {
+        let tallied = self.tallied();
+        (tallied.keys() > 0).then(|| self.with(tallied))
+    }
+
+    #[inline(always)]
+    pub(super) fn tallied(&self) -> Tallied {
+        self.tally.as_deref().map_or(Tallied::NONE, Tally::read)
+    }
+
+    #[inline(always)]
+    pub(super) fn close_tally(&self) -> Tallied {
+        self.tally.as_deref().map_or(Tallied::NONE, Tally::close)
+    }
+
+    /// Writes the last key of the tally.
+    #[inline(always)]
+    pub(super) fn settle(&self, tallied: Tallied) {
+        if let Some(place) = tallied.last_place() {
+            self.keys.write_tallied(place, self.has_key_limit());
+        }
+    }
+
+    /// A copy that includes these keys, and has no tally.
+    #[inline(always)]
+    pub(super) fn with(&self, tallied: Tallied) -> Self {
+        if tallied.keys() == 0 {
+            return self.copy();
+        }
+        self.copy_and_add(tallied)
+    }
+
+    #[inline(never)]
+    fn copy_and_add(&self, tallied: Tallied) -> Self {
+        self.settle(tallied);
+        let mut next = self.copy();
+        next.keys.count_tallied(tallied.keys(), self.has_key_limit());
+        next.gate.spend(tallied.spent());
+        next.admitted = next.admitted.wrapping_add(tallied.keys());
+        next
+    }
+
+    #[inline(always)]
+    fn copy(&self) -> Self {
         Self {
             id: self.id,
             is_new: self.is_new,
@@ -139,6 +192,7 @@ impl Principal {
             admitted: self.admitted,
             ghost_hits: self.ghost_hits,
             shared: Arc::clone(&self.shared),
+            tally: None,
         }
     }
 
@@ -155,12 +209,17 @@ impl Principal {
 
     /// What a new key takes from the gate, if both the quota and the key limit let one pass.
     #[inline(always)]
-    pub(crate) fn payment(&self, source: Option<u64>, window: Window) -> Result<Payment, Refused> {
+    pub(super) fn payment(
+        &self,
+        source: Option<u64>,
+        tallied: Tallied,
+        window: Window,
+    ) -> Result<Payment, Refused> {
         /// Room comes for many keys at once, so those who wait for it may come back close together.
         const SPREAD_MS: u64 = 1000;
         let brought = source.map(|source| self.count_of(source, window));
-        let payment = self.gate.payment(brought, window.now_ms);
-        let wait_ms = self.wait_for_room_ms(brought, 0, window);
+        let payment = self.gate.payment(brought, tallied.spent(), window.now_ms);
+        let wait_ms = self.wait_for_room_ms(brought, 0, tallied.keys(), window);
         match payment {
             Ok(payment) if wait_ms == 0 => Ok(payment),
             Err(refused) if refused.wait_ms >= wait_ms => Err(refused),
@@ -172,14 +231,14 @@ impl Principal {
     pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32, window: Window) -> u64 {
         let brought = source.map(|source| self.count_of(source, window));
         let for_token_ms = self.gate.wait_ms(brought, ahead, window.now_ms);
-        for_token_ms.max(self.wait_for_room_ms(brought, ahead, window))
+        for_token_ms.max(self.wait_for_room_ms(brought, ahead, 0, window))
     }
 
     /// Which limit keeps a new key waiting longer. `None` if neither does.
     pub(crate) fn refusal(&self, source: Option<u64>, window: Window) -> Option<Refusal> {
         let brought = source.map(|source| self.count_of(source, window));
         let for_token_ms = self.gate.wait_ms(brought, 0, window.now_ms);
-        let for_room_ms = self.wait_for_room_ms(brought, 0, window);
+        let for_room_ms = self.wait_for_room_ms(brought, 0, 0, window);
         match (for_token_ms, for_room_ms) {
             (0, 0) => None,
             _ if self.id == PrincipalId::OVERFLOW => Some(Refusal::Overflow),
@@ -190,6 +249,7 @@ impl Principal {
 
     /// The places under the key limit that a source must leave to others: as many as it brings in a
     /// window, up to a tenth of the limit. A source that has always been alone leaves none.
+    #[inline]
     fn places_to_leave(&self, brought: Option<f64>, window: Window) -> u64 {
         let (Some(brought), Some(sources)) = (brought, &self.sources) else { return 0 };
         if sources.counts.seen() < 2 {
@@ -213,13 +273,13 @@ impl Principal {
         }
     }
 
-    #[inline]
-    fn wait_for_room_ms(&self, brought: Option<f64>, ahead: u32, window: Window) -> u64 {
+    #[inline(always)]
+    fn wait_for_room_ms(&self, brought: Option<f64>, ahead: u32, tallied: u64, window: Window) -> u64 {
         if !self.has_key_limit() {
             return 0;
         }
         match self.key_limit.checked_sub(self.places_to_leave(brought, window) + u64::from(ahead) + 1) {
-            Some(most_live) => self.keys.wait_for_at_most(most_live, window),
+            Some(most_live) => self.keys.wait_for_at_most(most_live, tallied, window),
             // The others fill the limit by themselves, or it is 0.
             None => window.window_ms,
         }

@@ -139,7 +139,7 @@ impl Engine {
     /// Returns the key limit in force. `None` if there is none, or the handle is stale.
     #[must_use]
     pub fn key_limit(&self, id: PrincipalId) -> Option<u64> {
-        let limit = self.registry.with(id, |principal| principal.key_limit)?;
+        let limit = self.registry.peek(id, |principal| principal.key_limit)?;
         (limit != NO_KEY_LIMIT).then_some(limit)
     }
 
@@ -226,7 +226,7 @@ impl Engine {
         let now_ms = self.time.latest_ms();
         let mut next = old.successor();
         next.key_limit = key_limit.unwrap_or(NO_KEY_LIMIT);
-        next.gate = old.gate.changed(quota, own.quota.is_some(), config, now_ms);
+        next.gate = next.gate.changed(quota, own.quota.is_some(), config, now_ms);
         if let Some(sources) = &mut next.sources {
             let times = next.gate.period_ms(config.window_ms) / old.gate.period_ms(config.window_ms);
             Arc::make_mut(sources).counts.stretch(times, now_ms);

@@ -147,6 +147,11 @@ impl Registry {
 
     /// Runs `read` on the handle's principal. `None` if the handle is stale. Wait-free.
     pub(super) fn with<T>(&self, id: PrincipalId, read: impl FnOnce(&Principal) -> T) -> Option<T> {
+        self.peek(id, |principal| read(principal.with_tally().as_ref().unwrap_or(principal)))
+    }
+
+    /// Like [`with`](Self::with), but counts and tokens lack the keys of the tally.
+    pub(super) fn peek<T>(&self, id: PrincipalId, read: impl FnOnce(&Principal) -> T) -> Option<T> {
         let loaded = self.seat(id)?.slot.load();
         let principal = loaded.as_deref().filter(|principal| principal.id == id)?;
         Some(read(principal))
@@ -161,7 +166,8 @@ impl Registry {
 
     /// All principals, and the overflow gate.
     pub(super) fn principals(&self) -> impl Iterator<Item = Arc<Principal>> + '_ {
-        self.slots().filter_map(|slot| slot.load().clone())
+        let loaded = self.slots().filter_map(|slot| slot.load().clone());
+        loaded.map(|principal| principal.with_tally().map_or(principal, Arc::new))
     }
 
     pub(super) fn find(&self, name: &str) -> Option<PrincipalId> {

@@ -7,6 +7,7 @@ use crate::quota::gate::Refused;
 ///
 /// If `most_ms` is too short for that, the wait ends within half an interval before the limit. A
 /// caller that comes too early is only told to wait again.
+#[inline(always)]
 pub(crate) fn retry_after(Refused { wait_ms, interval_ms }: Refused, spread: u16, most_ms: u32) -> u32 {
     let most = u64::from(most_ms);
     let stretch = interval_ms.clamp(1, most);

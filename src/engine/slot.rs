@@ -48,7 +48,7 @@ impl Slot {
         }
     }
 
-    /// Publishes `next`, unless another thread was faster.
+    /// Publishes `next`, unless another thread was faster. The loaded value's tally must be closed.
     #[must_use]
     #[inline]
     pub(super) fn replace(&self, loaded: &Loaded, next: Option<Arc<Principal>>) -> bool {
@@ -71,15 +71,12 @@ impl Slot {
     /// Takes the principal out if it had no call for a window, and a new one would equal it.
     ///
     /// The time of the last call is read after the value, and a call notes its time before it swaps.
-    /// So if a key was admitted meanwhile, this sees the call's time, or fails with its swap.
-    pub(super) fn retire(&self, window: Window) -> Option<Arc<Principal>> {
+    /// So if a key was admitted meanwhile, this sees the call's time, or fails with its swap. A key
+    /// of the tally has expired with the value's newest period, but its token and its count stay.
+    pub(super) fn retire(&self, window: Window) -> Option<Principal> {
         let loaded = self.load();
         let is_idle = !window.is_live(self.last_call_ms.load(Relaxed));
-        let principal = loaded.as_ref()?;
-        let may_go = is_idle && principal.is_listed() && principal.gate.is_as_new(window.now_ms);
-        if may_go && self.replace(&loaded, None) {
-            return Some(Arc::clone(principal));
-        }
-        None
+        let last = loaded.as_ref().filter(|principal| is_idle && principal.is_listed())?.successor();
+        (last.gate.is_as_new(window.now_ms) && self.replace(&loaded, None)).then_some(last)
     }
 }

@@ -46,6 +46,10 @@ fn track_all_among_many(engine: &Engine) -> [u8; 3] {
 fn call(engine: &Engine, name: &str) -> [u8; 3] {
     match name {
         "track" => return track_all(engine, 0),
+        "tally" => {
+            return ["alice", "bob", "carol"]
+                .map(|name| (engine.track(engine.intern(name, 0), 1000, 0) == Decision::Admitted).into())
+        }
         "many" => return track_all_among_many(engine),
         "next period" => return track_all(engine, HOUR / 4),
         "quota" => {
@@ -87,7 +91,8 @@ fn a_thread_that_is_stopped_anywhere_under_a_key_limit_holds_up_nobody() {
 }
 
 fn stop_at_each_step(key_limit: Option<u64>) {
-    for name in ["track", "many", "next period", "quota", "default quota", "sweep", "intern", "read"] {
+    for name in ["track", "tally", "many", "next period", "quota", "default quota", "sweep", "intern", "read"]
+    {
         let stops_at = |&stop: &u32| {
             let (engine, (answer, answers), mut steps) = (Arc::new(engine(key_limit)), mpsc::channel(), 0..);
             let mut shared = Some(Arc::clone(&engine));

@@ -148,11 +148,16 @@ impl Keys {
     /// Lets the processor fetch all that [`find`](Self::find) may read, so that the misses overlap.
     #[inline(always)]
     pub(crate) fn prefetch(&self, hash: KeyHash) {
-        for layer in self.layers.iter() {
-            layer.prefetch(layer.place_of(hash));
-        }
+        self.prefetch_layers(hash);
         if let Some(table) = &self.table {
             table.prefetch(hash);
+        }
+    }
+
+    #[inline(always)]
+    pub(crate) fn prefetch_layers(&self, hash: KeyHash) {
+        for layer in self.layers.iter() {
+            layer.prefetch(layer.place_of(hash));
         }
     }
 

@@ -19,8 +19,11 @@ use xxhash_rust::xxh3::xxh3_64;
 
 /// The false-positive rate is measured on at most 64 KiB. A model checker would explore each load.
 const SAMPLED_BLOCKS: usize = if cfg!(tollgate_loom) { 0 } else { 1024 };
-/// A layer's `Info`, its place in a list, and the counts of their `Arc`s.
+/// A layer's `Info`, its place in a list, the counts of their `Arc`s, and a tally.
 const BYTES_BESIDE_BLOCKS: u64 = 256;
+
+/// The bits of a place that a block reads: six for each of eight words.
+const USED_BITS: u32 = 48;
 
 /// A key's block and bits in one layer.
 #[derive(Clone, Copy, Default)]
@@ -32,6 +35,16 @@ pub(super) struct Place {
 impl Place {
     /// No layer has this block.
     pub(super) const NONE: Self = Self { block: usize::MAX, bits: 0 };
+
+    #[inline]
+    pub(super) fn pack(self) -> u128 {
+        (self.block as u128) << USED_BITS | u128::from(self.bits % (1 << USED_BITS))
+    }
+
+    #[inline]
+    pub(super) fn unpack(packed: u128) -> Self {
+        Self { block: (packed >> USED_BITS) as usize, bits: packed as u64 }
+    }
 }
 
 /// The keys that were recorded in a layer, and those of them that have moved on.
@@ -56,15 +69,15 @@ pub(crate) struct Layer {
     pub(super) left: u64,
 }
 
-/// On a cache line of its own, away from what every lookup reads.
-#[repr(align(64))]
+/// The counts come first. So their cache line lies within this allocation, which no lookup reads.
+#[repr(C, align(32))]
 pub(crate) struct Info {
-    pub(crate) shape: Shape,
-    pub(crate) memory: Reservation,
     /// Keys that were recorded here without a swap.
     inserted: AtomicU64,
     /// Keys that were recorded again in a newer layer. They must not count as live twice.
     moved: AtomicU64,
+    pub(crate) shape: Shape,
+    pub(crate) memory: Reservation,
 }
 
 /// A layer in a snapshot, before it takes memory.
@@ -115,7 +128,7 @@ impl Layer {
             start_ms,
             salt: salt(start_ms, shape.growth),
             blocks: (0..shape.blocks as usize).map(|_| Block::default()).collect(),
-            info: Arc::new(Info { shape, memory, inserted: AtomicU64::new(0), moved: AtomicU64::new(0) }),
+            info: Arc::new(Info { inserted: AtomicU64::new(0), moved: AtomicU64::new(0), shape, memory }),
             published: 0,
             left: 0,
         }

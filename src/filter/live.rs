@@ -10,7 +10,6 @@ use super::layer::{Counts, Layer};
 use super::small::SMALL_CAPACITY;
 use super::window::{Cohort, Window};
 use crate::stats::Stats;
-use std::cmp::Ordering;
 
 impl Keys {
     /// The oldest layer first.
@@ -21,50 +20,63 @@ impl Keys {
         })
     }
 
-    /// One cohort for each key of the exact set, for each period of the table, and for each layer.
-    fn cohorts(&self, window: Window) -> impl Iterator<Item = Cohort> + '_ {
-        let of_set = self.small.entries().map(|(_, recorded_ms)| Cohort { recorded_ms, count: 1 });
-        let of_table = self.table.as_ref().map_or(&[][..], |table| table.periods()).iter().copied();
-        let of_layers = self.counts_of_layers().map(|(layer, counts)| Cohort {
-            recorded_ms: layer.start_ms,
-            count: counts.recorded.saturating_sub(counts.moved),
-        });
-        of_set.chain(of_table).chain(of_layers).filter(move |cohort| window.is_live(cohort.recorded_ms))
+    /// Visits one cohort for each key of the exact set, for each period of the table, for the keys
+    /// that a tally has added to the table, and for each layer.
+    #[inline(always)]
+    fn for_each_cohort(&self, tallied: u64, window: Window, mut visit: impl FnMut(Cohort)) {
+        let mut visit = |recorded_ms, count| {
+            if count > 0 && window.is_live(recorded_ms) {
+                visit(Cohort { recorded_ms, count });
+            }
+        };
+        if !self.small.is_empty() {
+            self.small.entries().for_each(|(_, recorded_ms)| visit(recorded_ms, 1));
+        }
+        if let Some(table) = &self.table {
+            table.periods().iter().for_each(|period| visit(period.recorded_ms, period.count));
+            visit(table.newest_start_ms(), tallied);
+        }
+        for (layer, counts) in self.counts_of_layers() {
+            visit(layer.start_ms, counts.recorded.saturating_sub(counts.moved));
+        }
     }
 
+    /// The live keys that were recorded at `since_ms` or later, and when the oldest of them was.
     /// The sum saturates, because a restored count may be any number.
-    fn live_count(&self, window: Window) -> u64 {
-        self.cohorts(window).map(|cohort| cohort.count).fold(0, u64::saturating_add)
+    #[inline(always)]
+    fn live_since(&self, since_ms: u64, tallied: u64, window: Window) -> Cohort {
+        let mut all = Cohort { recorded_ms: u64::MAX, count: 0 };
+        self.for_each_cohort(tallied, window, |cohort| {
+            if cohort.recorded_ms >= since_ms {
+                all.recorded_ms = all.recorded_ms.min(cohort.recorded_ms);
+                all.count = all.count.saturating_add(cohort.count);
+            }
+        });
+        all
     }
 
     /// Milliseconds until at most `most` keys are live, if none comes again. 0 if that is so now.
-    pub(crate) fn wait_for_at_most(&self, most: u64, window: Window) -> u64 {
-        let mut excess = self.live_count(window).saturating_sub(most);
-        let mut last_expired: Option<u64> = None;
-        while excess > 0 {
-            let Some(oldest) = self.oldest_after(last_expired, window) else { break };
-            excess = excess.saturating_sub(oldest.count);
-            last_expired = Some(oldest.recorded_ms);
+    #[inline]
+    pub(crate) fn wait_for_at_most(&self, most: u64, tallied: u64, window: Window) -> u64 {
+        let mut wait_ms = 0;
+        let mut since_ms = 0;
+        loop {
+            let left = self.live_since(since_ms, tallied, window);
+            if left.count <= most {
+                return wait_ms;
+            }
+            wait_ms = window.window_ms - window.now_ms.saturating_sub(left.recorded_ms);
+            // At least one key expires then, which is enough for a refusal just at the limit.
+            match left.recorded_ms.checked_add(1) {
+                Some(later_ms) if left.count - 1 > most => since_ms = later_ms,
+                _ => return wait_ms,
+            }
         }
-        match last_expired {
-            Some(recorded_ms) => window.window_ms - window.now_ms.saturating_sub(recorded_ms),
-            None => 0,
-        }
-    }
-
-    /// The live keys that expire next, after those that were recorded at `after_ms`.
-    fn oldest_after(&self, after_ms: Option<u64>, window: Window) -> Option<Cohort> {
-        let later = self.cohorts(window).filter(|cohort| Some(cohort.recorded_ms) > after_ms);
-        later.reduce(|oldest, cohort| match cohort.recorded_ms.cmp(&oldest.recorded_ms) {
-            Ordering::Less => cohort,
-            Ordering::Equal => Cohort { count: oldest.count.saturating_add(cohort.count), ..oldest },
-            Ordering::Greater => oldest,
-        })
     }
 
     /// The part of the statistics that follows from what is remembered.
     pub(crate) fn stats(&self, window: Window) -> Stats {
-        let live_pids = self.live_count(window);
+        let live_pids = self.live_since(0, 0, window).count;
         let layers = self.live_layers(window);
         let exact_capacity = SMALL_CAPACITY as u64 + self.table.as_ref().map_or(0, |table| table.capacity());
         let fill = match layers.first() {

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | keys | what a principal remembers at one moment, and how a key is found in it |
 //! | record | where a key is recorded, and how it ends |
+//! | tallied | keys that came without a swap, and are not counted here yet |
 //! | ring | when layers are added and dropped |
 //! | pages | when the table's pages are replaced |
 //! | live | how many keys are live, and when there will be fewer |
@@ -35,6 +36,7 @@ mod shape;
 mod size;
 mod small;
 mod table;
+mod tallied;
 mod vector;
 mod window;
 
@@ -48,4 +50,5 @@ pub(crate) use shape::Sizing;
 pub use size::FilterSize;
 pub(crate) use small::SmallSet;
 pub(crate) use table::{most_bytes as most_table_bytes, Rebuild, SLICES};
+pub(crate) use tallied::PLACE_BITS;
 pub(crate) use window::Window;

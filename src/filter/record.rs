@@ -7,6 +7,8 @@
 //! | more under a key limit | the table; keys of the exact set and of layers move there when due |
 //!
 //! A key of the table stays there until it expires, even if the limit is removed.
+//!
+//! `tallied` is the number of keys that a tally has added to this value (tallied.rs).
 
 use super::hash::{HashedKey, KeyHash};
 use super::keys::{Found, Keys};
@@ -38,21 +40,28 @@ pub(crate) enum Overfill {
 
 impl Keys {
     /// `None` if there is no table, or the key's page must be rebuilt.
-    pub(crate) fn destination_in_table(&self, hash: KeyHash, window: Window) -> Option<Destination> {
-        self.table.as_ref()?.spot_for(hash, window).map(Destination::Table)
+    pub(crate) fn destination_in_table(
+        &self,
+        hash: KeyHash,
+        tallied: u64,
+        window: Window,
+    ) -> Option<Destination> {
+        self.table.as_ref()?.spot_for(hash, tallied, window).map(Destination::Table)
     }
 
     /// Where a key goes now under a key limit. `None` if it needs a page.
     pub(crate) fn exact_destination(
         &self,
         key: HashedKey,
+        tallied: u64,
         window: Window,
         overfill: Overfill,
     ) -> Option<Destination> {
-        if let Some(in_table) = self.destination_in_table(key.hash, window) {
+        if let Some(in_table) = self.destination_in_table(key.hash, tallied, window) {
             return Some(in_table);
         }
-        let has_given_up = self.table.as_ref().is_some_and(|table| table.has_given_up(key.hash, window));
+        let has_given_up =
+            self.table.as_ref().is_some_and(|table| table.has_given_up(key.hash, tallied, window));
         let is_out_of_memory = has_given_up || overfill == Overfill::Any;
         if (self.table.is_none() || is_out_of_memory) && self.small.has_room_for(key.key, window) {
             return Some(Destination::Set);
@@ -62,7 +71,13 @@ impl Keys {
 
     /// Where a key goes now without a key limit. `None` if it needs another layer.
     #[inline(always)]
-    pub(crate) fn destination(&self, key: u64, window: Window, overfill: Overfill) -> Option<Destination> {
+    pub(crate) fn destination(
+        &self,
+        key: u64,
+        tallied: u64,
+        window: Window,
+        overfill: Overfill,
+    ) -> Option<Destination> {
         let Some(newest) = self.layers.first().filter(|newest| window.is_live(newest.start_ms)) else {
             if self.small.has_room_for(key, window) {
                 return Some(Destination::Set);
@@ -71,9 +86,10 @@ impl Keys {
         };
         let is_recent = window.is_recent(newest.start_ms);
         let capacity = newest.info.shape.capacity;
+        let recorded = self.recorded_in(0).saturating_add(tallied);
         let takes_it = match overfill {
-            Overfill::None => is_recent && self.recorded_in(0) < capacity,
-            Overfill::Double => is_recent && self.recorded_in(0) / 2 < capacity,
+            Overfill::None => is_recent && recorded < capacity,
+            Overfill::Double => is_recent && recorded / 2 < capacity,
             Overfill::Any => true,
         };
         takes_it.then_some(Destination::NewestLayer)

@@ -115,11 +115,11 @@ mod tests {
     fn with(keys: &Keys, key: u64, now_ms: u64) -> Keys {
         let window = at(now_ms);
         let mut next = keys.successor();
-        if next.destination(key, window, Overfill::None).is_none() {
+        if next.destination(key, 0, window, Overfill::None).is_none() {
             let (start_ms, shape) = next.next_layer(&Sizing::new(1e-6, 4, 1 << 30), 1, window).unwrap();
             next.add_layer(&layer(start_ms, shape), window);
         }
-        let destination = next.destination(key, window, Overfill::None).unwrap();
+        let destination = next.destination(key, 0, window, Overfill::None).unwrap();
         next.record(hashed(key), destination, window);
         next
     }

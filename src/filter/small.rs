@@ -20,6 +20,11 @@ impl SmallSet {
         Self(RecordedTimes::new())
     }
 
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// When a key was last recorded, however long ago.
     #[inline]
     pub(crate) fn recorded_ms(&self, key: u64) -> Option<u64> {

@@ -14,7 +14,7 @@
 //! snapshot had left, and what was charged since. Later changes only see the limiter in force.
 
 use super::bucket::Refill;
-use super::shared_bucket::{Balance, Level, SharedBucket};
+use super::shared_bucket::{Balance, Level, SharedBucket, Spent};
 use super::terms::{Limiter, LimiterConfig, Quota};
 use super::windowed_limiter::{SampleCount, Span, WindowedLimiter};
 use crate::snapshot::{Reader, Writer};
@@ -145,17 +145,18 @@ impl Gate {
     }
 
     /// The limiter in force.
+    #[inline(always)]
     fn meter(&self) -> Option<&Meter> {
-        self.meter.as_ref().filter(|_| self.quota.is_some())
+        self.quota.and(self.meter.as_ref())
     }
 
     /// What one new key would take. `count` is what the key's source brought within
-    /// [`period_ms`](Self::period_ms), if the call names a source.
+    /// [`period_ms`](Self::period_ms), if the call names a source. `spent` is gone already.
     #[inline(always)]
-    pub(crate) fn payment(&self, count: Option<f64>, now_ms: u64) -> Result<Payment, Refused> {
+    pub(crate) fn payment(&self, count: Option<f64>, spent: Spent, now_ms: u64) -> Result<Payment, Refused> {
         let Some(meter) = self.meter() else { return Ok(Payment::Free) };
         let payment = match meter {
-            Meter::Bucket(bucket) => bucket.charge(count, now_ms).map(Payment::Token),
+            Meter::Bucket(bucket) => bucket.after(spent).charge(count, now_ms).map(Payment::Token),
             // It promises a bound for every window, and has no reserve to share by source.
             Meter::Window(window) => window.free_place(now_ms).map(|at_ms| Payment::Place { at_ms }),
         };
@@ -172,6 +173,25 @@ impl Gate {
             _ => unreachable!("the payment is of another gate"),
         }
         self.charged = self.charged.wrapping_add(1);
+    }
+
+    /// The ticks that are spent after a payment of a call without a source. `None` for a windowed
+    /// limiter, whose samples no number can hold.
+    #[inline(always)]
+    pub(crate) fn ticks_after(&self, payment: Payment) -> Option<u64> {
+        match (payment, &self.meter) {
+            (Payment::Free, _) => Some(0),
+            (Payment::Token(balance), Some(Meter::Bucket(bucket))) => Some(bucket.ticks_to(balance)),
+            _ => None,
+        }
+    }
+
+    /// Makes all the payments that `spent` stands for.
+    pub(crate) fn spend(&mut self, spent: Spent) {
+        if let (Some(_), Some(Meter::Bucket(bucket))) = (self.quota, &mut self.meter) {
+            *bucket = bucket.after(spent);
+            self.charged = self.charged.wrapping_add(spent.tokens as u32);
+        }
     }
 
     /// The gate with another quota. `is_own` if that was set for its name.
@@ -281,7 +301,7 @@ mod tests {
         }
 
         fn admits(&mut self, now_ms: u64) -> bool {
-            self.gate.payment(None, now_ms).map(|payment| self.gate.pay(payment)).is_ok()
+            self.gate.payment(None, Spent::default(), now_ms).map(|payment| self.gate.pay(payment)).is_ok()
         }
 
         fn admitted(&mut self, tries: u32, now_ms: u64) -> usize {

@@ -20,6 +20,7 @@ pub(crate) mod windowed_limiter;
 
 pub use bucket::Refill;
 pub use gcra::{Charge, Gcra};
+pub(crate) use shared_bucket::Spent;
 pub use sources::SourceCount;
 pub(crate) use terms::LimiterConfig;
 pub use terms::{Limiter, Quota};

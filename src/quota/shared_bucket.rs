@@ -41,6 +41,13 @@ pub(crate) struct Balance {
     reserve: u64,
 }
 
+/// Tokens that calls without a source have taken, and how far they have moved the empty time.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Spent {
+    pub(crate) tokens: u64,
+    pub(crate) ticks: u64,
+}
+
 impl SharedBucket {
     pub(crate) fn holding(refill: Refill, level: Level, first_ms: u64) -> Self {
         // Float to integer conversion saturates at 0 and above.
@@ -78,6 +85,20 @@ impl SharedBucket {
             }
         }
         Ok(Balance { empty: self.bucket.charge(now)?, reserve })
+    }
+
+    /// How far the empty time of a later balance is ahead.
+    #[inline]
+    pub(crate) fn ticks_to(&self, later: Balance) -> u64 {
+        later.empty - self.bucket.empty
+    }
+
+    /// The bucket after these charges. Ticks beyond their tokens came while it was full.
+    #[inline]
+    pub(crate) fn after(self, spent: Spent) -> Self {
+        let overflow = spent.ticks - spent.tokens * self.refill().interval;
+        let bucket = Bucket { empty: self.bucket.empty + spent.ticks, ..self.bucket };
+        Self { bucket, reserve: (self.reserve + overflow).min(self.refill().full) }
     }
 
     #[inline]

@@ -73,6 +73,56 @@ impl<T> Swap<T> {
     }
 }
 
+/// The checkers have no atomic of 128 bits. This one holds the number of its value, and passes the
+/// caller's orderings on.
+pub(crate) struct AtomicU128 {
+    current: AtomicU64,
+    /// Each once, so that equal values have one number.
+    values: Mutex<Vec<u128>>,
+}
+
+impl AtomicU128 {
+    pub(crate) fn new(value: u128) -> Self {
+        Self { current: AtomicU64::new(0), values: Mutex::new(vec![value]) }
+    }
+
+    fn number_of(&self, value: u128) -> u64 {
+        let mut values = self.values.lock().unwrap();
+        if !values.contains(&value) {
+            values.push(value);
+        }
+        values.iter().take_while(|&&held| held != value).count() as u64
+    }
+
+    fn value_of(&self, number: u64) -> u128 {
+        self.values.lock().unwrap()[number as usize]
+    }
+
+    pub(crate) fn load(&self, order: Ordering) -> u128 {
+        self.value_of(self.current.load(order))
+    }
+
+    pub(crate) fn compare_exchange(
+        &self,
+        old: u128,
+        new: u128,
+        success: Ordering,
+        failure: Ordering,
+    ) -> Result<u128, u128> {
+        let replaced =
+            self.current.compare_exchange(self.number_of(old), self.number_of(new), success, failure);
+        replaced.map(|_| old).map_err(|number| self.value_of(number))
+    }
+
+    pub(crate) fn fetch_or(&self, bits: u128, order: Ordering) -> u128 {
+        let mut old = self.load(Ordering::Relaxed);
+        while let Err(held) = self.compare_exchange(old, old | bits, order, Ordering::Relaxed) {
+            old = held;
+        }
+        old
+    }
+}
+
 pub(crate) fn pause(_n: u32) {
     checker::thread::yield_now();
 }

@@ -153,3 +153,40 @@ fn calls_wait_only_once_for_memory_that_a_pinned_principal_holds() {
     drop(pinned);
     assert_eq!([0; 2].map(|_| engine.track(small, 99, 99_000)), [Decision::Admitted, Decision::Known]);
 }
+
+/// A single new key mostly goes into a tally, and a call with two keys always takes a swap. Calls
+/// with a source then show whether the bucket's reserve is the same, too.
+#[test]
+fn keys_of_a_tally_are_charged_and_counted_like_those_of_a_swap() {
+    for seed in 0..60 {
+        let mut random = Random::new(seed);
+        let per_hour = [1e3, 1e5, 1e7][random.below(3) as usize];
+        let burst = [0.0, 0.01, 1.0][random.below(3) as usize];
+        let key_limit = [None, Some(200), Some(20_000)][random.below(3) as usize];
+        let config = builder().monotonic_clock(true).default_key_limit(key_limit);
+        let [single, double] = [0; 2].map(|_| engine(config.clone().default_quota(quota(per_hour, burst))));
+        let [alice, _] = [&single, &double].map(|engine| engine.intern("alice", 0));
+        let mut now = 0;
+        for key in 0..5_000 {
+            now += random.below([1, 3, 100, 20_000][key as usize / 250 % 4]);
+            if key % 100 >= 90 {
+                assert_eq!(
+                    single.track_from(alice, 1, key, now),
+                    double.track_from(alice, 1, key, now),
+                    "seed {seed}"
+                );
+                continue;
+            }
+            let mut decisions = [Decision::Stale; 2];
+            double.track_many(alice, &[key; 2], now, &mut decisions);
+            assert_eq!(single.track(alice, key, now), decisions[0], "seed {seed}, key {key}");
+            if key % 10 == 0 {
+                let [one, other] = [&single, &double].map(|engine| {
+                    let stats = engine.stats(alice, now).unwrap();
+                    (stats.admitted, stats.live_pids, stats.tokens, engine.wait_ms_from(alice, 1, 3, now))
+                });
+                assert_eq!(one, other, "seed {seed}, key {key}");
+            }
+        }
+    }
+}

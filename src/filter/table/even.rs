@@ -20,7 +20,7 @@ impl Table {
     /// now, or has the key.
     pub(super) fn evened_out_for(&self, fingerprint: u64, window: Window) -> Option<Self> {
         let (neighbours, mut entries) = self.neighbours_with_room(self.page_of(fingerprint), window);
-        if self.is_full(window) || entries.iter().any(|entry| entry.fingerprint == fingerprint) {
+        if self.is_full(0, window) || entries.iter().any(|entry| entry.fingerprint == fingerprint) {
             return None;
         }
         let old = &self.pages[neighbours.clone()];

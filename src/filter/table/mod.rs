@@ -4,8 +4,8 @@
 //! key that keeps coming needs no new memory, and nothing has to be evicted for it. The words stand
 //! in pages (page.rs), which all values of the principal share.
 //!
-//! Only a swap changes a word. The value names the change (writes.rs), and holds the count of each
-//! period. So the counts are exact, and a copy of a page is whole if its swap succeeds.
+//! Only a swap or a tally changes a word. Each names the change (writes.rs), and counts the key in
+//! its period. So the counts are exact, and a copy of a page is whole if its swap succeeds.
 //! A call with an old value may read newer words. Then its swap fails, and it begins again.
 
 mod even;
@@ -23,7 +23,7 @@ use super::hash::KeyHash;
 use super::pending::MOST_PENDING;
 use super::window::{Cohort, Window};
 use crate::sync::Arc;
-use page::{Entry, Page, EMPTY, FINGERPRINT_BITS};
+use page::{Entry, Page, EMPTY, FINGERPRINTS, FINGERPRINT_BITS};
 use writes::{Write, Writes};
 
 #[derive(Clone)]
@@ -130,8 +130,9 @@ impl Table {
     }
 
     #[inline]
-    fn is_full(&self, window: Window) -> bool {
-        self.live_count(window) >= self.most_keys
+    fn is_full(&self, tallied: u64, window: Window) -> bool {
+        let tallied = if window.is_live(self.newest_start_ms()) { tallied } else { 0 };
+        self.live_count(window) + tallied >= self.most_keys
     }
 
     /// The live keys of a page. The table must be settled.
@@ -157,15 +158,16 @@ impl Table {
         self.pages[1..].partition_point(|page| page.first <= fingerprint)
     }
 
-    /// The quick test. It misses keys whose word is not written yet.
+    /// The quick test. It misses keys whose word is not written yet, or far from its first bucket.
     #[inline]
     pub(super) fn is_recent(&self, hash: KeyHash, window: Window) -> bool {
         let fingerprint = fingerprint_of(hash);
         let page = &self.pages[self.page_of(fingerprint)];
-        window.is_recent(self.newest_start_ms()) && page.contains(Entry { fingerprint, period: self.newest })
+        window.is_recent(self.newest_start_ms())
+            && page.is_near_home(Entry { fingerprint, period: self.newest })
     }
 
-    /// How many of the first keys pass [`is_recent`](Self::is_recent).
+    /// How many of the first keys are written, and were recorded in this period.
     #[inline(never)]
     pub(super) fn count_recent(&self, keys: &[u64], seed: u64, window: Window) -> usize {
         if !window.is_recent(self.newest_start_ms()) {
@@ -227,9 +229,16 @@ impl Table {
     }
 
     /// The word that holds a key, however long ago it was recorded.
-    #[inline]
+    #[inline(always)]
     fn own_spot(&self, fingerprint: u64) -> Option<Spot> {
         let page = self.page_of(fingerprint);
+        if !self.writes.may_hold(fingerprint) && !self.pages[page].has_word_for(fingerprint) {
+            return None;
+        }
+        self.search_own_spot(page, fingerprint)
+    }
+
+    fn search_own_spot(&self, page: usize, fingerprint: u64) -> Option<Spot> {
         self.search(page, fingerprint, |place, word| {
             let is_own = word != EMPTY && Page::holds(word, fingerprint);
             is_own.then(|| Spot { page, place, own_period: Some(self.pages[page].period_of(word)) })
@@ -237,7 +246,7 @@ impl Table {
     }
 
     /// The start of the period in which a key was last recorded, if that is not long past.
-    #[inline]
+    #[inline(always)]
     pub(super) fn recorded_ms(&self, hash: KeyHash) -> Option<u64> {
         let period = self.own_spot(fingerprint_of(hash))?.own_period?;
         let age = self.newest.saturating_sub(period);
@@ -245,7 +254,7 @@ impl Table {
     }
 
     /// Where a key can be recorded now. `None` if its page must be rebuilt first.
-    pub(super) fn spot_for(&self, hash: KeyHash, window: Window) -> Option<Spot> {
+    pub(super) fn spot_for(&self, hash: KeyHash, tallied: u64, window: Window) -> Option<Spot> {
         let fingerprint = fingerprint_of(hash);
         let index = self.page_of(fingerprint);
         let page = &self.pages[index];
@@ -254,7 +263,7 @@ impl Table {
         let oldest_live = self.oldest_live(window);
         match self.own_spot(fingerprint) {
             Some(own) if own.own_period >= Some(oldest_live) => return Some(own),
-            _ if self.is_full(window) => return None,
+            _ if self.is_full(tallied, window) => return None,
             Some(own) => return Some(own),
             None => {}
         }
@@ -291,6 +300,25 @@ impl Table {
         let entry = Entry { fingerprint: fingerprint_of(hash), period: self.newest };
         let word = self.pages[spot.page].word_of(entry).expect("a spot has a stamp");
         self.writes.push(Write { page: spot.page, place: spot.place, word });
+    }
+
+    /// For a key that is not live. `None` if it would begin a period.
+    #[inline]
+    pub(super) fn place_to_tally(&self, hash: KeyHash, spot: Spot, window: Window) -> Option<u128> {
+        let place = (spot.place as u128) << FINGERPRINT_BITS | u128::from(fingerprint_of(hash));
+        (self.current(window) == self.newest).then_some(place)
+    }
+
+    #[inline]
+    pub(super) fn write_tallied(&self, place: u128) {
+        let fingerprint = place as u64 % FINGERPRINTS;
+        let page = &self.pages[self.page_of(fingerprint)];
+        let word = page.word_of(Entry { fingerprint, period: self.newest }).expect("a spot has a stamp");
+        page.write((place >> FINGERPRINT_BITS) as usize, word);
+    }
+
+    pub(super) fn count_tallied(&mut self, keys: u64) {
+        self.periods[0].count += keys;
     }
 
     /// Ends a key in this value alone.

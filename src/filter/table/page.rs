@@ -222,6 +222,18 @@ impl Page {
         is_among(self.read(self.home_of(entry.fingerprint)), wanted)
     }
 
+    /// Like [`contains`](Self::contains), but reads two buckets at most. Nobody can predict where
+    /// the search for an absent key ends, so that key should have to pay for it only once.
+    #[inline(always)]
+    pub(super) fn is_near_home(&self, entry: Entry) -> bool {
+        let Some(wanted) = self.word_of(entry) else { return false };
+        self.is_at_home(entry)
+            || self
+                .path_of(entry.fingerprint)
+                .nth(1)
+                .is_some_and(|second| is_among(self.read(second), wanted))
+    }
+
     /// Whether the key was last recorded in just this period. Wait-free.
     #[inline(always)]
     pub(super) fn contains(&self, entry: Entry) -> bool {
@@ -229,6 +241,21 @@ impl Page {
         for bucket in self.path_of(entry.fingerprint) {
             let words = self.read(bucket);
             if is_among(words, wanted) {
+                return true;
+            }
+            if words[WORDS - 1] == EMPTY {
+                return false;
+            }
+        }
+        false
+    }
+
+    /// Whether a word holds the key, of any period. For absent keys it is quicker than `contains`.
+    #[inline(always)]
+    pub(super) fn has_word_for(&self, fingerprint: u64) -> bool {
+        for bucket in self.path_of(fingerprint) {
+            let words = self.read(bucket);
+            if words.iter().any(|&word| Self::holds(word, fingerprint)) {
                 return true;
             }
             if words[WORDS - 1] == EMPTY {

@@ -49,7 +49,7 @@ enum InPlace {
 
 /// The bytes of a page. The first page also pays for the table and its periods.
 pub(super) fn bytes_for(first: u64, buckets: u64, window: Window) -> u64 {
-    /// A `Table`, and the counts of its `Arc` and of its list of pages.
+    /// A `Table`, the counts of its `Arc` and of its list of pages, and a tally.
     const BYTES_OF_A_TABLE: u64 = 144;
     let periods = window.window_ms.div_ceil(window.period_ms) + 2;
     let of_table = if first == 0 { BYTES_OF_A_TABLE + periods * size_of::<Cohort>() as u64 } else { 0 };
@@ -90,9 +90,9 @@ impl Table {
     }
 
     /// Whether the table is full, and a key's page has just found no memory to grow.
-    pub(in crate::filter) fn has_given_up(&self, hash: KeyHash, window: Window) -> bool {
+    pub(in crate::filter) fn has_given_up(&self, hash: KeyHash, tallied: u64, window: Window) -> bool {
         let page = &self.pages[self.page_of(fingerprint_of(hash))];
-        window.now_ms < page.info.gives_up_until_ms.load(Relaxed) && self.is_full(window)
+        window.now_ms < page.info.gives_up_until_ms.load(Relaxed) && self.is_full(tallied, window)
     }
 
     /// `waiting` is the fingerprint of a key that needs a word of the page.
@@ -109,7 +109,7 @@ impl Table {
         }
         let old = Some(Arc::clone(&page.info));
         // A full table must grow, even if this page has room.
-        let must_grow = waiting.is_some() && self.is_full(window);
+        let must_grow = waiting.is_some() && self.is_full(0, window);
         let whole =
             Part::new(all.clone(), if must_grow { live.max(page.capacity()) } else { live }, key_limit);
         if whole.buckets <= page.bucket_count() {
@@ -174,7 +174,7 @@ impl Table {
         key_limit: u64,
         window: Window,
     ) -> Option<Rebuild> {
-        if self.spot_for(hash, window).is_some() {
+        if self.spot_for(hash, 0, window).is_some() {
             return None;
         }
         let is_live = self.recorded_ms(hash).is_some_and(|recorded_ms| window.is_live(recorded_ms));

@@ -3,6 +3,7 @@
 //! They are to a table what pending keys are to a layer (pending.rs): the value names them, and
 //! they count as written. Whoever makes the next value writes them first.
 
+use super::page::Page;
 use crate::filter::block::WORDS;
 use crate::filter::pending::MOST_PENDING;
 
@@ -56,6 +57,12 @@ impl Writes {
 
     pub(super) fn is_allocated(&self) -> bool {
         self.further.is_some()
+    }
+
+    /// `false` if no write is for this key.
+    #[inline]
+    pub(super) fn may_hold(&self, fingerprint: u64) -> bool {
+        self.is_allocated() || self.first.is_some_and(|write| Page::holds(write.word, fingerprint))
     }
 
     #[inline]

@@ -1,0 +1,100 @@
+//! One principal whose new keys go into a tally, against each other and against swaps.
+#![cfg(all(tollgate_loom, not(tollgate_shuttle)))]
+
+use loom::sync::Arc;
+use tollgate::Decision::{self, Admitted, Known};
+use tollgate::{Engine, PrincipalId};
+use tollgate_loom_tests::{config, explore, quota, race, WINDOW};
+
+/// An engine and its only principal.
+struct Model(Engine, PrincipalId);
+
+impl Model {
+    fn track(&self, key: u64) -> Decision {
+        self.0.track(self.1, key, 0)
+    }
+
+    /// Replaces the value, and changes nothing else.
+    fn swap(&self) {
+        self.0.set_default_quota(quota(8), 0);
+    }
+
+    /// Both keys are known, and each was admitted and charged once.
+    fn check_two_keys(&self, decisions: [[Decision; 2]; 2]) {
+        let admitted = decisions.as_flattened().iter().filter(|&&decision| decision == Admitted);
+        assert_eq!(admitted.count(), 2, "{decisions:?}");
+        let stats = self.0.stats(self.1, 0).unwrap();
+        assert_eq!((stats.admitted, stats.live_pids, stats.tokens), (5, 5, 3.0));
+        assert!(self.0.contains(self.1, 7, 0) && self.0.contains(self.1, 8, 0));
+    }
+}
+
+/// The exact set holds two keys. The third goes to a layer or a table, and its value has a tally.
+fn model(key_limit: Option<u64>) -> Arc<Model> {
+    let engine = Engine::new(config(1).default_quota(quota(8)).default_key_limit(key_limit).build().unwrap());
+    let id = engine.intern("alice", 0);
+    (1..4).for_each(|key| assert_eq!(engine.track(id, key, 0), Admitted));
+    Arc::new(Model(engine, id))
+}
+
+/// Explores the racers for a layer and for a table. Together they bring the keys 7 and 8.
+fn race_for_two_keys(racers: [fn(&Model) -> [Decision; 2]; 2]) {
+    for key_limit in [None, Some(20)] {
+        explore(2, move || {
+            let model = model(key_limit);
+            model.check_two_keys(race(&model, racers));
+        });
+    }
+}
+
+/// A thread may be stopped before it has written its key. Another one tallies the next key, and
+/// then asks for the first.
+#[test]
+fn racers_on_one_tallied_key() {
+    race_for_two_keys([|model| [Known, model.track(7)], |model| [model.track(8), model.track(7)]]);
+}
+
+/// The tally that a thread reads no longer names the key, so the thread must see it written.
+#[test]
+fn a_reader_against_an_earlier_tallied_key() {
+    race_for_two_keys([|model| [model.track(7), model.track(8)], |model| [model.track(7), Known]]);
+}
+
+/// The next value must have all keys of the tally, and no key may come after it was made.
+#[test]
+fn tallied_keys_against_a_change() {
+    let swap_and_track = |model: &Model| {
+        model.swap();
+        [model.track(7), Known]
+    };
+    race_for_two_keys([|model| [model.track(7), model.track(8)], swap_and_track]);
+}
+
+/// A key with a source takes a swap, whose draft must not miss a key of the tally.
+#[test]
+fn a_tallied_key_against_a_draft() {
+    race_for_two_keys([
+        |model| [model.track(7), Known],
+        |model| [model.0.track_from(model.1, 5, 8, 0), Known],
+    ]);
+}
+
+/// The last place goes to one of two calls.
+#[test]
+fn racers_for_the_last_place_in_a_tally() {
+    explore(3, || {
+        let decisions = race(&model(Some(4)), [|model| model.track(7), |model| model.track(8)]);
+        assert_eq!(decisions.iter().filter(|&&decision| decision == Admitted).count(), 1, "{decisions:?}");
+    });
+}
+
+/// A slow call may tally a key when its principal is idle by the time of a sweep.
+#[test]
+fn a_tallied_key_against_a_sweep() {
+    explore(2, || {
+        let model = model(None);
+        let [is_admitted, _] =
+            race(&model, [|model| model.track(7) == Admitted, |model| model.0.sweep(WINDOW).principals == 1]);
+        assert_eq!(model.0.totals(WINDOW).stats.admitted, 3 + u64::from(is_admitted));
+    });
+}

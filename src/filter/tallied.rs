@@ -1,0 +1,48 @@
+//! Keys that a tally has added to a value (src/engine/tally.rs).
+//!
+//! They all go to one destination: under a key limit to the table's newest period, and otherwise to
+//! the newest layer. `is_exact` says which.
+
+use super::hash::KeyHash;
+use super::keys::Keys;
+use super::layer::Place;
+use super::record::Destination;
+use super::window::Window;
+use crate::sync::Arc;
+
+/// Enough for a place in a layer of a gibibyte, and in a page of half a million keys.
+pub(crate) const PLACE_BITS: u32 = 72;
+
+impl Keys {
+    /// A new key's place as one number. `None` if more must change than that place and a count.
+    #[inline(always)]
+    pub(crate) fn place_to_tally(
+        &self,
+        hash: KeyHash,
+        destination: Destination,
+        window: Window,
+    ) -> Option<u128> {
+        match destination {
+            Destination::NewestLayer => Some(self.layers[0].place_of(hash).pack()),
+            Destination::Table(spot) => self.table.as_ref()?.place_to_tally(hash, spot, window),
+            Destination::Set | Destination::Nowhere => None,
+        }
+    }
+
+    /// Doing that twice does no harm.
+    #[inline(always)]
+    pub(crate) fn write_tallied(&self, place: u128, is_exact: bool) {
+        match &self.table {
+            Some(table) if is_exact => table.write_tallied(place),
+            _ => self.layers[0].set(Place::unpack(place)),
+        }
+    }
+
+    /// Counts the keys in this value alone. They must be written.
+    pub(crate) fn count_tallied(&mut self, keys: u64, is_exact: bool) {
+        match &mut self.table {
+            Some(table) if is_exact => Arc::make_mut(table).count_tallied(keys),
+            _ => self.added_to_newest += keys,
+        }
+    }
+}
