@@ -9,14 +9,14 @@
 
 mod common;
 
-use common::{fastbloom, median, publish, quick, roomy, shuffled, Gate, Round, LAYERS, RATE};
+use common::turns::{compare, Results};
+use common::{fastbloom, median, quick, roomy, shuffled, Gate, Round, LAYERS, RATE};
 use std::hint::black_box;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::sync::Barrier;
 use std::time::Instant;
 use tollgate::Decision;
 
-type Results = Vec<(String, f64)>;
 /// When a thread began its work, and when it was done.
 type Span = (Instant, Instant);
 
@@ -158,13 +158,17 @@ fn known_beside_a_flood(calls: u64, values: &mut Results) {
     values.push(("known_after_flood_ns".to_owned(), known()));
 }
 
-fn main() {
-    let rounds = if quick() { 5 } else { 601 };
+fn all() -> Results {
+    let rounds = if quick() { 5 } else { 101 };
     let mut values = Vec::new();
     for per_layer in [1_000, 250_000] {
         values.extend(known(per_layer, rounds));
     }
-    values.extend(admitted(rounds.min(11), 250_000));
+    values.extend(admitted(3, 250_000));
     known_beside_a_flood(20 * CALLS, &mut values);
-    publish("contention", &values);
+    values
+}
+
+fn main() {
+    compare("contention", &[("threads", all)]);
 }

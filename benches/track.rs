@@ -1,65 +1,19 @@
 //! Measures each way of a key through the engine, beside its peers.
 //!
-//! The contestants of a comparison take turns on the same keys, so that a noisy moment hits all of
-//! them. A result is the nanoseconds for a key in the median turn. Keys come in requests of 256.
-//!
 //! Every answer is checked, so a benchmark that takes another path than its name says panics.
-//! `cargo bench --bench track -- refused` runs one comparison, and `TURNS=5` makes it shorter.
+//! common/turns.rs has the method. `cargo bench --bench track -- refused` runs one comparison.
 
 mod common;
 
-use common::{fastbloom, median, publish, published, quick, roomy, xxh3, Gate};
+use common::turns::{compare, drawn_from, key_count, take_turns, Results, REQUEST};
+use common::{fastbloom, quick, roomy, sleep_in_other_threads, xxh3, Gate};
 use common::{Random, LAYERS, PERIOD, RATE, STRANGERS};
 use foldhash::fast::RandomState as FastHash;
 use std::hint::black_box;
-use std::process::{Command, Stdio};
-use std::sync::{Arc, Barrier};
-use std::time::Instant;
 use tollgate::{Config, Decision, Quota};
 
-const REQUEST: usize = 256;
 /// Keys of a layer, where only one size is measured.
 const PER_LAYER: u64 = 250_000;
-
-type Results = Vec<(String, f64)>;
-/// A name, and what handles one request.
-type Contestant<'a, T> = (&'a str, &'a mut dyn FnMut(&[T]));
-
-fn keys_per_turn() -> usize {
-    if quick() {
-        1 << 14
-    } else {
-        1 << 20
-    }
-}
-
-fn turns() -> usize {
-    match std::env::var("TURNS") {
-        Ok(turns) => turns.parse().expect("TURNS is a number"),
-        Err(_) if quick() => 3,
-        Err(_) => 31,
-    }
-}
-
-fn take_turns<T>(comparison: &str, keys: &[T], contestants: &mut [Contestant<'_, T>]) -> Results {
-    let turns = turns();
-    let mut times = vec![Vec::new(); contestants.len()];
-    for _ in 0..turns {
-        for ((_, handle), times) in contestants.iter_mut().zip(&mut times) {
-            let began = Instant::now();
-            keys.chunks(REQUEST).for_each(|request| handle(black_box(request)));
-            times.push(began.elapsed().as_nanos() as f64 / keys.len() as f64);
-        }
-    }
-    let names = contestants.iter().map(|(name, _)| format!("{comparison}/{name}"));
-    names.zip(times.iter_mut().map(|times| median(times))).collect()
-}
-
-/// The keys of a turn, drawn at random.
-fn drawn_from<T: Copy>(all: &[T]) -> Vec<T> {
-    let mut random = Random(1);
-    (0..keys_per_turn()).map(|_| all[random.below(all.len() as u64) as usize]).collect()
-}
 
 fn each_known(gate: &Gate, keys: &[u64]) {
     keys.iter().for_each(|&key| gate.known(black_box(key)));
@@ -185,25 +139,6 @@ impl Newcomers {
     }
 }
 
-/// Starts threads that use an engine once, and then sleep until the process ends. Whoever replaces
-/// a principal looks at each of them, in case it is reading the old one.
-fn sleep_in_other_threads() {
-    const SLEEPERS: usize = 100;
-    let gate = Arc::new(Gate::new(roomy()));
-    let ready = Arc::new(Barrier::new(SLEEPERS + 1));
-    for _ in 0..SLEEPERS {
-        let (gate, ready) = (Arc::clone(&gate), Arc::clone(&ready));
-        std::thread::spawn(move || {
-            assert!(!gate.engine.contains(gate.alice, 0, gate.now));
-            ready.wait();
-            loop {
-                std::thread::park();
-            }
-        });
-    }
-    ready.wait();
-}
-
 /// New keys, with the rotations of the layers. The peer is emptied when it is full.
 fn new_keys() -> Results {
     let mut single = Newcomers::new();
@@ -224,7 +159,7 @@ fn new_keys() -> Results {
     // A new key can't come twice, so each contestant makes its own.
     let mut results = take_turns(
         "new",
-        &vec![(); keys_per_turn()],
+        &vec![(); key_count()],
         &mut [
             ("single", &mut |_| single.one_by_one()),
             ("many", &mut |_| many.at_once()),
@@ -234,44 +169,13 @@ fn new_keys() -> Results {
     sleep_in_other_threads();
     results.extend(take_turns(
         "new_beside_sleepers",
-        &vec![(); keys_per_turn() / 4],
+        &vec![(); key_count()],
         &mut [("single", &mut |_| single.one_by_one()), ("many", &mut |_| many.at_once())],
     ));
     single.check();
     many.check();
     assert!(seen as f64 <= 2.0 * RATE * inserted as f64, "{seen} of {inserted} seen");
     results
-}
-
-/// 10,000 principals with four keys each: the cost of the registry and of the exact sets. Each key
-/// is a call of its own, so papaya is pinned for each.
-fn principals() -> Results {
-    let engine = Gate::new(roomy().max_principals(10_001)).engine;
-    let mut random = Random(7);
-    let mut pairs = Vec::new();
-    for user in 0..10_000 {
-        let id = engine.intern(&format!("user-{user}"), 0);
-        for _ in 0..4 {
-            let key = random.below(1 << 40);
-            assert_eq!(engine.track(id, key, 0), Decision::Admitted);
-            pairs.push((id, key));
-        }
-    }
-    // In a loop of its own, so that papaya's entries lie side by side. Between the engine's
-    // principals they would take far more cache lines and pages.
-    let exact = papaya::HashMap::with_hasher(FastHash::default());
-    pairs.iter().for_each(|&pair| _ = exact.pin().insert(pair, 0_u64));
-    assert_eq!(engine.totals(0).overflow_interns, 0);
-    let is_known = |(id, key)| engine.track(id, key, 0) == Decision::Known;
-    let is_in_map = |pair| exact.pin().contains_key(&pair);
-    take_turns(
-        "principals",
-        &drawn_from(&pairs),
-        &mut [
-            ("single", &mut |pairs| pairs.iter().for_each(|&pair| assert!(is_known(black_box(pair))))),
-            ("papaya", &mut |pairs| pairs.iter().for_each(|&pair| assert!(is_in_map(black_box(pair))))),
-        ],
-    )
 }
 
 /// The memory of this process, on Linux.
@@ -303,7 +207,7 @@ fn key_limit() -> Results {
 
     let mut random = Random(3);
     let mut keys = Vec::new();
-    while keys.len() < keys_per_turn() {
+    while keys.len() < key_count() {
         let first = random.below(tenants) * KEYS;
         keys.extend((0..REQUEST).map(|_| first + random.below(KEYS)));
     }
@@ -367,31 +271,16 @@ fn long_lived() -> Results {
     results
 }
 
-/// Runs one comparison in a new process. In a shared process, papaya would put its entries into the
-/// gaps that earlier comparisons have freed. They would lie far apart, and look-ups would be slow.
-fn in_own_process(comparison: &str) -> Results {
-    let mut program = Command::new(std::env::current_exe().unwrap());
-    let status = program.arg(comparison).stdout(Stdio::null()).status().unwrap();
-    assert!(status.success(), "the comparison {comparison} failed");
-    published("track")
-}
-
 fn main() {
-    type Comparison = fn() -> Results;
-    let comparisons: [(&str, Comparison); 7] = [
-        ("key_limit", key_limit),
-        ("known", known),
-        ("refused", refused),
-        ("principals", principals),
-        ("small", small),
-        ("long_lived", long_lived),
-        ("new", new_keys),
-    ];
-    let results = match std::env::args().skip(1).find(|argument| !argument.starts_with('-')) {
-        Some(chosen) => {
-            comparisons.iter().filter(|(name, _)| *name == chosen).flat_map(|(_, run)| run()).collect()
-        }
-        None => comparisons.iter().flat_map(|(name, _)| in_own_process(name)).collect::<Results>(),
-    };
-    publish("track", &results);
+    compare(
+        "track",
+        &[
+            ("key_limit", key_limit),
+            ("known", known),
+            ("refused", refused),
+            ("small", small),
+            ("long_lived", long_lived),
+            ("new", new_keys),
+        ],
+    );
 }

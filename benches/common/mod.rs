@@ -2,11 +2,12 @@
 //! and where results go.
 #![allow(dead_code, reason = "each benchmark uses its part")]
 
-use criterion::measurement::WallTime;
-use criterion::{BenchmarkGroup, Criterion};
+pub mod turns;
+
+use std::fmt::Debug;
 use std::hash::{BuildHasherDefault, Hasher};
 use std::path::PathBuf;
-use std::time::Duration;
+use std::sync::{Arc, Barrier};
 use tollgate::{Config, ConfigBuilder, Decision, Engine, PrincipalId, Quota, Stats};
 
 /// The false-positive rate P.
@@ -21,19 +22,6 @@ pub const STRANGERS: u64 = 1 << 40;
 /// Whether this is a smoke run, which checks that all works and not how fast.
 pub fn quick() -> bool {
     std::env::var_os("QUICK").is_some_and(|value| value != "0" && !value.is_empty())
-}
-
-/// A Criterion group with this project's times.
-pub fn group<'a>(c: &'a mut Criterion, name: &str) -> BenchmarkGroup<'a, WallTime> {
-    let mut group = c.benchmark_group(name);
-    if quick() {
-        group.warm_up_time(Duration::from_millis(50)).measurement_time(Duration::from_millis(200));
-        group.sample_size(10);
-    } else {
-        group.warm_up_time(Duration::from_secs(1)).measurement_time(Duration::from_secs(3));
-        group.sample_size(40);
-    }
-    group
 }
 
 /// The default settings with a seed and room for anything measured here.
@@ -100,6 +88,25 @@ impl Gate {
     pub fn stats(&self) -> Stats {
         self.engine.stats(self.alice, self.now).unwrap()
     }
+}
+
+/// Starts threads that use an engine once, and then sleep until the process ends. Whoever replaces
+/// a principal looks at each of them, in case it is reading the old one.
+pub fn sleep_in_other_threads() {
+    const SLEEPERS: usize = 100;
+    let gate = Arc::new(Gate::new(roomy()));
+    let ready = Arc::new(Barrier::new(SLEEPERS + 1));
+    for _ in 0..SLEEPERS {
+        let (gate, ready) = (Arc::clone(&gate), Arc::clone(&ready));
+        std::thread::spawn(move || {
+            assert!(!gate.engine.contains(gate.alice, 0, gate.now));
+            ready.wait();
+            loop {
+                std::thread::park();
+            }
+        });
+    }
+    ready.wait();
 }
 
 /// xorshift64.
@@ -182,7 +189,7 @@ pub fn xxh3(id: u64) -> u64 {
     xxhash_rust::xxh3::xxh3_64_with_seed(&id.to_le_bytes(), 42)
 }
 
-/// Where cargo builds and Criterion writes: CARGO_TARGET_DIR, or three levels above this program.
+/// Where cargo builds: CARGO_TARGET_DIR, or three levels above this program.
 pub fn target_dir() -> PathBuf {
     match std::env::var_os("CARGO_TARGET_DIR") {
         Some(dir) => dir.into(),
@@ -191,23 +198,16 @@ pub fn target_dir() -> PathBuf {
 }
 
 /// Writes the results of a benchmark to `target/bench/<name>.json` for the report, and prints them.
-pub fn publish(name: &str, values: &[(String, f64)]) {
+pub fn publish<T: Clone + Debug + Into<serde_json::Value>>(name: &str, values: &[(String, T)]) {
     let dir = target_dir().join("bench");
     std::fs::create_dir_all(&dir).unwrap();
     let map: serde_json::Map<_, _> =
-        values.iter().map(|(key, value)| (key.clone(), (*value).into())).collect();
+        values.iter().map(|(key, value)| (key.clone(), value.clone().into())).collect();
     let text = serde_json::to_string_pretty(&serde_json::Value::Object(map)).unwrap();
     std::fs::write(dir.join(format!("{name}.json")), text).unwrap();
     for (key, value) in values {
-        println!("{name}/{key}: {value:.3}");
+        println!("{name}/{key}: {value:.2?}");
     }
-}
-
-/// The results that [`publish`] wrote last under this name.
-pub fn published(name: &str) -> Vec<(String, f64)> {
-    let text = std::fs::read_to_string(target_dir().join(format!("bench/{name}.json"))).unwrap();
-    let values: std::collections::BTreeMap<String, f64> = serde_json::from_str(&text).unwrap();
-    values.into_iter().collect()
 }
 
 pub fn median(values: &mut [f64]) -> f64 {

@@ -3,9 +3,11 @@
 //! If a row was not measured, the page stays as it is.
 
 mod machine;
+mod ratio;
 mod results;
 mod rows;
 
+use ratio::{median, Ratio, Verdict};
 use results::Results;
 use rows::{Row, Target, ROWS};
 use serde_json::{json, Value};
@@ -18,34 +20,24 @@ struct Measured {
     row: &'static Row,
     ours: f64,
     peers: f64,
+    ratio: Ratio,
 }
 
 impl Measured {
     fn of(row: &'static Row, results: &Results) -> Option<Self> {
-        Some(Self { row, ours: results.value(row.ours)?, peers: results.value(row.peers)? })
+        let (ours, peers) = (results.values(row.ours)?, results.values(row.peers)?);
+        Some(Self { row, ours: median(&ours), peers: median(&peers), ratio: Ratio::of(&ours, &peers) })
     }
 
-    fn ratio(&self) -> f64 {
-        self.ours / self.peers
+    /// `None` if there is no target.
+    fn verdict(&self) -> Option<Verdict> {
+        Some(self.ratio.verdict(self.row.target?))
     }
 
-    /// Whether the target is met. `None` if there is none.
-    fn met(&self) -> Option<bool> {
-        match self.row.target? {
-            Target::AtMost(most) => Some(self.ratio() <= most),
-            Target::AtLeast(least) => Some(self.ratio() >= least),
-        }
-    }
-
-    /// Two decimals. A miss gets more if it would otherwise read like its target.
-    fn ratio_text(&self) -> String {
-        let ratio = self.ratio();
-        let is_near = match self.row.target {
-            Some(Target::AtMost(target) | Target::AtLeast(target)) => (ratio - target).abs() < 0.005,
-            None => false,
-        };
-        let decimals = if is_near && self.met() == Some(false) { 4 } else { 2 };
-        format!("{ratio:.decimals$}")
+    /// The ratio and its spread.
+    fn ratio_cells(&self) -> [String; 2] {
+        let Ratio { median, low, high } = self.ratio;
+        [format!("{median:.2}"), format!("{low:.2} to {high:.2}")]
     }
 
     fn cells(&self) -> Vec<String> {
@@ -55,22 +47,31 @@ impl Measured {
             Some(Target::AtMost(most)) => format!("≤ {most}"),
             Some(Target::AtLeast(least)) => format!("≥ {least}"),
         };
-        let verdict = if self.met() == Some(false) { " **missed**" } else { "" };
+        let verdict = match self.verdict() {
+            Some(Verdict::Missed) => " **missed**",
+            Some(Verdict::Close) => " close",
+            Some(Verdict::Met) | None => "",
+        };
+        let [ratio, spread] = self.ratio_cells();
         vec![
             self.row.name.to_owned(),
             self.row.peer.to_owned(),
             number(self.ours),
             number(self.peers),
-            self.ratio_text(),
+            ratio,
+            spread,
             target + verdict,
         ]
     }
 
     /// The row of report.json. `None` if there is no target.
     fn json(&self) -> Option<Value> {
-        let (Target::AtMost(target) | Target::AtLeast(target)) = self.row.target?;
+        let target = self.row.target?;
+        let (Target::AtMost(limit) | Target::AtLeast(limit)) = target;
         let name = format!("{}, against {}", self.row.name, self.row.peer);
-        Some(json!({ "name": name, "ratio": self.ratio(), "target": target, "met": self.met() }))
+        let Ratio { median, low, high } = self.ratio;
+        let met = target.is_met_by(median);
+        Some(json!({ "name": name, "ratio": median, "spread": [low, high], "target": limit, "met": met }))
     }
 }
 
@@ -85,17 +86,18 @@ fn rounded(value: f64) -> String {
 }
 
 fn table<'a>(rows: impl Iterator<Item = &'a Measured>) -> String {
-    let mut table = Table::new(2, &["what", "peer", "Tollgate", "peer's", "ratio", "target"]);
+    let mut table = Table::new(2, &["what", "peer", "Tollgate", "peer's", "ratio", "spread", "target"]);
     rows.for_each(|row| table.row(row.cells()));
     table.markdown()
 }
 
 /// The manual shows no targets, and no times, which hold for one machine only.
 fn ratios<'a>(rows: impl Iterator<Item = &'a Measured>) -> String {
-    let mut table = Table::new(2, &["what", "peer", "ratio"]);
+    let mut table = Table::new(2, &["what", "peer", "ratio", "spread"]);
     for measured in rows {
         let Row { name, peer, .. } = *measured.row;
-        table.row(vec![name.to_owned(), peer.to_owned(), format!("{:.2}", measured.ratio())]);
+        let [ratio, spread] = measured.ratio_cells();
+        table.row(vec![name.to_owned(), peer.to_owned(), ratio, spread]);
     }
     table.markdown()
 }
@@ -119,10 +121,10 @@ pub fn write() -> Result<(), String> {
             &format!("{on_page}\n{machine}\n"),
         )?;
     }
-    let met = measured.iter().filter(|row| row.met() == Some(true)).count();
+    let count = |verdict| measured.iter().filter(|row| row.verdict() == Some(verdict)).count();
+    let [met, close, missed] = [Verdict::Met, Verdict::Close, Verdict::Missed].map(count);
     let all = table(measured.iter());
     output::print(format!(
-        "{all}\n{machine}\n\n{met} of {} targets met, {missing} rows not measured\n",
-        targets.len()
+        "{all}\n{machine}\n\n{met} targets met, {close} within their spread, {missed} missed; {missing} rows not measured\n"
     ))
 }

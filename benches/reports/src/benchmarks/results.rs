@@ -1,18 +1,16 @@
-//! Reads the results of benchmarks from target/: Criterion's files, JMH's, and our own.
+//! Reads the results of benchmarks from target/: JMH's file, and our own.
 
 use crate::target_dir;
 use serde_json::Value;
 use std::path::Path;
 
-/// Where one number comes from.
+/// Where the numbers of a contestant come from.
 #[derive(Clone, Copy)]
 pub enum Source {
-    /// A Criterion benchmark by its id: the median, in nanoseconds.
-    Criterion(&'static str),
-    /// A file that one of our own benchmarks wrote, and a key in it.
+    /// A file that one of our own benchmarks wrote, and a key in it: a number for each process.
     Ours(&'static str, &'static str),
-    /// A JMH benchmark by class and method, and its perLayer parameter: the median iteration, in
-    /// nanoseconds.
+    /// A JMH benchmark by class and method, and its perLayer parameter: the nanoseconds of each
+    /// iteration.
     Jmh(&'static str, Option<u64>),
     /// The number 1, as the peer of a result that is a ratio already.
     One,
@@ -20,7 +18,6 @@ pub enum Source {
 
 /// All results of one run.
 pub struct Results {
-    criterion: std::path::PathBuf,
     ours: std::path::PathBuf,
     jmh: Vec<Value>,
 }
@@ -32,16 +29,13 @@ fn json(path: &Path) -> Option<Value> {
 
 impl Results {
     pub fn find() -> Self {
-        let target = target_dir();
-        let ours = target.join("bench");
+        let ours = target_dir().join("bench");
         let jmh = match json(&ours.join("jmh.json")) {
             Some(Value::Array(benchmarks)) => benchmarks,
             Some(other) => panic!("jmh.json must be a list of benchmarks, and is {other}"),
             None => Vec::new(),
         };
-        let criterion =
-            std::env::var_os("CRITERION_HOME").map_or_else(|| target.join("criterion"), Into::into);
-        Self { criterion, ours, jmh }
+        Self { ours, jmh }
     }
 
     /// The version of Java that ran JMH.
@@ -50,14 +44,10 @@ impl Results {
         Some(format!("Java {}", run["jdkVersion"].as_str()?))
     }
 
-    /// `None` if it was not measured. Panics if the value is not a number.
-    pub fn value(&self, source: Source) -> Option<f64> {
+    /// `None` if it was not measured. Panics if there are no numbers.
+    pub fn values(&self, source: Source) -> Option<Vec<f64>> {
         let (found, name) = match source {
-            Source::One => return Some(1.0),
-            Source::Criterion(id) => {
-                let estimates = json(&self.criterion.join(id).join("new/estimates.json"))?;
-                (estimates["median"]["point_estimate"].clone(), id.to_owned())
-            }
+            Source::One => return Some(vec![1.0]),
             Source::Ours(file, key) => {
                 let path = self.ours.join(format!("{file}.json"));
                 (json(&path)?.get(key)?.clone(), format!("{file}/{key}"))
@@ -65,11 +55,11 @@ impl Results {
             Source::Jmh(name, per_layer) => {
                 let metric = &self.jmh_run(name, per_layer)?["primaryMetric"];
                 assert_eq!(metric["scoreUnit"], "ns/op", "{name}");
-                (metric["scorePercentiles"]["50.0"].clone(), name.to_owned())
+                (metric["rawData"][0].clone(), name.to_owned())
             }
         };
-        let number = found.as_f64().filter(|number| number.is_finite());
-        Some(number.unwrap_or_else(|| panic!("{name}: must be a number, and is {found}")))
+        let numbers = serde_json::from_value::<Vec<f64>>(found.clone()).ok().filter(|all| !all.is_empty());
+        Some(numbers.unwrap_or_else(|| panic!("{name}: must be a list of numbers, and is {found}")))
     }
 
     fn jmh_run(&self, name: &str, per_layer: Option<u64>) -> Option<&Value> {

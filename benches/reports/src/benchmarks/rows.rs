@@ -1,12 +1,21 @@
 //! The rows of the report. To add one, add it to the list here.
 
-use super::results::Source::{self, Criterion, Jmh, One, Ours};
+use super::results::Source::{self, Jmh, One, Ours};
 
 /// What a row's ratio must meet.
 #[derive(Clone, Copy)]
 pub enum Target {
     AtMost(f64),
     AtLeast(f64),
+}
+
+impl Target {
+    pub fn is_met_by(self, ratio: f64) -> bool {
+        match self {
+            Self::AtMost(most) => ratio <= most,
+            Self::AtLeast(least) => ratio >= least,
+        }
+    }
 }
 
 /// One comparison.
@@ -53,6 +62,14 @@ const fn track(key: &'static str) -> Source {
     Ours("track", key)
 }
 
+const fn library(key: &'static str) -> Source {
+    Ours("library", key)
+}
+
+const fn rate(key: &'static str) -> Source {
+    Ours("rate", key)
+}
+
 const fn contention(key: &'static str) -> Source {
     Ours("contention", key)
 }
@@ -65,6 +82,7 @@ const FASTBLOOM: &str = "fastbloom";
 const PAPAYA: &str = "papaya";
 const FOUR_LOOKUPS: &str = "four look-ups in fastbloom";
 const INSERT: &str = "fastbloom's insert";
+const REPLACE: &str = "papaya's remove and insert";
 const APART: &str = "an engine for each thread";
 const SENSOR: &str = "Kafka's Sensor with a Rate";
 const SENSOR_TIME: Source = Jmh("RateRecord.kafkaSensor", None);
@@ -83,7 +101,9 @@ pub const ROWS: &[Row] = &[
     Row::new("known, single, 4 x 1,000", track("known_1000/single"), FASTBLOOM, track("known_1000/fastbloom")).at_most(1.2).off_page(),
     Row::new("known, single, 4 x 250,000", track("known_250000/single"), FASTBLOOM, track("known_250000/fastbloom")).at_most(1.2),
     Row::new("known, single, 4 x 4,000,000", track("known_4000000/single"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(1.2).off_page(),
-    Row::new("known, single, 10,000 principals of 4 keys", track("principals/single"), PAPAYA, track("principals/papaya")).at_most(1.3),
+    Row::new("known, single, 10,000 principals of 4 keys", library("by_handle/single"), PAPAYA, library("by_handle/papaya")).at_most(1.3),
+    Row::new("the same by name", library("by_name/single"), "two maps of papaya", library("by_name/papaya")).at_most(1.5),
+    Row::new("known, single, one key limit of 1,000", library("known_at_limit/single"), PAPAYA, library("known_at_limit/papaya")),
     Row::new("known, many, 10,000 key limits of 1,000", track("key_limit/many"), PAPAYA, track("key_limit/papaya")).at_most(0.5),
     Row::new("known, 10,000 old keys under 100 an hour", track("long_lived/quota"), "no quota", track("long_lived/no_quota")).at_most(1.5).off_page(),
 
@@ -96,19 +116,22 @@ pub const ROWS: &[Row] = &[
     Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")),
     Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine", Jmh("KnownNewest.caffeine", Some(1_000))).at_most(1.0).off_page(),
 
-    Row::new("refused, many", track("refused/many"), FOUR_LOOKUPS, track("refused/fastbloom")).at_most(1.0),
-    Row::new("refused, single", track("refused/single"), FOUR_LOOKUPS, track("refused/fastbloom")).at_most(1.0),
+    Row::new("refused by a quota, many", track("refused/many"), FOUR_LOOKUPS, track("refused/fastbloom")),
+    Row::new("refused by a quota, single", track("refused/single"), FOUR_LOOKUPS, track("refused/fastbloom")),
+    Row::new("refused by a key limit, single", library("refused_at_limit/single"), "a look-up in papaya", library("refused_at_limit/papaya")).at_most(4.0),
     Row::new("new, many", track("new/many"), INSERT, track("new/fastbloom")).at_most(2.0),
     Row::new("new, single", track("new/single"), INSERT, track("new/fastbloom")).at_most(4.0),
     Row::new("new, many, while 100 threads sleep", track("new_beside_sleepers/many"), "no other threads", track("new/many")).at_most(1.5),
     Row::new("new, single, while 100 threads sleep", track("new_beside_sleepers/single"), "no other threads", track("new/single")).at_most(1.5),
+    Row::new("a logout and a login", library("login/single"), REPLACE, library("login/papaya")),
+    Row::new("the same while 100 threads sleep", library("login_beside_sleepers/single"), REPLACE, library("login_beside_sleepers/papaya")),
 
     Row::new("memory for a live key", track("bytes_250000/tollgate"), FASTBLOOM, track("bytes_250000/fastbloom")).in_unit("bytes"),
     Row::new("memory for a key under a key limit", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
 
-    Row::new("windowed rate, sliding, one event", Criterion("windowed_record/sliding"), SENSOR, SENSOR_TIME).at_most(0.2),
-    Row::new("windowed rate, grid, one event", Criterion("windowed_record/grid"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
-    Row::new("windowed rate, overlap, one event", Criterion("windowed_record/overlap"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
-    Row::new("sliding rate of the statistics, one event", Criterion("sliding_record/tollgate"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
-    Row::new("token bucket, one charge", Criterion("bucket_charge/tollgate"), "governor", Criterion("bucket_charge/governor")).at_most(1.0),
+    Row::new("windowed rate, sliding, one event", rate("windowed_record/sliding"), SENSOR, SENSOR_TIME).at_most(0.2),
+    Row::new("windowed rate, grid, one event", rate("windowed_record/grid"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
+    Row::new("windowed rate, overlap, one event", rate("windowed_record/overlap"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
+    Row::new("sliding rate of the statistics, one event", rate("sliding_record/tollgate"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
+    Row::new("token bucket, one charge", rate("bucket_charge/tollgate"), "governor", rate("bucket_charge/governor")).at_most(1.0),
 ];

@@ -1,0 +1,96 @@
+//! How contestants are timed, so that another run gives the same verdict.
+//!
+//! A time is the thread's processor time, which leaves out what other programs take. The
+//! contestants of a comparison take short turns on the same keys, and the best turn of each counts.
+//! All that is repeated in several processes, because each lays its memory out differently. The
+//! report shows how far their ratios lie apart.
+//!
+//! A process runs only one comparison. In a shared one, papaya would put its entries into the gaps
+//! that earlier comparisons have freed. They would lie far apart, and look-ups would be slow.
+
+use super::{publish, quick, Random};
+use rustix::time::{clock_gettime, ClockId};
+use std::collections::BTreeMap;
+use std::hint::black_box;
+use std::process::{Command, Stdio};
+
+/// Keys come in requests of so many.
+pub const REQUEST: usize = 256;
+const KEYS_PER_TURN: usize = 1 << 15;
+/// So each contestant finds its own data in the caches.
+const TURNS_IN_A_ROW: usize = 4;
+
+/// Nanoseconds for a key, or bytes, by their names.
+pub type Results = Vec<(String, f64)>;
+/// A name, and what handles one request.
+pub type Contestant<'a, T> = (&'a str, &'a mut dyn FnMut(&[T]));
+/// A name, and what prepares and times its contestants.
+pub type Comparison = (&'static str, fn() -> Results);
+
+/// The keys of all turns. They are too many for the caches.
+pub fn key_count() -> usize {
+    KEYS_PER_TURN * if quick() { TURNS_IN_A_ROW } else { 96 }
+}
+
+/// The keys of all turns, drawn at random.
+pub fn drawn_from<T: Copy>(all: &[T]) -> Vec<T> {
+    let mut random = Random(1);
+    (0..key_count()).map(|_| all[random.below(all.len() as u64) as usize]).collect()
+}
+
+fn processor_ns() -> f64 {
+    let time = clock_gettime(ClockId::ThreadCPUTime);
+    time.tv_sec as f64 * 1e9 + time.tv_nsec as f64
+}
+
+pub fn take_turns<T>(comparison: &str, keys: &[T], contestants: &mut [Contestant<'_, T>]) -> Results {
+    let mut best = vec![f64::MAX; contestants.len()];
+    for row in keys.chunks(TURNS_IN_A_ROW * KEYS_PER_TURN) {
+        for ((_, handle), best) in contestants.iter_mut().zip(&mut best) {
+            for turn in row.chunks(KEYS_PER_TURN) {
+                let began = processor_ns();
+                turn.chunks(REQUEST).for_each(|request| handle(black_box(request)));
+                *best = best.min((processor_ns() - began) / turn.len() as f64);
+            }
+        }
+    }
+    contestants.iter().map(|(name, _)| format!("{comparison}/{name}")).zip(best).collect()
+}
+
+fn processes() -> usize {
+    match std::env::var("PROCESSES") {
+        Ok(count) => count.parse().expect("PROCESSES is a number"),
+        Err(_) if quick() => 1,
+        Err(_) => 7,
+    }
+}
+
+fn in_own_process(comparison: &str) -> Results {
+    let mut program = Command::new(std::env::current_exe().unwrap());
+    let output = program.env("COMPARISON", comparison).stderr(Stdio::inherit()).output().unwrap();
+    assert!(output.status.success(), "the comparison {comparison} failed");
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+/// The `main` of a benchmark. An argument chooses one comparison, and `PROCESSES=3` runs it fewer
+/// times.
+pub fn compare(benchmark: &str, comparisons: &[Comparison]) {
+    if let Ok(chosen) = std::env::var("COMPARISON") {
+        let (_, run) = comparisons.iter().find(|(name, _)| *name == chosen).expect("a comparison");
+        return println!("{}", serde_json::json!(run()));
+    }
+    let chosen = std::env::args().skip(1).find(|argument| !argument.starts_with('-'));
+    let names = comparisons.iter().map(|(name, _)| *name);
+    let names: Vec<_> = names.filter(|name| chosen.as_deref().is_none_or(|chosen| chosen == *name)).collect();
+    if names.is_empty() {
+        return;
+    }
+    let mut all = BTreeMap::<String, Vec<f64>>::new();
+    // In turn, so that a noisy minute does not hit all processes of one comparison.
+    for name in names.iter().cycle().take(processes() * names.len()) {
+        for (key, value) in in_own_process(name) {
+            all.entry(key).or_default().push(value);
+        }
+    }
+    publish(benchmark, &all.into_iter().collect::<Vec<_>>());
+}

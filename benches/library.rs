@@ -1,0 +1,151 @@
+//! Measures the single calls that docs/library.md makes: by name, and under a key limit. Each key
+//! is a call of its own, so papaya is pinned for each. common/turns.rs has the method.
+
+mod common;
+
+use common::turns::{compare, drawn_from, key_count, take_turns, Results};
+use common::{roomy, sleep_in_other_threads, Gate, Random, STRANGERS};
+use foldhash::fast::RandomState as FastHash;
+use std::hint::black_box;
+use tollgate::{Decision, Engine, PrincipalId};
+
+const KEY_LIMIT: u64 = 1_000;
+
+/// 10,000 principals with four keys each.
+struct Users {
+    engine: Engine,
+    names: Vec<String>,
+    /// Each key with the handle and the number of its principal.
+    keys: Vec<(PrincipalId, u32, u64)>,
+    exact: papaya::HashMap<(PrincipalId, u64), u64, FastHash>,
+}
+
+impl Users {
+    fn new() -> Self {
+        let engine = Gate::new(roomy().max_principals(10_001).default_key_limit(Some(KEY_LIMIT))).engine;
+        let names: Vec<_> = (0..10_000).map(|user| format!("user-{user}")).collect();
+        let mut random = Random(7);
+        let mut keys = Vec::new();
+        for (user, name) in (0..).zip(&names) {
+            let id = engine.intern(name, 0);
+            for _ in 0..4 {
+                let key = random.below(1 << 40);
+                assert_eq!(engine.track(id, key, 0), Decision::Admitted);
+                keys.push((id, user, key));
+            }
+        }
+        assert_eq!(engine.totals(0).overflow_interns, 0);
+        // In a loop of its own, so that papaya's entries lie side by side. Between the engine's
+        // principals they would take far more cache lines and pages.
+        let exact = papaya::HashMap::default();
+        keys.iter().for_each(|&(id, _, key)| _ = exact.pin().insert((id, key), 0));
+        Self { engine, names, keys, exact }
+    }
+}
+
+fn by_handle() -> Results {
+    let Users { engine, keys, exact, .. } = Users::new();
+    let is_known = |(id, _, key)| engine.track(id, key, 0) == Decision::Known;
+    let is_in_map = |(id, _, key)| exact.pin().contains_key(&(id, key));
+    take_turns(
+        "by_handle",
+        &drawn_from(&keys),
+        &mut [
+            ("single", &mut |keys| keys.iter().for_each(|&key| assert!(is_known(black_box(key))))),
+            ("papaya", &mut |keys| keys.iter().for_each(|&key| assert!(is_in_map(black_box(key))))),
+        ],
+    )
+}
+
+/// The peer has one map for the names, and one for the keys.
+fn by_name() -> Results {
+    let Users { engine, names, keys, exact } = Users::new();
+    let ids = papaya::HashMap::with_hasher(FastHash::default());
+    names.iter().for_each(|name| _ = ids.pin().insert(name.clone(), engine.intern(name, 0)));
+    let is_known =
+        |(_, user, key)| engine.track(engine.intern(&names[user as usize], 0), key, 0) == Decision::Known;
+    let is_in_map = |(_, user, key)| {
+        let id = *ids.pin().get(&names[user as usize]).unwrap();
+        exact.pin().contains_key(&(id, key))
+    };
+    take_turns(
+        "by_name",
+        &drawn_from(&keys),
+        &mut [
+            ("single", &mut |keys| keys.iter().for_each(|&key| assert!(is_known(black_box(key))))),
+            ("papaya", &mut |keys| keys.iter().for_each(|&key| assert!(is_in_map(black_box(key))))),
+        ],
+    )
+}
+
+/// A tenant at its limit: its own keys, and a flood of others.
+fn at_the_limit() -> Results {
+    let mut gate = Gate::new(roomy().default_key_limit(Some(KEY_LIMIT)));
+    let exact = papaya::HashMap::with_hasher(FastHash::default());
+    for key in 0..KEY_LIMIT {
+        gate.now += 1;
+        assert_eq!(gate.track(key), Decision::Admitted);
+        exact.pin().insert(key, gate.now);
+    }
+    let is_in_map = |key| exact.pin().contains_key(&black_box(key));
+    let is_refused = |key| matches!(gate.track(black_box(key)), Decision::Throttled { .. });
+    let mut results = take_turns(
+        "known_at_limit",
+        &drawn_from(&(0..KEY_LIMIT).collect::<Vec<_>>()),
+        &mut [
+            ("single", &mut |keys| keys.iter().for_each(|&key| gate.known(black_box(key)))),
+            ("papaya", &mut |keys| keys.iter().for_each(|&key| assert!(is_in_map(key)))),
+        ],
+    );
+    results.extend(take_turns(
+        "refused_at_limit",
+        &(STRANGERS..).take(key_count()).collect::<Vec<_>>(),
+        &mut [
+            ("single", &mut |keys| keys.iter().for_each(|&key| assert!(is_refused(key)))),
+            ("papaya", &mut |keys| keys.iter().for_each(|&key| assert!(!is_in_map(key)))),
+        ],
+    ));
+    results
+}
+
+/// A logout and a login, for 1,000 users with three sessions each.
+fn login() -> Results {
+    const USERS: u64 = 1_000;
+    const SESSIONS: u64 = 3 * USERS;
+    let engine = Gate::new(roomy().default_key_limit(Some(4))).engine;
+    let ids: Vec<_> = (0..USERS).map(|user| engine.intern(&format!("user-{user}"), 0)).collect();
+    let owner = |session: u64| ids[(session % USERS) as usize];
+    (0..SESSIONS)
+        .for_each(|session| assert_eq!(engine.track(owner(session), session, 0), Decision::Admitted));
+    let exact = papaya::HashMap::with_hasher(FastHash::default());
+    (0..SESSIONS).for_each(|session| _ = exact.pin().insert(session, 0_u64));
+    let mut ours = |oldest: &[u64]| {
+        for &session in oldest {
+            assert!(engine.forget(owner(session), session, 0));
+            assert!(engine.track(owner(session), session + SESSIONS, 0) == Decision::Admitted);
+        }
+    };
+    let mut theirs = |oldest: &[u64]| {
+        for &session in oldest {
+            assert!(exact.pin().remove(&session).is_some());
+            assert!(exact.pin().insert(session + SESSIONS, 0).is_none());
+        }
+    };
+    let oldest: Vec<_> = (0..key_count() as u64 / 4).collect();
+    let (alone, beside) = oldest.split_at(oldest.len() * 2 / 3);
+    let mut results = take_turns("login", alone, &mut [("single", &mut ours), ("papaya", &mut theirs)]);
+    sleep_in_other_threads();
+    results.extend(take_turns(
+        "login_beside_sleepers",
+        beside,
+        &mut [("single", &mut ours), ("papaya", &mut theirs)],
+    ));
+    results
+}
+
+fn main() {
+    compare(
+        "library",
+        &[("by_handle", by_handle), ("by_name", by_name), ("at_the_limit", at_the_limit), ("login", login)],
+    );
+}
