@@ -37,7 +37,7 @@ impl Users {
         assert_eq!(engine.totals(0).overflow_interns, 0);
         // In a loop of its own, so that papaya's entries lie side by side. Between the engine's
         // principals they would take far more cache lines and pages.
-        let exact = papaya::HashMap::default();
+        let exact = papaya::HashMap::with_capacity_and_hasher(2 * keys.len(), FastHash::default());
         keys.iter().for_each(|&(id, _, key)| _ = exact.pin().insert((id, key), 0));
         Self { engine, names, keys, exact }
     }
@@ -60,7 +60,7 @@ fn by_handle() -> Results {
 /// The peer has one map for the names, and one for the keys.
 fn by_name() -> Results {
     let Users { engine, names, keys, exact } = Users::new();
-    let ids = papaya::HashMap::with_hasher(FastHash::default());
+    let ids = papaya::HashMap::with_capacity_and_hasher(2 * names.len(), FastHash::default());
     names.iter().for_each(|name| _ = ids.pin().insert(name.clone(), engine.intern(name, 0)));
     let is_known =
         |(_, user, key)| engine.track(engine.intern(&names[user as usize], 0), key, 0) == Decision::Known;
@@ -81,7 +81,8 @@ fn by_name() -> Results {
 /// A tenant at its limit: its own keys, and a flood of others.
 fn at_the_limit() -> Results {
     let mut gate = Gate::new(roomy().default_key_limit(Some(KEY_LIMIT)));
-    let exact = papaya::HashMap::with_hasher(FastHash::default());
+    // With this room, papaya is several times as fast as in a map that has grown by itself.
+    let exact = papaya::HashMap::with_capacity_and_hasher(4 * KEY_LIMIT as usize, FastHash::default());
     for key in 0..KEY_LIMIT {
         gate.now += 1;
         assert_eq!(gate.track(key), Decision::Admitted);
