@@ -160,7 +160,11 @@ fn no_key_of_a_table_is_lost_or_revived_by_racing_threads() {
                 assert!(!has_ended || engine.forget(alice, key, now));
             }
         };
-        std::thread::scope(|scope| (0..THREADS).for_each(|thread| _ = scope.spawn(move || work(thread))));
+        // ThreadSanitizer sees a join, but not that a scope waits for its threads.
+        std::thread::scope(|scope| {
+            let running: Vec<_> = (0..THREADS).map(|thread| scope.spawn(move || work(thread))).collect();
+            running.into_iter().for_each(|thread| thread.join().unwrap());
+        });
         // By then, only the keys that this round has recorded are left.
         let live = engine.stats(alice, now + 3999).unwrap().live_pids;
         assert_eq!(live, THREADS * round * KEYS * 9 / 10);
