@@ -31,8 +31,8 @@ pub(super) struct Draft<'a> {
     is_for_one_key: bool,
     /// What replaces `tallied`. Then there is no `next`.
     next_tallied: Option<Tallied>,
-    /// Made at the first change, and includes `tallied`. In an `Arc`, each change would cost a locked
-    /// instruction. The caller has the room for it, so that the draft stays small.
+    /// Made at the first change, and includes `tallied`. In an `Arc`, each change would cost a
+    /// locked instruction. It lies on the caller's stack, so that moving a draft does not copy it.
     next: &'a mut Option<Principal>,
     admitted: u32,
     throttled: u32,

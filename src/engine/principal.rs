@@ -1,8 +1,8 @@
 //! One owner of keys at one moment: what it remembers, its quota, and its counts of new keys.
 //!
-//! All that decides about a new key stands in this value. Only its tally changes;
-//! src/engine/slot.rs replaces the rest as a whole. What changes with nearly every call stands beside
-//! it, in [`Shared`].
+//! All that decides about a new key stands in this value. Only its tally changes, and
+//! src/engine/slot.rs replaces the rest as a whole. What changes with nearly every call stands
+//! beside it, in [`Shared`].
 
 use super::tally::{Tallied, Tally};
 use crate::decision::Refusal;
@@ -92,7 +92,8 @@ pub(crate) struct Principal {
     pub(crate) admitted: u64,
     pub(crate) ghost_hits: u64,
     pub(crate) shared: Arc<Shared>,
-    /// Keys that came after this value was published. It has one if its own key would have fitted.
+    /// Keys that came after this value was published. A value gets a tally only if the key for
+    /// which it was made could have gone into one. So other swaps allocate none.
     pub(crate) tally: Option<Box<Tally>>,
 }
 

@@ -71,8 +71,10 @@ impl Slot {
     /// Takes the principal out if it had no call for a window, and a new one would equal it.
     ///
     /// The time of the last call is read after the value, and a call notes its time before it swaps.
-    /// So if a key was admitted meanwhile, this sees the call's time, or fails with its swap. A key
-    /// of the tally has expired with the value's newest period, but its token and its count stay.
+    /// So if a key was admitted meanwhile, this sees the call's time, or fails with its swap.
+    ///
+    /// A slow call may still add a key to the tally. That key has expired by the sweep's time, but
+    /// its token and its count must not be lost. So this closes the tally, and includes it.
     pub(super) fn retire(&self, window: Window) -> Option<Principal> {
         let loaded = self.load();
         let is_idle = !window.is_live(self.last_call_ms.load(Relaxed));

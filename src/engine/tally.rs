@@ -1,11 +1,11 @@
 //! Publishes a new key without a swap.
 //!
 //! A swap looks at each thread that has used an engine. But most new keys change little: a count,
-//! the bucket, and one place in a layer or in the table. A value's *tally* holds such changes in one
-//! word, and a compare-and-swap of that word admits and charges a key:
+//! the bucket, and one place in a layer or in the table. A value's *tally* holds such changes in
+//! one word, and a compare-and-swap of that word admits and charges a key:
 //!
 //! ```text
-//! | closed: 1 bit | keys: 15 bits | ticks of the bucket: 40 bits | place of the last key: 72 bits |
+//! | closed: 1 bit | keys: 15 bits | spent ticks: 40 bits | place of the last key: 72 bits |
 //! ```
 //!
 //! The tally decides nothing. A draft does that (draft.rs), on a value together with its tally, and

@@ -66,7 +66,8 @@ impl Keys {
                 return wait_ms;
             }
             wait_ms = window.window_ms - window.now_ms.saturating_sub(left.recorded_ms);
-            // At least one key expires then, which is enough for a refusal just at the limit.
+            // At least one key expires after that wait. If there is only one too many, that is
+            // enough, and no second pass is needed.
             match left.recorded_ms.checked_add(1) {
                 Some(later_ms) if left.count - 1 > most => since_ms = later_ms,
                 _ => return wait_ms,

@@ -18,7 +18,7 @@
 //! | hash | a key's place in a layer |
 //! | window | what an age means |
 //!
-//! The files up to saved are about `Keys`. Those after it do not know `Keys`.
+//! The first seven files implement `Keys`. The others are its parts, and do not import it.
 //!
 //! All are plain values, except the bits and counts of a layer, and the words of a table.
 

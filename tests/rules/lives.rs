@@ -1,7 +1,7 @@
 //! Draws a life of one tenant from a seed, and compares each answer with an exact model.
 //!
-//! Keys come alone and in requests, come again and end. The limit is changed, removed and set again.
-//! The host restarts, and another tenant fills the memory.
+//! Keys come alone and in requests, come again and end. The limit is changed, removed and set
+//! again. The host restarts, and another tenant fills the memory.
 
 use super::random::Random;
 use super::{builder, engine, HOUR, PERIOD};

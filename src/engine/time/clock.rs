@@ -136,7 +136,8 @@ impl Clock {
         let is_busy = self.latest_ms.saturating_sub(self.calling_since_ms) >= BUSY_AFTER_MS;
         if is_busy && by_left_clock_ms.unwrap_or(ahead_ms) > LATE_BOUND_MS {
             let first_ms = self.leap.first_ms();
-            // A first call that was far ahead of the others must not keep them waiting for its time.
+            // The leap begins here if there is none yet. It also begins again if its first call
+            // was far ahead of this one, which would otherwise have to wait for that time.
             if now_ms.saturating_add(LASTING_LEAP_MS) < first_ms {
                 return Self { leap: self.leap.beginning_at(now_ms), ..self.with_jump() };
             }

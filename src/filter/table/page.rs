@@ -222,8 +222,8 @@ impl Page {
         is_among(self.read(self.home_of(entry.fingerprint)), wanted)
     }
 
-    /// Like [`contains`](Self::contains), but reads two buckets at most. Nobody can predict where
-    /// the search for an absent key ends, so that key should have to pay for it only once.
+    /// Like [`contains`](Self::contains), but reads two buckets at most. A whole search for an
+    /// absent key is slow, and its call makes one anyway after this test has failed.
     #[inline(always)]
     pub(super) fn is_near_home(&self, entry: Entry) -> bool {
         let Some(wanted) = self.word_of(entry) else { return false };
