@@ -184,14 +184,14 @@ impl Engine {
     /// Returns the name of a principal, or `None` for a stale handle.
     #[must_use]
     pub fn name(&self, id: PrincipalId) -> Option<Arc<str>> {
-        self.registry.peek(id, |principal| Arc::clone(&principal.shared.name))
+        self.registry.peek(id, |principal| Arc::clone(&principal.name))
     }
 
     /// Calls `visit` with the handle and name of each principal, except the overflow gate.
     pub fn for_each_principal(&self, mut visit: impl FnMut(PrincipalId, &str)) {
         for principal in self.registry.principals() {
             if principal.is_listed() {
-                visit(principal.id, &principal.shared.name);
+                visit(principal.id, &principal.name);
             }
         }
     }

@@ -50,7 +50,6 @@ pub(crate) const NO_KEY_LIMIT: u64 = u64::MAX;
 
 /// What all values of a principal share.
 pub(crate) struct Shared {
-    pub(crate) name: Arc<str>,
     memory: NameMemory,
     /// The slot's Known count when this principal moved in.
     known_before: u64,
@@ -79,6 +78,8 @@ impl CountedSources {
 /// Not `Clone`: [`successor`](Self::successor) makes the next value.
 #[repr(C)] // what a known key reads comes first
 pub(crate) struct Principal {
+    /// In `shared`, it would cost `intern` a further cache miss.
+    pub(crate) name: Arc<str>,
     pub(crate) id: PrincipalId,
     /// Its name is not in the map yet, or its quota not applied. Sweeps leave it alone, and whoever
     /// finds it applies the quota first.
@@ -111,7 +112,6 @@ impl Principal {
 
     pub(crate) fn new(id: PrincipalId, name: Arc<str>, memory: NameMemory, known_before: u64) -> Self {
         let shared = Shared {
-            name,
             memory,
             known_before,
             throttled: AtomicU64::new(0),
@@ -119,6 +119,7 @@ impl Principal {
             rate: Sliding::new(),
         };
         Self {
+            name,
             id,
             is_new: true,
             keys: Keys::new(),
@@ -184,6 +185,7 @@ impl Principal {
     #[inline(always)]
     fn copy(&self) -> Self {
         Self {
+            name: Arc::clone(&self.name),
             id: self.id,
             is_new: self.is_new,
             keys: self.keys.successor(),

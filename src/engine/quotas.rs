@@ -217,7 +217,7 @@ impl Engine {
     fn with_quota(&self, old: &Principal) -> Principal {
         let own = match old.id {
             PrincipalId::OVERFLOW => None,
-            _ => self.quotas.own.get(&old.shared.name, |entry| entry.limits),
+            _ => self.quotas.own.get(&old.name, |entry| entry.limits),
         };
         let own = own.unwrap_or_default();
         let quota = own.quota.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());

@@ -180,7 +180,7 @@ impl Registry {
         let loaded = self.seat_at(self.hints.slot_of(self.names.hash_of(name))?)?.slot.load();
         let principal = loaded.as_deref()?;
         // Of two principals with one name, the loser of the race stays new.
-        (!principal.is_new && *principal.shared.name == *name).then_some(principal.id)
+        (!principal.is_new && *principal.name == *name).then_some(principal.id)
     }
 
     /// The number of a free slot, which no other thread gets.
@@ -242,8 +242,8 @@ impl Registry {
 
     /// Frees the slot of a principal that a sweep has taken out.
     pub(super) fn free(&self, principal: &Principal) {
-        self.forget(&principal.shared.name, principal.id);
-        self.hints.remove(self.names.hash_of(&principal.shared.name), self.slot_of(principal.id) as u32);
+        self.forget(&principal.name, principal.id);
+        self.hints.remove(self.names.hash_of(&principal.name), self.slot_of(principal.id) as u32);
         if let Some(seat) = self.seat(principal.id) {
             seat.free();
         }

@@ -204,7 +204,7 @@ impl Engine {
     }
 
     fn write_principal(&self, writer: &mut Writer, seat: Seat<'_>, principal: &Principal, window: Window) {
-        writer.list(principal.shared.name.bytes(), Writer::byte);
+        writer.list(principal.name.bytes(), Writer::byte);
         writer.byte((principal.id == PrincipalId::OVERFLOW).into());
         writer.byte((self.registry.rows_of(principal.id) == Rows::MainOrSpare).into());
         writer.numbers([
