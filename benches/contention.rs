@@ -4,7 +4,7 @@
 //! A machine's own speed-up changes from moment to moment: its processors may share a core with
 //! each other or with a neighbour, and two threads that have just started may share a processor. So
 //! the same two threads run all rounds and never sleep, a round takes only milliseconds, and each
-//! ratio is taken within one round. The yardstick is the same code with an engine for each thread.
+//! round has all contestants. The yardstick is the same code with an engine for each thread.
 //! fastbloom, whose lookups write nothing, is measured too.
 
 mod common;
@@ -111,16 +111,16 @@ fn known(per_layer: u64, rounds: usize) -> Results {
     assert_eq!(after.known - before.known, 8 * rounds as u64 * CALLS, "no call is lost in the count");
     assert_eq!(after.re_recorded, before.re_recorded);
 
-    let result = |what: &str, of_round: fn([f64; 5]) -> f64| {
+    let result = |comparison: &str, name: &str, of_round: fn([f64; 5]) -> f64| {
         let mut values: Vec<_> = times.iter().copied().map(of_round).collect();
-        (format!("known_{per_layer}_{what}"), median(&mut values))
+        (format!("{comparison}_{per_layer}/{name}"), median(&mut values))
     };
     vec![
-        result("tollgate_ratio", |[one, two, ..]| 2.0 * one / two),
-        result("apart_ratio", |[one, _, apart, ..]| 2.0 * one / apart),
-        result("fastbloom_ratio", |[.., one, two]| 2.0 * one / two),
-        result("over_apart", |[_, shared, apart, ..]| shared / apart),
-        result("over_fastbloom", |[one, two, _, peers_one, peers_two]| one / two / (peers_one / peers_two)),
+        result("known", "shared", |[_, shared, ..]| shared / CALLS as f64),
+        result("known", "apart", |[_, _, apart, ..]| apart / CALLS as f64),
+        // Two threads make twice the calls, so 1 is ideal.
+        result("two_over_one", "tollgate", |[one, two, ..]| two / one),
+        result("two_over_one", "fastbloom", |[.., one, two]| two / one),
     ]
 }
 

@@ -89,6 +89,7 @@ fn at_the_limit() -> Results {
         exact.pin().insert(key, gate.now);
     }
     let is_in_map = |key| exact.pin().contains_key(&black_box(key));
+    let is_in_engine = |key| gate.engine.contains(gate.alice, black_box(key), gate.now);
     let is_refused = |key| matches!(gate.track(black_box(key)), Decision::Throttled { .. });
     let mut results = take_turns(
         "known_at_limit",
@@ -103,6 +104,7 @@ fn at_the_limit() -> Results {
         &(STRANGERS..).take(key_count()).collect::<Vec<_>>(),
         &mut [
             ("single", &mut |keys| keys.iter().for_each(|&key| assert!(is_refused(key)))),
+            ("contains", &mut |keys| keys.iter().for_each(|&key| assert!(!is_in_engine(key)))),
             ("papaya", &mut |keys| keys.iter().for_each(|&key| assert!(!is_in_map(key)))),
         ],
     ));

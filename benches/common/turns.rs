@@ -3,7 +3,7 @@
 //! A time is the thread's processor time, which leaves out what other programs take. The
 //! contestants of a comparison take short turns on the same keys, and the best turn of each counts.
 //! All that is repeated in several processes, because each lays its memory out differently. The
-//! report shows how far their ratios lie apart.
+//! report compares the best times, and shows how far the ratios of the processes lie apart.
 //!
 //! A process runs only one comparison. In a shared one, papaya would put its entries into the gaps
 //! that earlier comparisons have freed. They would lie far apart, and look-ups would be slow.

@@ -7,9 +7,9 @@ mod ratio;
 mod results;
 mod rows;
 
-use ratio::{median, Ratio, Verdict};
+use ratio::{least, Ratio};
 use results::Results;
-use rows::{Row, Target, ROWS};
+use rows::{Row, ROWS};
 use serde_json::{json, Value};
 use std::path::Path;
 use tollgate_cli::output;
@@ -26,32 +26,24 @@ struct Measured {
 impl Measured {
     fn of(row: &'static Row, results: &Results) -> Option<Self> {
         let (ours, peers) = (results.values(row.ours)?, results.values(row.peers)?);
-        Some(Self { row, ours: median(&ours), peers: median(&peers), ratio: Ratio::of(&ours, &peers) })
+        Some(Self { row, ours: least(&ours), peers: least(&peers), ratio: Ratio::of(&ours, &peers) })
     }
 
     /// `None` if there is no target.
-    fn verdict(&self) -> Option<Verdict> {
-        Some(self.ratio.verdict(self.row.target?))
+    fn is_met(&self) -> Option<bool> {
+        Some(self.ratio.of_best <= self.row.target?)
     }
 
     /// The ratio and its spread.
     fn ratio_cells(&self) -> [String; 2] {
-        let Ratio { median, low, high } = self.ratio;
-        [format!("{median:.2}"), format!("{low:.2} to {high:.2}")]
+        let Ratio { of_best, spread: [low, high] } = self.ratio;
+        [format!("{of_best:.2}"), format!("{low:.2} to {high:.2}")]
     }
 
     fn cells(&self) -> Vec<String> {
         let number = |value| format!("{} {}", rounded(value), self.row.unit);
-        let target = match self.row.target {
-            None => String::new(),
-            Some(Target::AtMost(most)) => format!("≤ {most}"),
-            Some(Target::AtLeast(least)) => format!("≥ {least}"),
-        };
-        let verdict = match self.verdict() {
-            Some(Verdict::Missed) => " **missed**",
-            Some(Verdict::Close) => " close",
-            Some(Verdict::Met) | None => "",
-        };
+        let target = self.row.target.map_or_else(String::new, |most| format!("≤ {most}"));
+        let verdict = if self.is_met() == Some(false) { " **missed**" } else { "" };
         let [ratio, spread] = self.ratio_cells();
         vec![
             self.row.name.to_owned(),
@@ -66,12 +58,10 @@ impl Measured {
 
     /// The row of report.json. `None` if there is no target.
     fn json(&self) -> Option<Value> {
-        let target = self.row.target?;
-        let (Target::AtMost(limit) | Target::AtLeast(limit)) = target;
+        let (target, met) = self.row.target.zip(self.is_met())?;
         let name = format!("{}, against {}", self.row.name, self.row.peer);
-        let Ratio { median, low, high } = self.ratio;
-        let met = target.is_met_by(median);
-        Some(json!({ "name": name, "ratio": median, "spread": [low, high], "target": limit, "met": met }))
+        let Ratio { of_best, spread } = self.ratio;
+        Some(json!({ "name": name, "ratio": of_best, "spread": spread, "target": target, "met": met }))
     }
 }
 
@@ -121,10 +111,10 @@ pub fn write() -> Result<(), String> {
             &format!("{on_page}\n{machine}\n"),
         )?;
     }
-    let count = |verdict| measured.iter().filter(|row| row.verdict() == Some(verdict)).count();
-    let [met, close, missed] = [Verdict::Met, Verdict::Close, Verdict::Missed].map(count);
+    let count = |is_met| measured.iter().filter(|row| row.is_met() == Some(is_met)).count();
+    let [met, missed] = [true, false].map(count);
     let all = table(measured.iter());
     output::print(format!(
-        "{all}\n{machine}\n\n{met} targets met, {close} within their spread, {missed} missed; {missing} rows not measured\n"
+        "{all}\n{machine}\n\n{met} targets met, {missed} missed; {missing} rows not measured\n"
     ))
 }

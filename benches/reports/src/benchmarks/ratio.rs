@@ -1,27 +1,18 @@
-//! A row's ratio, its spread, and what they say about the target.
+//! A row's ratio and its spread.
 
-use super::rows::Target;
-
-/// The median of all ratios, and the range of the others.
+/// Compares two contestants, each at its best.
+///
+/// A neighbour on the machine can slow a whole process down, and one contestant more than the
+/// other. So a median changes from run to run, but the best numbers come again.
 #[derive(Clone, Copy)]
 pub struct Ratio {
-    pub median: f64,
-    pub low: f64,
-    pub high: f64,
+    pub of_best: f64,
+    /// The lowest and the highest ratio of single measurements.
+    pub spread: [f64; 2],
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Verdict {
-    Met,
-    /// The target lies within the spread, so the median may be on its other side in the next run.
-    Close,
-    Missed,
-}
-
-pub fn median(values: &[f64]) -> f64 {
-    let mut sorted = values.to_vec();
-    sorted.sort_by(f64::total_cmp);
-    sorted[sorted.len() / 2]
+pub fn least(values: &[f64]) -> f64 {
+    values.iter().copied().fold(f64::INFINITY, f64::min)
 }
 
 impl Ratio {
@@ -32,17 +23,8 @@ impl Ratio {
         } else {
             ours.iter().flat_map(|ours| peers.iter().map(move |peers| ours / peers)).collect()
         };
-        let low = ratios.iter().copied().fold(f64::INFINITY, f64::min);
-        let high = ratios.iter().copied().fold(0.0, f64::max);
-        Self { median: median(&ratios), low, high }
-    }
-
-    pub fn verdict(self, target: Target) -> Verdict {
-        match (target.is_met_by(self.low), target.is_met_by(self.high)) {
-            (true, true) => Verdict::Met,
-            (false, false) => Verdict::Missed,
-            _ => Verdict::Close,
-        }
+        let highest = ratios.iter().copied().fold(0.0, f64::max);
+        Self { of_best: least(ours) / least(peers), spread: [least(&ratios), highest] }
     }
 }
 
@@ -51,12 +33,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_spread_on_one_side_of_the_target_gives_a_clear_verdict() {
-        // The second process was slow for both contestants.
-        let ratio = Ratio::of(&[10.0, 24.0, 14.0], &[10.0, 20.0, 10.0]);
-        assert_eq!([ratio.low, ratio.median, ratio.high], [1.0, 1.2, 1.4]);
-        let verdicts = |target: fn(f64) -> Target| [0.9, 1.3, 1.5].map(|limit| ratio.verdict(target(limit)));
-        assert_eq!(verdicts(Target::AtMost), [Verdict::Missed, Verdict::Close, Verdict::Met]);
-        assert_eq!(verdicts(Target::AtLeast), [Verdict::Met, Verdict::Close, Verdict::Missed]);
+    fn slow_processes_widen_the_spread_and_leave_the_ratio() {
+        let quiet = Ratio::of(&[12.0, 12.0, 12.0], &[10.0, 10.0, 10.0]);
+        let noisy = Ratio::of(&[24.0, 12.0, 18.0], &[12.0, 15.0, 10.0]);
+        assert_eq!((quiet.of_best, quiet.spread), (1.2, [1.2, 1.2]));
+        assert_eq!((noisy.of_best, noisy.spread), (1.2, [0.8, 2.0]));
     }
 }

@@ -12,8 +12,6 @@ pub enum Source {
     /// A JMH benchmark by class and method, and its perLayer parameter: the nanoseconds of each
     /// iteration.
     Jmh(&'static str, Option<u64>),
-    /// The number 1, as the peer of a result that is a ratio already.
-    One,
 }
 
 /// All results of one run.
@@ -47,7 +45,6 @@ impl Results {
     /// `None` if it was not measured. Panics if there are no numbers.
     pub fn values(&self, source: Source) -> Option<Vec<f64>> {
         let (found, name) = match source {
-            Source::One => return Some(vec![1.0]),
             Source::Ours(file, key) => {
                 let path = self.ours.join(format!("{file}.json"));
                 (json(&path)?.get(key)?.clone(), format!("{file}/{key}"))

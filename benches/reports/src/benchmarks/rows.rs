@@ -1,22 +1,6 @@
 //! The rows of the report. To add one, add it to the list here.
 
-use super::results::Source::{self, Jmh, One, Ours};
-
-/// What a row's ratio must meet.
-#[derive(Clone, Copy)]
-pub enum Target {
-    AtMost(f64),
-    AtLeast(f64),
-}
-
-impl Target {
-    pub fn is_met_by(self, ratio: f64) -> bool {
-        match self {
-            Self::AtMost(most) => ratio <= most,
-            Self::AtLeast(least) => ratio >= least,
-        }
-    }
-}
+use super::results::Source::{self, Jmh, Ours};
 
 /// One comparison.
 pub struct Row {
@@ -25,7 +9,8 @@ pub struct Row {
     pub ours: Source,
     pub peer: &'static str,
     pub peers: Source,
-    pub target: Option<Target>,
+    /// The highest ratio that is aimed at.
+    pub target: Option<f64>,
     /// The other rows are only in report.json and on the terminal.
     pub is_on_page: bool,
 }
@@ -36,17 +21,8 @@ impl Row {
         Self { name, unit: "ns", ours, peer, peers, target: None, is_on_page: true }
     }
 
-    /// A ratio that the benchmark has taken itself, within each of its rounds.
-    const fn of_ratio(name: &'static str, ratio: Source, peer: &'static str) -> Self {
-        Self::new(name, ratio, peer, One).in_unit("x")
-    }
-
     const fn at_most(self, ratio: f64) -> Self {
-        Self { target: Some(Target::AtMost(ratio)), ..self }
-    }
-
-    const fn at_least(self, ratio: f64) -> Self {
-        Self { target: Some(Target::AtLeast(ratio)), ..self }
+        Self { target: Some(ratio), ..self }
     }
 
     const fn in_unit(self, unit: &'static str) -> Self {
@@ -107,10 +83,10 @@ pub const ROWS: &[Row] = &[
     Row::new("known, many, 10,000 key limits of 1,000", track("key_limit/many"), PAPAYA, track("key_limit/papaya")).at_most(0.5),
     Row::new("known, 10,000 old keys under 100 an hour", track("long_lived/quota"), "no quota", track("long_lived/no_quota")).at_most(1.5).off_page(),
 
-    Row::of_ratio("known, two threads on one principal", contention("known_250000_over_apart"), APART).at_most(1.05),
-    Row::of_ratio("known, two threads on one principal, 4 x 1,000", contention("known_1000_over_apart"), APART).at_most(1.05).off_page(),
-    Row::of_ratio("known, two threads over one", contention("known_250000_over_fastbloom"), FASTBLOOM).at_least(0.95).off_page(),
-    Row::of_ratio("known, two threads over one, 4 x 1,000", contention("known_1000_over_fastbloom"), FASTBLOOM).at_least(0.95).off_page(),
+    Row::new("known, two threads on one principal", contention("known_250000/shared"), APART, contention("known_250000/apart")).at_most(1.05),
+    Row::new("known, two threads on one principal, 4 x 1,000", contention("known_1000/shared"), APART, contention("known_1000/apart")).at_most(1.05).off_page(),
+    Row::new("known, two threads over one", contention("two_over_one_250000/tollgate"), FASTBLOOM, contention("two_over_one_250000/fastbloom")).in_unit("x").at_most(1.05).off_page(),
+    Row::new("known, two threads over one, 4 x 1,000", contention("two_over_one_1000/tollgate"), FASTBLOOM, contention("two_over_one_1000/fastbloom")).in_unit("x").at_most(1.05).off_page(),
 
     Row::new("known from Java, many", from_java("KnownNewest.tollgateMany"), "ConcurrentHashMap's key set", from_java("KnownNewest.concurrentHashMap")).at_most(0.5),
     Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")),
@@ -119,6 +95,7 @@ pub const ROWS: &[Row] = &[
     Row::new("refused by a quota, many", track("refused/many"), FOUR_LOOKUPS, track("refused/fastbloom")),
     Row::new("refused by a quota, single", track("refused/single"), FOUR_LOOKUPS, track("refused/fastbloom")),
     Row::new("refused by a key limit, single", library("refused_at_limit/single"), "a look-up in papaya", library("refused_at_limit/papaya")).at_most(4.0),
+    Row::new("the search alone, by contains", library("refused_at_limit/contains"), "a look-up in papaya", library("refused_at_limit/papaya")),
     Row::new("new, many", track("new/many"), INSERT, track("new/fastbloom")).at_most(2.0),
     Row::new("new, single", track("new/single"), INSERT, track("new/fastbloom")).at_most(4.0),
     Row::new("new, many, while 100 threads sleep", track("new_beside_sleepers/many"), "no other threads", track("new/many")).at_most(1.5),
