@@ -52,6 +52,30 @@ fn the_bytes_counted_for_tables_are_those_allocated() {
     }
 }
 
+/// The allocator may lock.
+#[test]
+fn calls_that_are_wait_free_do_not_allocate() {
+    const ROUNDS: usize = 1_000;
+    let _alone = ALONE.lock().unwrap();
+    for (key_limit, keys) in [(None, 3), (None, 200), (Some(200), 200)] {
+        let config = Config::builder().seed(1).default_quota(Quota::per_hour(300.0, 1.0).ok());
+        let engine = Engine::new(config.default_key_limit(key_limit).build().unwrap());
+        let alice = engine.intern("alice", 0);
+        (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, 0), Decision::Admitted));
+        assert_eq!(engine.track(alice, 0, 0), Decision::Known);
+        let before = ALLOCATOR.stats().allocations;
+        for _ in 0..ROUNDS {
+            assert_eq!(engine.track(engine.intern("alice", 0), keys - 1, 0), Decision::Known);
+            assert!(engine.is_live(alice) && engine.contains(alice, keys - 1, 0));
+            assert_eq!(engine.wait_ms(alice, 0, 0) > Some(0), key_limit.is_some());
+            assert!(engine.wait_ms(alice, 300 - keys as u32, 0) > Some(0));
+        }
+        // The threads of the other tests may be starting.
+        let allocations = ALLOCATOR.stats().allocations - before;
+        assert!(allocations < ROUNDS, "{allocations} allocations with {keys} keys under {key_limit:?}");
+    }
+}
+
 fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
     const LIMIT: u64 = 16 << 20;
     let before = allocated();

@@ -176,7 +176,7 @@ impl Engine {
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
         let window = self.window(self.time.at(now_ms));
-        self.registry.with(id, |principal| principal.wait_ms(None, ahead, window))
+        self.registry.peek(id, |principal| principal.wait_ms(None, ahead, window))
     }
 
     /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key.
@@ -186,7 +186,7 @@ impl Engine {
     #[must_use]
     pub fn wait_ms_from(&self, id: PrincipalId, source: u64, ahead: u32, now_ms: u64) -> Option<u64> {
         let window = self.window(self.time.at(now_ms));
-        self.registry.with(id, |principal| principal.wait_ms(Some(source), ahead, window))
+        self.registry.peek(id, |principal| principal.wait_ms(Some(source), ahead, window))
     }
 
     /// Returns the sources that brought most of a principal's new keys, the heaviest first, or

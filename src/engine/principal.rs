@@ -230,18 +230,26 @@ impl Principal {
         }
     }
 
+    /// Milliseconds until there is a token, and room, for a new key after `ahead` others. A copy of
+    /// the whole value would include the tally as well, but may allocate.
+    fn waits_ms(&self, source: Option<u64>, ahead: u32, window: Window) -> (u64, u64) {
+        let tallied = self.tallied();
+        let mut gate = self.gate.clone();
+        gate.spend(tallied.spent());
+        let brought = source.map(|source| self.count_of(source, window));
+        let for_token_ms = gate.wait_ms(brought, ahead, window.now_ms);
+        (for_token_ms, self.wait_for_room_ms(brought, ahead, tallied.keys(), window))
+    }
+
     /// Milliseconds until a new key would pass, after `ahead` others. 0 means at once.
     pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32, window: Window) -> u64 {
-        let brought = source.map(|source| self.count_of(source, window));
-        let for_token_ms = self.gate.wait_ms(brought, ahead, window.now_ms);
-        for_token_ms.max(self.wait_for_room_ms(brought, ahead, 0, window))
+        let (for_token_ms, for_room_ms) = self.waits_ms(source, ahead, window);
+        for_token_ms.max(for_room_ms)
     }
 
     /// Which limit keeps a new key waiting longer. `None` if neither does.
     pub(crate) fn refusal(&self, source: Option<u64>, window: Window) -> Option<Refusal> {
-        let brought = source.map(|source| self.count_of(source, window));
-        let for_token_ms = self.gate.wait_ms(brought, 0, window.now_ms);
-        let for_room_ms = self.wait_for_room_ms(brought, 0, 0, window);
+        let (for_token_ms, for_room_ms) = self.waits_ms(source, 0, window);
         match (for_token_ms, for_room_ms) {
             (0, 0) => None,
             _ if self.id == PrincipalId::OVERFLOW => Some(Refusal::Overflow),
