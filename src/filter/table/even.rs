@@ -10,6 +10,7 @@ use super::page::{Entry, Page};
 use super::Table;
 use crate::filter::window::Window;
 use crate::sync::Arc;
+use std::collections::BinaryHeap;
 use std::ops::Range;
 
 /// Neighbours are enough if this part of their words is free: half of what the table keeps free.
@@ -26,7 +27,8 @@ impl Table {
         let old = &self.pages[neighbours.clone()];
         // The new key gets its share, but no word. No real entry has the period 0.
         entries.push(Entry { fingerprint, period: 0 });
-        entries.sort_unstable_by_key(|entry| entry.fingerprint);
+        // The usual sort is recursive, and overflows the 16 kB of stack that tollgate.h asks for.
+        let entries = BinaryHeap::from(entries).into_sorted_vec();
         let mut pages = self.pages[..neighbours.start].to_vec();
         let mut rest = &entries[..];
         for (index, (page, share)) in old.iter().zip(shares(entries.len() as u64, old)?).enumerate() {

@@ -31,8 +31,8 @@ pub(super) const EMPTY: u64 = 0;
 /// A page's `Info`, its reservation, its place in a list, and the counts of their `Arc`s.
 const BYTES_BESIDE_BUCKETS: u64 = 176;
 
-/// What a word says about a key.
-#[derive(Clone, Copy)]
+/// What a word says about a key. Entries are ordered by their fingerprints.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Entry {
     pub(super) fingerprint: u64,
     pub(super) period: u64,
