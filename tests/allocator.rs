@@ -78,26 +78,30 @@ fn calls_that_are_wait_free_do_not_allocate() {
 
 fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
     const LIMIT: u64 = 16 << 20;
+    /// A principal counts the room of its exact set from the start, so that it never lacks it. The
+    /// first four keys do not need that room yet.
+    const ROOM_OF_A_SET: u64 = 60 * 16 + 16;
     let before = allocated();
     let config = Config::builder().seed(1).max_memory_bytes(LIMIT).max_principals(5_000);
     let config = config.limiter(limiter).default_quota(quota);
     let engine = Engine::new(config.build().unwrap());
-    let check = |what: &str, now: u64| {
+    let check_beside = |unused_sets: u64, what: &str, now: u64| {
         let (counted, real) = (engine.totals(now).memory_bytes, allocated() - before);
         println!("{kind}, {what}: {counted} bytes counted, {real} allocated");
         assert!(counted <= LIMIT, "{kind}, {what}: {counted} bytes counted, {LIMIT} allowed");
         assert!(real <= counted, "{kind}, {what}: {real} bytes allocated, {counted} counted");
         // The engine must not count much more than it holds.
         assert!(
-            real + real / 10 + (1 << 19) >= counted,
+            real + real / 10 + (1 << 19) >= counted - unused_sets * ROOM_OF_A_SET,
             "{kind}, {what}: {counted} bytes counted, {real} allocated"
         );
     };
+    let check = |what: &str, now: u64| check_beside(0, what, now);
     check("empty", 0);
     let ids: Vec<_> = (0..5_000).map(|n| engine.intern(&format!("a principal's name, {n}"), 0)).collect();
-    check("principals", 0);
+    check_beside(5_000, "principals", 0);
     for &id in &ids {
-        assert!(matches!(engine.track(id, 7, 0), Decision::Admitted | Decision::Known));
+        (0..5).for_each(|key| assert_eq!(engine.track(id, key, 0), Decision::Admitted));
     }
     check("small sets", 0);
     let keys: Vec<u64> = (0..256).collect();

@@ -4,6 +4,7 @@
 
 use super::hash::{HashedKey, KeyHash};
 use super::layer::{Layer, Place};
+use super::layers::Layers;
 use super::pending::{Pending, MOST_PENDING};
 use super::small::SmallSet;
 use super::table::Table;
@@ -13,8 +14,7 @@ use crate::sync::Arc;
 /// Not `Clone`: [`successor`](Self::successor) makes the next value.
 #[repr(C)] // what a known key reads comes first
 pub(crate) struct Keys {
-    /// The newest first.
-    pub(crate) layers: Arc<[Layer]>,
+    pub(crate) layers: Layers,
     pub(super) table: Option<Arc<Table>>,
     pub(super) small: SmallSet,
     /// Keys that swaps have added to the newest layer, including the pending ones. It stands here
@@ -40,11 +40,17 @@ pub(crate) enum Found {
 
 impl Keys {
     pub(crate) fn new() -> Self {
-        Self::holding(Vec::new(), SmallSet::new())
+        Self::holding(&[], SmallSet::new())
     }
 
-    pub(super) fn holding(layers: Vec<Layer>, small: SmallSet) -> Self {
-        Self { layers: layers.into(), table: None, small, added_to_newest: 0, pending: Pending::default() }
+    pub(super) fn holding(layers: &[Layer], small: SmallSet) -> Self {
+        Self {
+            layers: Layers::of(layers),
+            table: None,
+            small,
+            added_to_newest: 0,
+            pending: Pending::default(),
+        }
     }
 
     /// A copy to change. It names no pending key, so their bits are set first.
@@ -52,7 +58,7 @@ impl Keys {
     pub(crate) fn successor(&self) -> Self {
         self.settle();
         Self {
-            layers: Arc::clone(&self.layers),
+            layers: self.layers.clone(),
             table: self.table.as_ref().map(Table::successor),
             small: self.small.clone(),
             added_to_newest: self.added_to_newest,

@@ -26,6 +26,7 @@ mod block;
 mod hash;
 mod keys;
 mod layer;
+mod layers;
 mod live;
 mod pages;
 mod pending;

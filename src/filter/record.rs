@@ -116,7 +116,7 @@ impl Keys {
 
     /// Counts a key of the layer with this index as gone, in the value that records it elsewhere.
     pub(crate) fn leave_layer(&mut self, index: usize) {
-        Arc::make_mut(&mut self.layers)[index].left += 1;
+        self.layers.make_mut()[index].left += 1;
     }
 
     /// Whether a key is live, and no layer would go on calling it known.

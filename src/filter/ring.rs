@@ -7,6 +7,7 @@
 
 use super::keys::Keys;
 use super::layer::Layer;
+use super::layers::Layers;
 use super::shape::{Shape, Sizing};
 use super::small::SMALL_CAPACITY;
 use super::window::Window;
@@ -59,7 +60,7 @@ impl Keys {
             newest_before.published = newest_before.published.saturating_add(self.added_to_newest);
         }
         self.added_to_newest = 0;
-        self.layers = layers.into();
+        self.layers = Layers::of(&layers);
     }
 
     /// How many of the oldest layers are past their ghost period.
@@ -89,7 +90,7 @@ impl Keys {
 
     pub(crate) fn drop_oldest_layers(&mut self, count: usize) {
         let kept = self.layers.len().saturating_sub(count);
-        self.layers = self.layers[..kept].into();
+        self.layers = Layers::of(&self.layers[..kept]);
     }
 }
 

@@ -104,7 +104,7 @@ impl<'a> SavedKeys<'a> {
                 small.record(key, then);
             }
         }
-        let mut keys = Keys::holding(layers, small);
+        let mut keys = Keys::holding(&layers, small);
         keys.table = table.map(Arc::new);
         Some(keys)
     }
