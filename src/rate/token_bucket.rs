@@ -88,13 +88,8 @@ impl TokenBucket {
         (elapsed as f64 / 1000.0 * self.per_second).min(f64::MAX)
     }
 
-    /// The level if nothing had run over since the last charge.
-    fn uncut_level(&self, used: f64, arrived: f64) -> f64 {
-        self.capacity + (arrived - used)
-    }
-
     fn level(&self, used: f64, arrived: f64) -> f64 {
-        self.uncut_level(used, arrived).min(self.capacity)
+        (self.capacity + (arrived - used)).min(self.capacity)
     }
 
     /// Takes `amount` if `may(level)` allows it. Returns the level afterwards, and whether it was
@@ -103,6 +98,8 @@ impl TokenBucket {
     fn take_if(&self, amount: f64, now_ms: u64, may: impl Fn(f64) -> bool) -> (f64, bool) {
         let amount = if amount.is_nan() { 0.0 } else { amount.clamp(-MAX_AMOUNT, MAX_AMOUNT) };
         let arrived = self.arrived(now_ms);
+        // If more is used, the bucket owed a millisecond ago. Signed, because it may be below 0.
+        let owing_bits = (self.capacity + (arrived - self.per_ms)).to_bits() as i64;
         let mut bits = self.used.load(Relaxed);
         loop {
             let used = f64::from_bits(bits);
@@ -110,9 +107,9 @@ impl TokenBucket {
             if !may(level) {
                 return (level, false);
             }
-            let has_just_owed = self.uncut_level(used, arrived) < self.per_ms;
             // The bits of doubles from 0 on have the order of the doubles, and compare faster.
-            let from = if has_just_owed { used } else { f64::from_bits(bits.max(arrived.to_bits())) };
+            let has_just_owed = bits as i64 > owing_bits;
+            let from = f64::from_bits(if has_just_owed { bits } else { bits.max(arrived.to_bits()) });
             // Kafka cuts the level at the capacity after the charge too, when an amount below zero
             // gives tokens back.
             let next = if amount >= 0.0 { from + amount } else { (from + amount).max(arrived) };
