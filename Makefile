@@ -300,7 +300,7 @@ header: ## include/tollgate.h, THIRD-PARTY.txt, and the texts of the statistics
 	TOLLGATE_BLESS=1 $(CARGO) test --locked --workspace --test header --test third_party
 
 # One after the other even with -j: at the same time, they would slow each other down.
-bench: ## docs/measurements.md: Tollgate and other libraries, in about six minutes; QUICK=1 only tries them
+bench: ## docs/measurements.md: Tollgate and other libraries, in about ten minutes; QUICK=1 only tries them
 	$(CARGO) bench --locked -p tollgate-benches
 	$(MAKE) bench-java
 	$(CARGO) run --locked --release -q -p tollgate-reports -- benchmarks
@@ -311,7 +311,7 @@ bench-java: engine-jni
 	scripts/maven package -DskipTests -pl engine,bench
 	@mkdir -p target/bench
 	$(JAVA) -cp 'java/bench/target/classes:java/bench/target/lib/*' org.openjdk.jmh.Main -foe true -rf json \
-		-rff target/bench/jmh.part.json $(if $(QUICK),-wi 1 -w 100ms -i 2 -r 200ms -p perLayer=1000) $(JMH)
+		-rff target/bench/jmh.part.json $(if $(QUICK),-f 1 -wi 1 -w 100ms -i 2 -r 200ms -p perLayer=1000) $(JMH)
 	mv target/bench/jmh.part.json target/bench/jmh.json
 
 test-clients: lint-clients engine-jni reports ## docs/clients.md: each client library over the quota; CLIENTS=sarama,kafkajs tests only these, KAFKA=3.5.2 an older broker

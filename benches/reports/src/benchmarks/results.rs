@@ -1,5 +1,6 @@
 //! Reads the results of benchmarks from target/: JMH's file, and our own.
 
+use super::ratio::least;
 use crate::target_dir;
 use serde_json::Value;
 use std::path::Path;
@@ -10,7 +11,7 @@ pub enum Source {
     /// A file that one of our own benchmarks wrote, and a key in it: a number for each process.
     Ours(&'static str, &'static str),
     /// A JMH benchmark by class and method, and its perLayer parameter: the nanoseconds of each
-    /// iteration.
+    /// process's best iteration.
     Jmh(&'static str, Option<u64>),
 }
 
@@ -52,7 +53,9 @@ impl Results {
             Source::Jmh(name, per_layer) => {
                 let metric = &self.jmh_run(name, per_layer)?["primaryMetric"];
                 assert_eq!(metric["scoreUnit"], "ns/op", "{name}");
-                (metric["rawData"][0].clone(), name.to_owned())
+                let processes = serde_json::from_value::<Vec<Vec<f64>>>(metric["rawData"].clone());
+                let best = processes.unwrap_or_default().into_iter().map(|iterations| least(&iterations));
+                (best.collect(), name.to_owned())
             }
         };
         let numbers = serde_json::from_value::<Vec<f64>>(found.clone()).ok().filter(|all| !all.is_empty());
