@@ -78,7 +78,8 @@ impl CountedSources {
 /// Not `Clone`: [`successor`](Self::successor) makes the next value.
 #[repr(C)] // what a known key reads comes first
 pub(crate) struct Principal {
-    /// In `shared`, it would cost `intern` a further cache miss.
+    /// The same in all values. It is not in `shared`, because `intern` compares it, and would have
+    /// one more cache miss there.
     pub(crate) name: Arc<str>,
     pub(crate) id: PrincipalId,
     /// Its name is not in the map yet, or its quota not applied. Sweeps leave it alone, and whoever
@@ -230,9 +231,11 @@ impl Principal {
         }
     }
 
-    /// Milliseconds until there is a token, and room, for a new key after `ahead` others. A copy of
-    /// the whole value would include the tally as well, but may allocate.
-    fn waits_ms(&self, source: Option<u64>, ahead: u32, window: Window) -> (u64, u64) {
+    /// How long a new key waits after `ahead` others: for a token, and for room under the key limit.
+    ///
+    /// Both count the keys of the tally. This does not use `with_tally` for that, because its copy
+    /// may allocate, and `Engine::wait_ms` must be wait-free.
+    fn waits_for_token_and_room_ms(&self, source: Option<u64>, ahead: u32, window: Window) -> (u64, u64) {
         let tallied = self.tallied();
         let mut gate = self.gate.clone();
         gate.spend(tallied.spent());
@@ -243,13 +246,13 @@ impl Principal {
 
     /// Milliseconds until a new key would pass, after `ahead` others. 0 means at once.
     pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32, window: Window) -> u64 {
-        let (for_token_ms, for_room_ms) = self.waits_ms(source, ahead, window);
+        let (for_token_ms, for_room_ms) = self.waits_for_token_and_room_ms(source, ahead, window);
         for_token_ms.max(for_room_ms)
     }
 
     /// Which limit keeps a new key waiting longer. `None` if neither does.
     pub(crate) fn refusal(&self, source: Option<u64>, window: Window) -> Option<Refusal> {
-        let (for_token_ms, for_room_ms) = self.waits_ms(source, 0, window);
+        let (for_token_ms, for_room_ms) = self.waits_for_token_and_room_ms(source, 0, window);
         match (for_token_ms, for_room_ms) {
             (0, 0) => None,
             _ if self.id == PrincipalId::OVERFLOW => Some(Refusal::Overflow),

@@ -10,6 +10,7 @@
 //! | live | how many keys are live, and when there will be fewer |
 //! | saved | the keys in a snapshot |
 //! | pending | keys whose bits may not be set yet |
+//! | layers | the list of layers, which a principal's values share |
 //! | layer | one Bloom filter, for the keys of one stretch of time |
 //! | block, vector | one cache line of a layer, and its test in vector instructions |
 //! | small | the exact set of a principal with up to 64 keys |

@@ -98,7 +98,8 @@ impl TokenBucket {
     fn take_if(&self, amount: f64, now_ms: u64, may: impl Fn(f64) -> bool) -> (f64, bool) {
         let amount = if amount.is_nan() { 0.0 } else { amount.clamp(-MAX_AMOUNT, MAX_AMOUNT) };
         let arrived = self.arrived(now_ms);
-        // If more is used, the bucket owed a millisecond ago. Signed, because it may be below 0.
+        // If `used` is above this limit, the level was below zero a millisecond ago. The limit may
+        // be negative. As signed bits it is then below those of any `used`, as it should be.
         let owing_bits = (self.capacity + (arrived - self.per_ms)).to_bits() as i64;
         let mut bits = self.used.load(Relaxed);
         loop {
