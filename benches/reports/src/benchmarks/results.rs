@@ -53,9 +53,9 @@ impl Results {
             Source::Jmh(name, per_layer) => {
                 let metric = &self.jmh_run(name, per_layer)?["primaryMetric"];
                 assert_eq!(metric["scoreUnit"], "ns/op", "{name}");
-                let processes = serde_json::from_value::<Vec<Vec<f64>>>(metric["rawData"].clone());
-                let best = processes.unwrap_or_default().into_iter().map(|iterations| least(&iterations));
-                (best.collect(), name.to_owned())
+                let processes: Vec<Vec<f64>> = serde_json::from_value(metric["rawData"].clone())
+                    .unwrap_or_else(|error| panic!("{name}: rawData: {error}"));
+                (processes.iter().map(|iterations| least(iterations)).collect(), name.to_owned())
             }
         };
         let numbers = serde_json::from_value::<Vec<f64>>(found.clone()).ok().filter(|all| !all.is_empty());
