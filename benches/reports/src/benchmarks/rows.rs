@@ -95,7 +95,7 @@ pub const ROWS: &[Row] = &[
     Row::new("refused by a quota, many", track("refused/many"), FOUR_LOOKUPS, track("refused/fastbloom")),
     Row::new("refused by a quota, single", track("refused/single"), FOUR_LOOKUPS, track("refused/fastbloom")),
     Row::new("refused by a key limit, single", library("refused_at_limit/single"), "a look-up in papaya", library("refused_at_limit/papaya")).at_most(4.0),
-    Row::new("the search alone, by contains", library("refused_at_limit/contains"), "a look-up in papaya", library("refused_at_limit/papaya")),
+    Row::new("only the search within that refusal", library("refused_at_limit/contains"), "a look-up in papaya", library("refused_at_limit/papaya")),
     Row::new("new, many", track("new/many"), INSERT, track("new/fastbloom")).at_most(2.0),
     Row::new("new, single", track("new/single"), INSERT, track("new/fastbloom")).at_most(4.0),
     Row::new("new, many, while 100 threads sleep", track("new_beside_sleepers/many"), "no other threads", track("new/many")).at_most(1.5),
