@@ -1,6 +1,7 @@
 //! The public calls about keys. decide.rs has what they share.
 
-use super::{call::Ask, Engine, Principal, PrincipalId};
+use super::call::{Ask, Outcome};
+use super::{Engine, Principal, PrincipalId};
 use crate::decision::{Decision, Refusal, Touch};
 use crate::filter::{key_of, Destination, Found, Overfill};
 use crate::quota::SourceCount;
@@ -31,7 +32,7 @@ impl Engine {
     /// Wait-free for most known keys, and otherwise lock-free: see [Progress](crate#progress).
     #[inline]
     pub fn track(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Charge { source: None }, now_ms).decision()
+        self.ask(id, key, Ask::Charge { source: None }, now_ms, Outcome::decision)
     }
 
     /// Decides about one key that comes from a source within the principal.
@@ -51,7 +52,7 @@ impl Engine {
     /// [`track`](Self::track) answers as if no call named a source.
     #[inline]
     pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms).decision()
+        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms, Outcome::decision)
     }
 
     /// Looks for a key, but does not admit it if it is new.
@@ -74,7 +75,7 @@ impl Engine {
     /// ```
     #[inline]
     pub fn touch(&self, id: PrincipalId, key: u64, now_ms: u64) -> Touch {
-        self.ask(id, key, Ask::Touch, now_ms).touch()
+        self.ask(id, key, Ask::Touch, now_ms, Outcome::touch)
     }
 
     /// Records a key without charging it, because the host knows it already.
@@ -82,7 +83,7 @@ impl Engine {
     /// Returns [`Decision::Known`] or [`Decision::Stale`]. The call only counts in
     /// [`Stats::re_recorded`](crate::Stats::re_recorded), since it decides nothing.
     pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Record, now_ms).decision()
+        self.ask(id, key, Ask::Record, now_ms, Outcome::decision)
     }
 
     /// Ends an active key, such as a session at its logout. Its place under the key limit is free

@@ -39,19 +39,27 @@ impl Engine {
         HashedKey::new(key, self.config.seed())
     }
 
-    /// A whole call about one key.
+    /// A whole call about one key. Each way out converts its own outcome, because then the compiler
+    /// does that for a known key.
     #[inline(always)]
-    pub(super) fn ask(&self, id: PrincipalId, key: u64, ask: Ask, now_ms: u64) -> Outcome {
-        let Some(call) = self.begin(id, ask, now_ms) else { return Outcome::Stale };
+    pub(super) fn ask<T>(
+        &self,
+        id: PrincipalId,
+        key: u64,
+        ask: Ask,
+        now_ms: u64,
+        answer: impl Fn(Outcome) -> T,
+    ) -> T {
+        let Some(call) = self.begin(id, ask, now_ms) else { return answer(Outcome::Stale) };
         let key = self.hashed(key);
         let loaded = call.seat.slot.load();
-        let Some(principal) = call.enter(&loaded) else { return Outcome::Stale };
+        let Some(principal) = call.enter(&loaded) else { return answer(Outcome::Stale) };
         if principal.keys.is_recent(key, call.window) {
             call.count_known(1);
-            return Outcome::Known;
+            return answer(Outcome::Known);
         }
         principal.keys.prefetch_layers(key.hash);
-        self.decide_one(call, loaded, key)
+        answer(self.decide_one(call, loaded, key))
     }
 
     #[inline(never)]
