@@ -91,11 +91,7 @@ fn prime_from(least: u64) -> u64 {
 /// Without a branch for each word, because nobody can predict which one it is.
 #[inline(always)]
 fn is_among(words: [u64; WORDS], wanted: u64) -> bool {
-    let mut least_difference = u64::MAX;
-    for word in words {
-        least_difference = least_difference.min(word ^ wanted);
-    }
-    least_difference == 0
+    words.into_iter().map(|word| u8::from(word == wanted)).sum::<u8>() > 0
 }
 
 impl Page {
