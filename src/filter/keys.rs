@@ -3,7 +3,7 @@
 //! record.rs adds and ends keys, ring.rs adds and drops layers, and pages.rs rebuilds the table.
 
 use super::hash::{HashedKey, KeyHash};
-use super::layer::{Layer, Place};
+use super::layer::Layer;
 use super::layers::Layers;
 use super::pending::{Pending, MOST_PENDING};
 use super::small::SmallSet;
@@ -124,16 +124,10 @@ impl Keys {
     #[inline]
     pub(crate) fn count_recent(&self, keys: &[u64], seed: u64, window: Window) -> usize {
         debug_assert!(keys.len() <= MOST_PENDING);
-        let Some(newest) = self.recent_layer(window) else {
-            return self.count_recent_without_layer(keys, seed, window);
-        };
-        // All blocks are on their way before the first one is tested.
-        let mut places = [Place::default(); MOST_PENDING];
-        for (place, &key) in places.iter_mut().zip(keys) {
-            *place = newest.place_of(KeyHash::new(key, seed));
-            newest.prefetch(*place);
+        match self.recent_layer(window) {
+            Some(newest) => newest.count_contained::<MOST_PENDING>(keys, seed),
+            None => self.count_recent_without_layer(keys, seed, window),
         }
-        places[..keys.len()].iter().take_while(|&&place| newest.contains_at(place)).count()
     }
 
     fn count_recent_without_layer(&self, keys: &[u64], seed: u64, window: Window) -> usize {

@@ -26,7 +26,7 @@ const BYTES_BESIDE_BLOCKS: u64 = 256;
 const USED_BITS: u32 = 48;
 
 /// A key's block and bits in one layer.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy)]
 pub(super) struct Place {
     pub(super) block: usize,
     bits: u64,
@@ -187,6 +187,20 @@ impl Layer {
     #[inline(always)]
     pub(super) fn contains_at(&self, place: Place) -> bool {
         self.blocks[place.block].contains(place.bits)
+    }
+
+    /// How many of the first keys the layer contains, of up to `GROUP` keys. Wait-free.
+    #[inline(never)]
+    pub(super) fn count_contained<const GROUP: usize>(&self, keys: &[u64], seed: u64) -> usize {
+        // All blocks are on their way before the first one is tested.
+        let wanted = &mut [(&self.blocks[0], 0); GROUP][..keys.len()];
+        for (wanted, &key) in wanted.iter_mut().zip(keys) {
+            let place = self.place_of(KeyHash::new(key, seed));
+            let block = &self.blocks[place.block];
+            vector::prefetch(block);
+            *wanted = (block, place.bits);
+        }
+        wanted.iter().position(|&(block, bits)| !block.contains(bits)).unwrap_or(keys.len())
     }
 
     /// Whether the layer would contain a key after its `neighbours` in the block were set.
