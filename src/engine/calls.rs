@@ -5,6 +5,7 @@ use super::{Engine, Principal, PrincipalId};
 use crate::decision::{Decision, Refusal, Touch};
 use crate::filter::{key_of, Destination, Found, Overfill};
 use crate::quota::SourceCount;
+use std::cell::Cell;
 
 impl Engine {
     /// Turns bytes into a key or a source: a session, a series, a device's name or an address.
@@ -107,7 +108,9 @@ impl Engine {
     pub fn forget(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
         self.time.advance(now_ms);
         let key = self.hashed(key);
+        let has_table = Cell::new(false);
         let has_ended = self.registry.change(id, |old| {
+            has_table.set(old.keys.has_table());
             if !old.keys.can_end(key, self.window(self.time.latest_ms())) {
                 return None;
             }
@@ -116,7 +119,9 @@ impl Engine {
             Some(next)
         });
         // The quick test of a known key reads only the table's words.
-        self.registry.peek(id, |principal| principal.keys.settle());
+        if has_table.get() {
+            self.registry.peek(id, |principal| principal.keys.settle());
+        }
         has_ended
     }
 

@@ -56,8 +56,12 @@ impl Keys {
     }
 
     /// Milliseconds until at most `most` keys are live, if none comes again. 0 if that is so now.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn wait_for_at_most(&self, most: u64, tallied: u64, window: Window) -> u64 {
+        // If the exact set holds all keys, and few enough, their ages do not matter.
+        if self.table.is_none() && self.layers.is_empty() && self.small.len() as u64 <= most {
+            return 0;
+        }
         let mut wait_ms = 0;
         let mut since_ms = 0;
         loop {

@@ -25,6 +25,12 @@ impl SmallSet {
         self.0.is_empty()
     }
 
+    /// The keys, live or not.
+    #[inline]
+    pub(crate) fn len(&self) -> usize {
+        self.0.len()
+    }
+
     /// When a key was last recorded, however long ago.
     #[inline]
     pub(crate) fn recorded_ms(&self, key: u64) -> Option<u64> {
