@@ -88,6 +88,15 @@ fn racers_for_the_last_place_in_a_tally() {
     });
 }
 
+/// A call that finds the limit reached must also find the key that has reached it.
+#[test]
+fn the_key_that_took_the_last_place_is_not_refused() {
+    explore(2, || {
+        let decisions = race(&model(Some(4)), [|model| model.track(7), |model| model.track(7)]);
+        assert!(matches!(decisions, [Admitted, Known] | [Known, Admitted]), "{decisions:?}");
+    });
+}
+
 /// A slow call may tally a key when its principal is idle by the time of a sweep.
 #[test]
 fn a_tallied_key_against_a_sweep() {

@@ -3,17 +3,20 @@
 //! A call loads its principal's value and looks for the key. If it was recorded within the last
 //! layer period, it is Known: that is the way of nearly all calls. Otherwise the call makes a draft
 //! of the next value (draft.rs) and publishes it. If another call was faster, it begins again.
+//! A single key that is over a limit changes nothing, so it is mostly refused without a draft.
 //!
-//! So to admit a key and to charge it are one atomic step. A thread that is stopped in between
+//! To admit a key and to charge it are one atomic step. A thread that is stopped in between
 //! holds up nobody: either that step has not come, and nothing is charged; or it has, and the value
 //! holds all that others need. What takes memory comes before, with a swap of its own (growth.rs).
 
 use super::call::{Ask, Attempt, Call, Outcome};
 use super::draft::{Draft, Lack};
+use super::retry::retry_after;
 use super::slot::Loaded;
 use super::tally::Tallied;
 use super::{Engine, Principal, PrincipalId};
-use crate::filter::HashedKey;
+use crate::filter::{Found, HashedKey};
+use crate::sync::Ordering::Relaxed;
 
 /// The cache lines of so many keys are on their way while one is decided. A processor has room for
 /// only a few dozen such requests.
@@ -89,6 +92,12 @@ impl Engine {
                 outcomes[decided..].fill(Outcome::Stale);
                 break;
             };
+            // The limits count the tally's last key, so a search must find it, too.
+            principal.settle(tallied);
+            if let Some(refusal) = self.refuse_without_draft(call, principal, tallied, keys) {
+                outcomes[0] = refusal;
+                return;
+            }
             let (filled, is_published) = {
                 let next = &mut None;
                 let mut draft = Draft::new(self, call, principal, tallied, keys.len() - decided, next);
@@ -111,6 +120,27 @@ impl Engine {
         if known > 0 {
             call.count_known(known);
         }
+    }
+
+    /// Refuses a single new key that is over a limit, as a draft would. Most calls of a flood end
+    /// here. A call with a source needs a draft, because its refusal may change the principal.
+    #[inline(always)]
+    fn refuse_without_draft(
+        &self,
+        call: &Call<'_>,
+        principal: &Principal,
+        tallied: Tallied,
+        keys: &[HashedKey],
+    ) -> Option<Outcome> {
+        let (&[key], Ask::Charge { source: None }) = (keys, call.ask) else { return None };
+        // The limits come first, so that a key within them is not searched for twice.
+        let refused = principal.payment(None, tallied, call.window).err()?;
+        let retry_after_ms = retry_after(refused, key.hash.spread(), self.config.max_throttle_ms());
+        if principal.keys.find(key, call.window) != Found::Absent {
+            return None;
+        }
+        principal.shared.throttled.fetch_add(1, Relaxed);
+        Some(Outcome::Throttled { retry_after_ms })
     }
 
     /// A call can be long, or pinned. At its own time it would revive keys that have expired for

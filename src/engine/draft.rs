@@ -41,6 +41,7 @@ pub(super) struct Draft<'a> {
 }
 
 impl<'a> Draft<'a> {
+    /// The last key of `tallied` must be written.
     #[inline(always)]
     pub(super) fn new(
         engine: &'a Engine,
@@ -50,7 +51,6 @@ impl<'a> Draft<'a> {
         keys: usize,
         next: &'a mut Option<Principal>,
     ) -> Self {
-        loaded.settle(tallied);
         Self {
             engine,
             call,

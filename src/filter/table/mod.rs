@@ -309,7 +309,7 @@ impl Table {
         (self.current(window) == self.newest).then_some(place)
     }
 
-    #[inline]
+    #[inline(always)]
     pub(super) fn write_tallied(&self, place: u128) {
         let fingerprint = place as u64 % FINGERPRINTS;
         let page = &self.pages[self.page_of(fingerprint)];
