@@ -1,7 +1,9 @@
 //! How contestants are timed, so that another run gives the same verdict.
 //!
-//! A time is the thread's processor time, which leaves out what other programs take. The
-//! contestants of a comparison take short turns on the same keys, and the best turn of each counts.
+//! The contestants of a comparison take short turns on the same keys, and the best turn of each
+//! counts. That leaves out the turns that another program has interrupted. The thread's processor
+//! clock would not do: in a virtual machine it can miss a whole turn, which would then be the best.
+//!
 //! All that is repeated in several processes, because each lays its memory out differently. The
 //! report compares the best times, and shows how far the ratios of the processes lie apart.
 //!
@@ -9,10 +11,10 @@
 //! that earlier comparisons have freed. They would lie far apart, and look-ups would be slow.
 
 use super::{publish, quick, Random};
-use rustix::time::{clock_gettime, ClockId};
 use std::collections::BTreeMap;
 use std::hint::black_box;
 use std::process::{Command, Stdio};
+use std::time::Instant;
 
 /// Keys come in requests of so many.
 pub const REQUEST: usize = 256;
@@ -38,19 +40,14 @@ pub fn drawn_from<T: Copy>(all: &[T]) -> Vec<T> {
     (0..key_count()).map(|_| all[random.below(all.len() as u64) as usize]).collect()
 }
 
-fn processor_ns() -> f64 {
-    let time = clock_gettime(ClockId::ThreadCPUTime);
-    time.tv_sec as f64 * 1e9 + time.tv_nsec as f64
-}
-
 pub fn take_turns<T>(comparison: &str, keys: &[T], contestants: &mut [Contestant<'_, T>]) -> Results {
     let mut best = vec![f64::MAX; contestants.len()];
     for row in keys.chunks(TURNS_IN_A_ROW * KEYS_PER_TURN) {
         for ((_, handle), best) in contestants.iter_mut().zip(&mut best) {
             for turn in row.chunks(KEYS_PER_TURN) {
-                let began = processor_ns();
+                let began = Instant::now();
                 turn.chunks(REQUEST).for_each(|request| handle(black_box(request)));
-                *best = best.min((processor_ns() - began) / turn.len() as f64);
+                *best = best.min(began.elapsed().as_nanos() as f64 / turn.len() as f64);
             }
         }
     }
