@@ -299,10 +299,16 @@ header: ## include/tollgate.h, THIRD-PARTY.txt, and the texts of the statistics
 	scripts/generate
 	TOLLGATE_BLESS=1 $(CARGO) test --locked --workspace --test header --test third_party
 
-# One after the other even with -j: at the same time, they would slow each other down.
-bench: ## docs/measurements.md: Tollgate and other libraries, in about ten minutes; QUICK=1 only tries them
-	$(CARGO) bench --locked -p tollgate-benches
-	$(MAKE) bench-java
+# One after the other even with -j: at the same time, they would slow each other down. A neighbour
+# can slow the machine for minutes, so each benchmark runs in each of several rounds.
+bench: ## docs/measurements.md: Tollgate and other libraries, in about twenty minutes; QUICK=1 only tries them
+	rm -rf target/bench
+	set -e; for round in $$(seq $(if $(QUICK),1,7)); do \
+		$(CARGO) bench --locked -p tollgate-benches; \
+		$(MAKE) bench-java; \
+		mkdir target/bench/round-$$round; \
+		mv target/bench/*.json target/bench/round-$$round; \
+	done
 	$(CARGO) run --locked --release -q -p tollgate-reports -- benchmarks
 
 # JMH=... are arguments for JMH, such as KnownNewest.caffeine. JMH empties its output file when it
@@ -311,7 +317,7 @@ bench-java: engine-jni
 	scripts/maven package -DskipTests -pl engine,bench
 	@mkdir -p target/bench
 	$(JAVA) -cp 'java/bench/target/classes:java/bench/target/lib/*' org.openjdk.jmh.Main -foe true -rf json \
-		-rff target/bench/jmh.part.json $(if $(QUICK),-f 1 -wi 1 -w 100ms -i 2 -r 200ms -p perLayer=1000) $(JMH)
+		-rff target/bench/jmh.part.json $(if $(QUICK),-wi 1 -w 100ms -i 2 -r 200ms -p perLayer=1000) $(JMH)
 	mv target/bench/jmh.part.json target/bench/jmh.json
 
 test-clients: lint-clients engine-jni reports ## docs/clients.md: each client library over the quota; CLIENTS=sarama,kafkajs tests only these, KAFKA=3.5.2 an older broker

@@ -59,7 +59,12 @@ fn known_at(per_layer: u64) -> Results {
 }
 
 fn known() -> Results {
-    [1_000, PER_LAYER, 4_000_000].into_iter().flat_map(known_at).collect()
+    [1_000, PER_LAYER].into_iter().flat_map(known_at).collect()
+}
+
+/// A comparison of its own, because its filters take seconds to fill.
+fn known_large() -> Results {
+    known_at(4_000_000)
 }
 
 /// A flood: new keys with a spent quota. A refusal must look into each of the four layers.
@@ -277,6 +282,7 @@ fn main() {
         &[
             ("key_limit", key_limit),
             ("known", known),
+            ("known_large", known_large),
             ("refused", refused),
             ("small", small),
             ("long_lived", long_lived),

@@ -14,13 +14,15 @@ use super::{publish, quick, Random};
 use std::collections::BTreeMap;
 use std::hint::black_box;
 use std::process::{Command, Stdio};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 /// Keys come in requests of so many.
 pub const REQUEST: usize = 256;
 const KEYS_PER_TURN: usize = 1 << 15;
 /// So each contestant finds its own data in the caches.
 const TURNS_IN_A_ROW: usize = 4;
+/// In each round of `make bench`.
+const TIME_PER_COMPARISON: Duration = Duration::from_secs(4);
 
 /// Nanoseconds for a key, or bytes, by their names.
 pub type Results = Vec<(String, f64)>;
@@ -54,11 +56,12 @@ pub fn take_turns<T>(comparison: &str, keys: &[T], contestants: &mut [Contestant
     contestants.iter().map(|(name, _)| format!("{comparison}/{name}")).zip(best).collect()
 }
 
-fn processes() -> usize {
+/// Whether a comparison has run often enough. A short one runs more often, so that each has the
+/// same chance to meet a quiet moment.
+fn is_enough(processes: usize, elapsed: Duration) -> bool {
     match std::env::var("PROCESSES") {
-        Ok(count) => count.parse().expect("PROCESSES is a number"),
-        Err(_) if quick() => 1,
-        Err(_) => 7,
+        Ok(count) => processes >= count.parse().expect("PROCESSES is a number"),
+        Err(_) => quick() || elapsed >= TIME_PER_COMPARISON,
     }
 }
 
@@ -69,7 +72,7 @@ fn in_own_process(comparison: &str) -> Results {
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
-/// The `main` of a benchmark. An argument chooses one comparison, and `PROCESSES=3` runs it fewer
+/// The `main` of a benchmark. An argument chooses one comparison, and `PROCESSES=3` runs it three
 /// times.
 pub fn compare(benchmark: &str, comparisons: &[Comparison]) {
     if let Ok(chosen) = std::env::var("COMPARISON") {
@@ -83,10 +86,15 @@ pub fn compare(benchmark: &str, comparisons: &[Comparison]) {
         return;
     }
     let mut all = BTreeMap::<String, Vec<f64>>::new();
-    // In turn, so that a noisy minute does not hit all processes of one comparison.
-    for name in names.iter().cycle().take(processes() * names.len()) {
-        for (key, value) in in_own_process(name) {
-            all.entry(key).or_default().push(value);
+    for name in names {
+        let began = Instant::now();
+        for processes in 1.. {
+            for (key, value) in in_own_process(name) {
+                all.entry(key).or_default().push(value);
+            }
+            if is_enough(processes, began.elapsed()) {
+                break;
+            }
         }
     }
     publish(benchmark, &all.into_iter().collect::<Vec<_>>());

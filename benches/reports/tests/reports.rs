@@ -1,5 +1,6 @@
 //! What `tollgate-reports` writes.
 
+use serde_json::{json, Value};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -19,6 +20,7 @@ fn run(arguments: &[&str], directory: &Path) -> Output {
     Command::new(env!("CARGO_BIN_EXE_tollgate-reports"))
         .args(arguments)
         .current_dir(directory)
+        .env("CARGO_TARGET_DIR", directory)
         .output()
         .unwrap()
 }
@@ -30,6 +32,38 @@ fn a_page_without_markers_is_an_error_and_does_not_change() {
     let message = String::from_utf8(run(&["part", "page.md", "make it"], &directory).stderr).unwrap();
     assert!(message.contains("page.md lacks the lines <!-- made by `make it`"), "{message}");
     assert_eq!(fs::read_to_string(directory.join("page.md")).unwrap(), "# A page\n");
+}
+
+/// The only row of the report, after rounds that each wrote this one file.
+fn row_after(file: &str, rounds: &[Value]) -> Value {
+    let directory = directory(file, &[]);
+    for (number, results) in (1..).zip(rounds) {
+        let round = directory.join(format!("bench/round-{number}"));
+        fs::create_dir_all(&round).unwrap();
+        fs::write(round.join(file), results.to_string()).unwrap();
+    }
+    let output = run(&["benchmarks"], &directory);
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let report = fs::read(directory.join("bench/report.json")).unwrap();
+    let [row] = serde_json::from_slice(&report).unwrap();
+    row
+}
+
+#[test]
+fn each_contestant_counts_with_its_best_round() {
+    let jmh = |method: &str, iterations: [f64; 2]| {
+        json!({
+            "benchmark": format!("io.tollgate.bench.KnownNewest.{method}"),
+            "params": { "perLayer": "1000" },
+            "primaryMetric": { "scoreUnit": "ns/op", "rawData": [iterations] },
+        })
+    };
+    let first = json!([jmh("tollgateTrack", [60.0, 70.0]), jmh("caffeine", [45.0, 40.0])]);
+    let second = json!([jmh("tollgateTrack", [35.0, 30.0]), jmh("caffeine", [60.0, 70.0])]);
+    let row = row_after("jmh.json", &[first, second]);
+    assert_eq!(row["ratio"], 0.75);
+    assert_eq!(row["spread"], json!([0.5, 1.5]));
+    assert_eq!(row["met"], true);
 }
 
 #[test]

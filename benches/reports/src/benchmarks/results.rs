@@ -1,9 +1,9 @@
-//! Reads the results of benchmarks from target/: JMH's file, and our own.
+//! Reads the results of benchmarks from target/bench/round-N: JMH's file, and our own.
 
 use super::ratio::least;
 use crate::target_dir;
 use serde_json::Value;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Where the numbers of a contestant come from.
 #[derive(Clone, Copy)]
@@ -16,8 +16,10 @@ pub enum Source {
 }
 
 /// All results of one run.
-pub struct Results {
-    ours: std::path::PathBuf,
+pub struct Results(Vec<Round>);
+
+struct Round {
+    ours: PathBuf,
     jmh: Vec<Value>,
 }
 
@@ -28,7 +30,25 @@ fn json(path: &Path) -> Option<Value> {
 
 impl Results {
     pub fn find() -> Self {
-        let ours = target_dir().join("bench");
+        let folders = (1..).map(|round| target_dir().join(format!("bench/round-{round}")));
+        Self(folders.take_while(|folder| folder.is_dir()).map(Round::read).collect())
+    }
+
+    /// The version of Java that ran JMH.
+    pub fn jvm(&self) -> Option<String> {
+        let run = self.0.first()?.jmh.first()?;
+        Some(format!("Java {}", run["jdkVersion"].as_str()?))
+    }
+
+    /// The numbers of all rounds. `None` if it was not measured.
+    pub fn values(&self, source: Source) -> Option<Vec<f64>> {
+        let all: Vec<_> = self.0.iter().filter_map(|round| round.values(source)).flatten().collect();
+        (!all.is_empty()).then_some(all)
+    }
+}
+
+impl Round {
+    fn read(ours: PathBuf) -> Self {
         let jmh = match json(&ours.join("jmh.json")) {
             Some(Value::Array(benchmarks)) => benchmarks,
             Some(other) => panic!("jmh.json must be a list of benchmarks, and is {other}"),
@@ -37,14 +57,8 @@ impl Results {
         Self { ours, jmh }
     }
 
-    /// The version of Java that ran JMH.
-    pub fn jvm(&self) -> Option<String> {
-        let run = self.jmh.first()?;
-        Some(format!("Java {}", run["jdkVersion"].as_str()?))
-    }
-
     /// `None` if it was not measured. Panics if there are no numbers.
-    pub fn values(&self, source: Source) -> Option<Vec<f64>> {
+    fn values(&self, source: Source) -> Option<Vec<f64>> {
         let (found, name) = match source {
             Source::Ours(file, key) => {
                 let path = self.ours.join(format!("{file}.json"));

@@ -10,13 +10,14 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * The settings of all benchmarks: nanoseconds per call, with G1 as in Kafka's start scripts. The
- * best iteration of each process counts, so they are many and short.
+ * best iteration of each process counts, so they are many and short. Each round of {@code make
+ * bench} starts one process for each contestant, so they take turns.
  */
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
 @Warmup(iterations = 3, time = 500, timeUnit = TimeUnit.MILLISECONDS)
-@Measurement(iterations = 35, time = 100, timeUnit = TimeUnit.MILLISECONDS)
+@Measurement(iterations = 150, time = 20, timeUnit = TimeUnit.MILLISECONDS)
 @Fork(
-        value = 3,
+        value = 1,
         jvmArgs = {"-Xms1g", "-Xmx1g", "-XX:+UseG1GC"})
 abstract class Measured {}
