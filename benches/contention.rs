@@ -5,7 +5,7 @@
 //! each other or with a neighbour, and two threads that have just started may share a processor. So
 //! the same two threads run all rounds and never sleep, a round takes only milliseconds, and each
 //! round has all contestants. The yardstick is the same code with an engine for each thread.
-//! fastbloom, whose lookups write nothing, is measured too.
+//! fastbloom, whose lookups write nothing, is measured too. The best round of each counts.
 
 mod common;
 
@@ -111,17 +111,12 @@ fn known(per_layer: u64, rounds: usize) -> Results {
     assert_eq!(after.known - before.known, 8 * rounds as u64 * CALLS, "no call is lost in the count");
     assert_eq!(after.re_recorded, before.re_recorded);
 
-    let result = |comparison: &str, name: &str, of_round: fn([f64; 5]) -> f64| {
-        let mut values: Vec<_> = times.iter().copied().map(of_round).collect();
-        (format!("{comparison}_{per_layer}/{name}"), median(&mut values))
+    let names = ["alone", "shared", "apart", "fastbloom_alone", "fastbloom_shared"];
+    let result = |(phase, name): (usize, &str)| {
+        let best = times.iter().map(|round| round[phase]).fold(f64::INFINITY, f64::min);
+        (format!("known_{per_layer}/{name}"), best / CALLS as f64)
     };
-    vec![
-        result("known", "shared", |[_, shared, ..]| shared / CALLS as f64),
-        result("known", "apart", |[_, _, apart, ..]| apart / CALLS as f64),
-        // Two threads make twice the calls, so 1 is ideal.
-        result("two_over_one", "tollgate", |[one, two, ..]| two / one),
-        result("two_over_one", "fastbloom", |[.., one, two]| two / one),
-    ]
+    names.into_iter().enumerate().map(result).collect()
 }
 
 /// New IDs in an empty engine. Each thread has IDs of its own.
@@ -158,17 +153,17 @@ fn known_beside_a_flood(calls: u64, values: &mut Results) {
     values.push(("known_after_flood_ns".to_owned(), known()));
 }
 
-fn all() -> Results {
+fn known_keys() -> Results {
     let rounds = if quick() { 5 } else { 101 };
-    let mut values = Vec::new();
-    for per_layer in [1_000, 250_000] {
-        values.extend(known(per_layer, rounds));
-    }
-    values.extend(admitted(3, 250_000));
+    [1_000, 250_000].into_iter().flat_map(|per_layer| known(per_layer, rounds)).collect()
+}
+
+fn floods() -> Results {
+    let mut values = admitted(3, 250_000);
     known_beside_a_flood(20 * CALLS, &mut values);
     values
 }
 
 fn main() {
-    compare("contention", &[("threads", all)]);
+    compare("contention", &[("threads", known_keys), ("floods", floods)]);
 }

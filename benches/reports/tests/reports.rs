@@ -67,6 +67,21 @@ fn each_contestant_counts_with_its_best_round() {
 }
 
 #[test]
+fn a_slow_run_of_one_thread_does_not_hide_what_two_cost() {
+    let round = |alone: f64| {
+        json!({
+            "known_1000/alone": [alone],
+            "known_1000/shared": [30.0],
+            "known_1000/fastbloom_alone": [10.0],
+            "known_1000/fastbloom_shared": [10.0],
+        })
+    };
+    let row = row_after("contention.json", &[round(40.0), round(20.0)]);
+    assert_eq!(row["ratio"], 1.5);
+    assert_eq!(row["met"], false);
+}
+
+#[test]
 fn the_demo_gets_a_page_with_its_results_and_a_picture() {
     let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures");
     let directory = directory("demo", &["report.json", "samples.json"].map(|file| fixtures.join(file)));

@@ -13,19 +13,28 @@ pub enum Source {
     /// A JMH benchmark by class and method, and its perLayer parameter: the nanoseconds of each
     /// process's best iteration.
     Jmh(&'static str, Option<u64>),
+    /// Like `Ours`, but divided by the best number of a second key. Within one process, a slow
+    /// divisor would make a quotient look good.
+    Quotient(&'static str, &'static str, &'static str),
 }
 
 /// All results of one run.
 pub struct Results(Vec<Round>);
 
 struct Round {
-    ours: PathBuf,
+    folder: PathBuf,
     jmh: Vec<Value>,
 }
 
 fn json(path: &Path) -> Option<Value> {
     let text = std::fs::read_to_string(path).ok()?;
     Some(serde_json::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display())))
+}
+
+/// Panics if there are none.
+fn numbers(found: &Value, name: &str) -> Vec<f64> {
+    let numbers = serde_json::from_value::<Vec<f64>>(found.clone()).ok().filter(|all| !all.is_empty());
+    numbers.unwrap_or_else(|| panic!("{name}: must be a list of numbers, and is {found}"))
 }
 
 impl Results {
@@ -42,38 +51,42 @@ impl Results {
 
     /// The numbers of all rounds. `None` if it was not measured.
     pub fn values(&self, source: Source) -> Option<Vec<f64>> {
-        let all: Vec<_> = self.0.iter().filter_map(|round| round.values(source)).flatten().collect();
+        let rounds = self.0.iter();
+        let all: Vec<_> = match source {
+            Source::Ours(file, key) => rounds.filter_map(|round| round.ours(file, key)).flatten().collect(),
+            Source::Jmh(name, per_layer) => {
+                rounds.filter_map(|round| round.of_jmh(name, per_layer)).flatten().collect()
+            }
+            Source::Quotient(file, key, divisor) => {
+                let divisor = least(&self.values(Source::Ours(file, divisor))?);
+                self.values(Source::Ours(file, key))?.iter().map(|value| value / divisor).collect()
+            }
+        };
         (!all.is_empty()).then_some(all)
     }
 }
 
 impl Round {
-    fn read(ours: PathBuf) -> Self {
-        let jmh = match json(&ours.join("jmh.json")) {
+    fn read(folder: PathBuf) -> Self {
+        let jmh = match json(&folder.join("jmh.json")) {
             Some(Value::Array(benchmarks)) => benchmarks,
             Some(other) => panic!("jmh.json must be a list of benchmarks, and is {other}"),
             None => Vec::new(),
         };
-        Self { ours, jmh }
+        Self { folder, jmh }
     }
 
-    /// `None` if it was not measured. Panics if there are no numbers.
-    fn values(&self, source: Source) -> Option<Vec<f64>> {
-        let (found, name) = match source {
-            Source::Ours(file, key) => {
-                let path = self.ours.join(format!("{file}.json"));
-                (json(&path)?.get(key)?.clone(), format!("{file}/{key}"))
-            }
-            Source::Jmh(name, per_layer) => {
-                let metric = &self.jmh_run(name, per_layer)?["primaryMetric"];
-                assert_eq!(metric["scoreUnit"], "ns/op", "{name}");
-                let processes: Vec<Vec<f64>> = serde_json::from_value(metric["rawData"].clone())
-                    .unwrap_or_else(|error| panic!("{name}: rawData: {error}"));
-                (processes.iter().map(|iterations| least(iterations)).collect(), name.to_owned())
-            }
-        };
-        let numbers = serde_json::from_value::<Vec<f64>>(found.clone()).ok().filter(|all| !all.is_empty());
-        Some(numbers.unwrap_or_else(|| panic!("{name}: must be a list of numbers, and is {found}")))
+    fn ours(&self, file: &str, key: &str) -> Option<Vec<f64>> {
+        let results = json(&self.folder.join(format!("{file}.json")))?;
+        Some(numbers(results.get(key)?, &format!("{file}/{key}")))
+    }
+
+    fn of_jmh(&self, name: &str, per_layer: Option<u64>) -> Option<Vec<f64>> {
+        let metric = &self.jmh_run(name, per_layer)?["primaryMetric"];
+        assert_eq!(metric["scoreUnit"], "ns/op", "{name}");
+        let processes: Vec<Value> = serde_json::from_value(metric["rawData"].clone())
+            .unwrap_or_else(|error| panic!("{name}: rawData: {error}"));
+        Some(processes.iter().map(|iterations| least(&numbers(iterations, name))).collect())
     }
 
     fn jmh_run(&self, name: &str, per_layer: Option<u64>) -> Option<&Value> {

@@ -1,6 +1,6 @@
 //! The rows of the report. To add one, add it to the list here.
 
-use super::results::Source::{self, Jmh, Ours};
+use super::results::Source::{self, Jmh, Ours, Quotient};
 
 /// One comparison.
 pub struct Row {
@@ -50,6 +50,11 @@ const fn contention(key: &'static str) -> Source {
     Ours("contention", key)
 }
 
+/// Two threads make twice the calls, so 1 is ideal.
+const fn two_over_one(two: &'static str, one: &'static str) -> Source {
+    Quotient("contention", two, one)
+}
+
 const fn from_java(benchmark: &'static str) -> Source {
     Jmh(benchmark, Some(250_000))
 }
@@ -85,8 +90,8 @@ pub const ROWS: &[Row] = &[
 
     Row::new("known, two threads on one principal", contention("known_250000/shared"), APART, contention("known_250000/apart")).at_most(1.05),
     Row::new("known, two threads on one principal, 4 x 1,000", contention("known_1000/shared"), APART, contention("known_1000/apart")).at_most(1.05).off_page(),
-    Row::new("known, two threads over one", contention("two_over_one_250000/tollgate"), FASTBLOOM, contention("two_over_one_250000/fastbloom")).in_unit("x").at_most(1.05).off_page(),
-    Row::new("known, two threads over one, 4 x 1,000", contention("two_over_one_1000/tollgate"), FASTBLOOM, contention("two_over_one_1000/fastbloom")).in_unit("x").at_most(1.05).off_page(),
+    Row::new("known, two threads over one", two_over_one("known_250000/shared", "known_250000/alone"), FASTBLOOM, two_over_one("known_250000/fastbloom_shared", "known_250000/fastbloom_alone")).in_unit("x").at_most(1.05).off_page(),
+    Row::new("known, two threads over one, 4 x 1,000", two_over_one("known_1000/shared", "known_1000/alone"), FASTBLOOM, two_over_one("known_1000/fastbloom_shared", "known_1000/fastbloom_alone")).in_unit("x").at_most(1.05).off_page(),
 
     Row::new("known from Java, many", from_java("KnownNewest.tollgateMany"), "ConcurrentHashMap's key set", from_java("KnownNewest.concurrentHashMap")).at_most(0.5),
     Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")),
