@@ -42,8 +42,8 @@ impl Engine {
         HashedKey::new(key, self.config.seed())
     }
 
-    /// A whole call about one key. Each way out converts its own outcome, because then the compiler
-    /// does that for a known key.
+    /// A whole call about one key. Each `return` calls `answer` by itself, so that the answer for a
+    /// known key is a constant.
     #[inline(always)]
     pub(super) fn ask<T>(
         &self,
