@@ -33,6 +33,9 @@
 //! layer can wait for a thread that makes it, or that still reads evicted ones. Each such wait ends
 //! after about a tenth of a second.
 //!
+//! These promises hold on processors with atomic words of 128 bits, such as x86-64 and ARM64. On
+//! others, a lock guards the word that admits a new key.
+//!
 //! Each thread that has used an engine makes it a little slower to replace a principal's value.
 //! docs/design.md says which calls do that.
 //!
