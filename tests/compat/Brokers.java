@@ -223,6 +223,22 @@ public final class Brokers {
             settings(promised);
         }
         defaults(promised, arguments.length > 2 ? Path.of(arguments[2]) : null);
+        for (String[] line : promised) {
+            if (line[0].equals("chain") && arguments.length > 2) {
+                chain(Path.of(arguments[2]), line[1], Integer.parseInt(line[2]));
+            }
+        }
+    }
+
+    /** Lets a broker recover the topic from its oldest snapshot with a file of packed producers. */
+    static void chain(Path data, String topic, int producers) throws Exception {
+        long offset = Long.parseLong(files(data, topic, ".tollgate").get(0).getFileName().toString().substring(0, 20));
+        Files.delete(data.resolve(".kafka_cleanshutdown"));
+        Files.writeString(data.resolve("recovery-point-offset-checkpoint"), "0\n1\n" + topic + " 0 " + offset + "\n");
+        KafkaRaftServer broker = start("chain", data, Map.of());
+        logs("Recovering unflushed segment " + offset);
+        retries(data, topic, producers);
+        stop(broker);
     }
 
     static void settings(List<String[]> promised) throws Exception {

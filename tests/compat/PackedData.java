@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import kafka.server.KafkaRaftServer;
@@ -32,6 +33,8 @@ public final class PackedData {
     static final long FIRST_ID = 1_000_000;
     /** Each segment ends with a snapshot. */
     static final int SEGMENTS = 4;
+    /** A whole file has several times as many. */
+    static final int MOST_BYTES_IN_CHAIN = 500;
 
     public static void main(String[] arguments) {
         Brokers.haltAfter(() -> {
@@ -82,7 +85,18 @@ public final class PackedData {
             Files.delete(snapshot);
         }
         KafkaRaftServer broker = start(data, "0.002");
+        // The older files shrink to a chain in the background.
+        for (int tries = 0; Files.size(Brokers.files(data, topic, ".tollgate").get(0)) > MOST_BYTES_IN_CHAIN; tries++) {
+            if (tries == 300) {
+                throw new IllegalStateException("the files of packed producers have not shrunk");
+            }
+            Thread.sleep(100);
+        }
+        // The stop puts these few producers into the latest snapshot. After a real flood, it stays split.
+        Path latest = Collections.max(Brokers.files(data, topic, ".snapshot"));
+        byte[] split = Files.readAllBytes(latest);
         Brokers.stop(broker);
+        Files.write(latest, split);
         if (Brokers.files(data, topic, ".tollgate").size() < 2) {
             throw new IllegalStateException("the broker wrote fewer than two files of packed producers");
         }
