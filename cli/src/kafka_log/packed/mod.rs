@@ -101,8 +101,7 @@ fn finding(Broken { path, fault: (kind, at, why) }: Broken, own: &Path, marker: 
         kind,
         skipped_bytes: fs::metadata(&path).map_or(0, |file| file.len()),
         text: format!(
-            "{why} {whose} packed entries ({}) are not counted. {start} finds them again in the log, from an older \
-             snapshot that is complete or from offset 0. If the log has neither, it forgets them.",
+            "{why} {whose} packed entries ({}) are not counted. {start} forgets them.",
             thousands(marker.entries.into())
         ),
         path,

@@ -40,7 +40,6 @@ class PackIT {
     private static final int MOST_PACKED_DESCRIBED = 10_000;
     private static final String LOST = "Tollgate has lost packed producers of ";
 
-    private static final String REBUILDS = "Tollgate rebuilds the packed producers of ";
     private static final List<Long> OPEN_TRANSACTIONS = new ArrayList<>();
     private static BrokerBuilder builder;
     private static BrokerProcess broker;
@@ -118,24 +117,6 @@ class PackIT {
 
     @Test
     @Order(5)
-    void after_a_missing_a_damaged_and_a_stale_file_kafka_replays_the_log() throws Exception {
-        addProducers(100);
-        broker.stop();
-        Files.delete(latestPackedFile(1));
-        byte[] damaged = Files.readAllBytes(latestPackedFile(2));
-        damaged[damaged.length / 2] ^= 1;
-        Files.write(latestPackedFile(2), damaged);
-        Files.write(latestPackedFile(3), stale);
-        heap.startAgain(PARTITIONS);
-        for (int partition = 1; partition <= 3; partition++) {
-            heap.assertLine(REBUILDS + FLOODED + "-" + partition, "WARN");
-        }
-        assertEquals(3, heap.lines(REBUILDS).size());
-        assertNothingIsLost();
-    }
-
-    @Test
-    @Order(6)
     void a_crash_and_a_start_with_a_typo_in_mode_observe_lose_nothing() throws Exception {
         addProducers(100);
         broker.kill();
@@ -145,6 +126,32 @@ class PackIT {
         heap.assertLine("Tollgate is disabled", "30s: must be");
         heap.assertLine("Tollgate has loaded ", "INFO", " packed entries of " + FLOODED);
         assertNothingIsLost();
+    }
+
+    @Test
+    @Order(6)
+    void a_missing_a_damaged_and_a_stale_file_cost_only_their_own_entries() throws Exception {
+        addProducers(100);
+        long records = heap.records();
+        broker.stop();
+        Files.delete(latestPackedFile(1));
+        byte[] damaged = Files.readAllBytes(latestPackedFile(2));
+        damaged[damaged.length / 2] ^= 1;
+        Files.write(latestPackedFile(2), damaged);
+        Files.write(latestPackedFile(3), stale);
+        heap.startAgain(PARTITIONS);
+        for (int partition = 1; partition <= 3; partition++) {
+            heap.assertLine(LOST + FLOODED + "-" + partition, "WARN");
+        }
+        assertEquals(3, heap.lines(LOST).size());
+        long said = heap.lines(LOST).stream()
+                .mapToLong(line -> Long.parseLong(line.replaceFirst(".* (\\d+) other entries are forgotten.*", "$1")))
+                .sum();
+        assertEquals(entriesAdded() - broker.producerIdCount(), said);
+        assertEquals(said, heap.get("Forgotten"));
+        assertEquals(List.of(), heap.lines("Failed to load producer snapshot"));
+        assertEquals(OPEN_TRANSACTIONS, heap.openTransactions());
+        assertEquals(records, heap.records());
     }
 
     @Test

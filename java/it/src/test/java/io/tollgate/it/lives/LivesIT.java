@@ -50,7 +50,7 @@ class LivesIT {
             "safe removal",
             "last expiry",
             "Tollgate cannot write its file",
-            "Tollgate rebuilds the packed producers",
+            "Tollgate has lost packed producers",
             "Tollgate forgets active producers");
 
     /** Kafka syncs some files of each log in ways that the lives cannot skip. */

@@ -178,8 +178,8 @@ public final class Disks {
         warn(
                 unsaved,
                 "Tollgate cannot write its file of packed producers beside " + snapshot + " (" + cause + ")."
-                        + " The entries stay in the heap, and the next snapshot tries again. A start before that reads"
-                        + " them from the log again, or forgets them if those records are gone");
+                        + " The entries stay in the heap, and the next snapshot tries again. A start or a"
+                        + " truncation that loads this snapshot forgets them");
     }
 
     void reportStillSplit(ProducerState state, IOException cause) {

@@ -12,12 +12,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Loads the snapshots that are split or too large for Kafka's own code, in each mode. Kafka calls
  * it with the log's lock, unless it is still loading the log.
+ *
+ * <p>Kafka's intact snapshot always loads, also without its packed file. A replay from an older one
+ * is no way to get those entries back: it can reopen a transaction whose marker was compacted away.
  */
 public final class SnapshotLoads {
     /**
@@ -29,15 +31,6 @@ public final class SnapshotLoads {
     /** A load may always take this part of the budget to sort a snapshot. */
     private static final int LEAST_BUFFER_DIVISOR = 16;
 
-    /** Kafka is to drop this snapshot, as it does with a corrupt one, and to try the one before. */
-    public static final class PassedOverException extends RuntimeException {
-        private static final long serialVersionUID = 1L;
-
-        PassedOverException() {
-            super("Tollgate cannot use its file of packed producers, so the log is replayed");
-        }
-    }
-
     private final TrackedLogs logs;
     private final Usage usage;
     private final SnapshotShares shares;
@@ -46,6 +39,8 @@ public final class SnapshotLoads {
     private final Forgetter forgetter;
     /** The bytes that loads have reserved to sort their snapshots. */
     private final AtomicLong buffers = new AtomicLong();
+    /** A recovery may load one snapshot several times in a row, and loses its entries only once. */
+    private final ThreadLocal<SplitSnapshot> lostAtStart = new ThreadLocal<>();
 
     SnapshotLoads(
             TrackedLogs logs, Usage usage, SnapshotShares shares, Disks disks, LogEvents events, Forgetter forgetter) {
@@ -58,21 +53,17 @@ public final class SnapshotLoads {
     }
 
     /** @param nowMs entries that have expired by then are left out */
-    public Search begin(Object manager, long logStartOffset, long nowMs) {
-        return new Search(manager, logStartOffset, nowMs);
+    public Search begin(Object manager, long nowMs) {
+        return new Search(manager, nowMs);
     }
 
     /** Kafka tries a log's snapshots, the latest first, until one of them loads. */
     public final class Search {
         private final Object manager;
-        private final long logStartOffset;
         private final long nowMs;
-        /** The snapshots after this offset lack entries that a replay from there finds. */
-        private long replayStart = Long.MAX_VALUE;
 
-        private Search(Object manager, long logStartOffset, long nowMs) {
+        private Search(Object manager, long nowMs) {
             this.manager = manager;
-            this.logStartOffset = logStartOffset;
             this.nowMs = nowMs;
         }
 
@@ -90,14 +81,11 @@ public final class SnapshotLoads {
             if (snapshot == null) {
                 return null;
             }
-            if (snapshot.offset() > replayStart) {
-                throw new PassedOverException();
-            }
             ProducerState state = logs.stateOf(manager);
             shares.set(state, snapshot.offset(), snapshot.entriesInSnapshot());
             boolean needsFile = snapshot.needsFile(nowMs, state.expirationMs());
             if (needsFile && !disks.foundPacked()) {
-                reportLoss(state, snapshot, "its file", "this Kafka version lacks what packing needs");
+                reportLoss(manager, snapshot, "its file", "this Kafka version lacks what packing needs");
                 return null;
             }
             if (!needsFile && !events.isTooMuchAtOnce(manager, snapshot.entriesInSnapshot())) {
@@ -107,7 +95,7 @@ public final class SnapshotLoads {
             Load load = new Load(logs.of(manager), nowMs);
             try {
                 if (needsFile) {
-                    readPacked(new Chains(file.getParent()), snapshot, load);
+                    readPacked(file.getParent(), snapshot, load);
                 }
                 readSnapshot(snapshot, load);
             } catch (IOException | RuntimeException e) {
@@ -118,23 +106,13 @@ public final class SnapshotLoads {
             return load.open;
         }
 
-        private void readPacked(Chains chains, SplitSnapshot snapshot, Load load) {
-            ProducerState state = load.log.state();
+        private void readPacked(Path directory, SplitSnapshot snapshot, Load load) {
             synchronized (load.log.folder()) {
                 try {
-                    chains.read(snapshot, load);
+                    new Chains(directory).read(snapshot, load);
                 } catch (UnusableFileException e) {
                     load.discard();
-                    OptionalLong start = chains.replayStart(snapshot, logStartOffset, nowMs, state.expirationMs());
-                    if (start.isEmpty()) {
-                        reportLoss(state, snapshot, e.file().toString(), e.getMessage());
-                        return;
-                    }
-                    replayStart = start.getAsLong();
-                    AgentLog.warn("Tollgate rebuilds the packed producers of " + nameOf(state) + ": it cannot use "
-                            + e.file() + ", because " + e.getMessage() + ". Kafka reads them from the log again,"
-                            + " from offset " + replayStart + ". That takes time, and loses nothing");
-                    throw new PassedOverException();
+                    reportLoss(manager, snapshot, e.file().toString(), e.getMessage());
                 }
             }
         }
@@ -171,12 +149,19 @@ public final class SnapshotLoads {
         return state.topic() + "-" + state.partition();
     }
 
-    private void reportLoss(ProducerState state, SplitSnapshot snapshot, String file, String why) {
+    private void reportLoss(Object manager, SplitSnapshot snapshot, String file, String why) {
+        if (logs.ifOpen(manager) == null) {
+            if (snapshot.isSameAs(lostAtStart.get())) {
+                return;
+            }
+            lostAtStart.set(snapshot);
+        }
+        ProducerState state = logs.stateOf(manager);
         forgetter.addLost(snapshot.entriesOnlyPacked());
         AgentLog.warn("Tollgate has lost packed producers of " + nameOf(state) + ": it cannot use " + file
                 + ", because " + why + ". Kafka's own snapshot has the open transactions and the newest producers,"
                 + " and " + snapshot.entriesOnlyPacked() + " other entries are forgotten. If one of those producers"
-                + " sends a batch again, it may be stored twice");
+                + " sends a batch again, it may be stored twice. The snapshot is that of offset " + snapshot.offset());
     }
 
     /** Collects entries, and adds them to a log in parts. */

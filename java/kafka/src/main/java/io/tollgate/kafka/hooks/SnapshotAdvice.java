@@ -54,9 +54,8 @@ final class SnapshotAdvice {
 
     private static final class LoadAdvice {
         @Advice.OnMethodEnter(suppress = Throwable.class)
-        static void enter(
-                @Advice.This Object manager, @Advice.Argument(0) long logStartOffset, @Advice.Argument(1) long nowMs) {
-            SnapshotCallbacks.willLoad(manager, logStartOffset, nowMs);
+        static void enter(@Advice.This Object manager, @Advice.Argument(1) long nowMs) {
+            SnapshotCallbacks.willLoad(manager, nowMs);
         }
 
         @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)

@@ -48,8 +48,8 @@ public final class SnapshotCallbacks {
         }
     }
 
-    public static void willLoad(Object manager, long logStartOffset, long nowMs) {
-        SEARCH.set(BUDGET.loads().begin(manager, logStartOffset, nowMs));
+    public static void willLoad(Object manager, long nowMs) {
+        SEARCH.set(BUDGET.loads().begin(manager, nowMs));
     }
 
     public static void hasLoaded() {
@@ -69,8 +69,6 @@ public final class SnapshotCallbacks {
             return open == null ? null : KafkaEntries.fromPacked(open);
         } catch (DamagedException e) {
             throw KafkaEntries.unusableSnapshot("Snapshot is corrupt: " + e.getMessage());
-        } catch (SnapshotLoads.PassedOverException e) {
-            throw KafkaEntries.unusableSnapshot(e.getMessage());
         } catch (RuntimeException | LinkageError e) {
             BUDGET.addFault(e);
             AgentLog.warn("Tollgate has lost packed producers in " + file + ", if it had any: it could not read them ("

@@ -6,10 +6,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.OptionalLong;
 
 /**
  * Finds, checks and reads the packed files of a directory's snapshots. A snapshot's chain is its
@@ -29,8 +26,6 @@ public final class Chains {
     }
 
     private final Path directory;
-    /** Older snapshots share their bases, and one check of each is enough. */
-    private final Map<FileId, UnusableFileException> broken = new HashMap<>();
 
     public Chains(Path directory) {
         this.directory = directory;
@@ -66,24 +61,15 @@ public final class Chains {
     private List<PackedFile> chainOf(FileId first) throws UnusableFileException {
         List<PackedFile> chain = new ArrayList<>();
         FileId next = first;
-        try {
-            while (next != null) {
-                PackedFile file = checked(next);
-                chain.add(file);
-                next = file.base();
-            }
-            return chain;
-        } catch (UnusableFileException e) {
-            broken.put(next, e);
-            chain.forEach(file -> broken.put(file.id(), e));
-            throw e;
+        while (next != null) {
+            PackedFile file = checked(next);
+            chain.add(file);
+            next = file.base();
         }
+        return chain;
     }
 
     private PackedFile checked(FileId id) throws UnusableFileException {
-        if (broken.containsKey(id)) {
-            throw broken.get(id);
-        }
         Path displaced = Listing.displaced(directory, id);
         Path path = Files.exists(displaced) ? displaced : Listing.packed(directory, id.offset());
         try {
@@ -104,48 +90,5 @@ public final class Chains {
         }
         boolean isOurs = cause instanceof DamagedException || cause instanceof TooNewException;
         return new UnusableFileException(file, isOurs ? cause.getMessage() : "it cannot be read (" + cause + ")");
-    }
-
-    /**
-     * From where Kafka can replay the log and find all entries of a snapshot again: the newest
-     * older snapshot that lacks none, or else the very beginning.
-     *
-     * @return nothing if the log no longer has those records
-     */
-    public OptionalLong replayStart(SplitSnapshot snapshot, long logStartOffset, long nowMs, long expirationMs) {
-        try {
-            Listing listing = Listing.of(directory);
-            if (listing.segments().isEmpty()) {
-                return OptionalLong.empty();
-            }
-            long first = Math.max(logStartOffset, listing.segments().first());
-            for (long offset : listing.snapshots()
-                    .headSet(snapshot.fileId().offset(), false)
-                    .descendingSet()) {
-                // Kafka has already deleted those up to the log's start, or is about to.
-                if (offset > logStartOffset && offset >= first && isComplete(offset, nowMs, expirationMs)) {
-                    return OptionalLong.of(offset);
-                }
-            }
-            return first == 0 ? OptionalLong.of(0) : OptionalLong.empty();
-        } catch (IOException e) {
-            return OptionalLong.empty();
-        }
-    }
-
-    private boolean isComplete(long offset, long nowMs, long expirationMs) throws IOException {
-        SplitSnapshot snapshot = SplitSnapshot.open(Listing.snapshot(directory, offset));
-        if (snapshot == null) {
-            return false;
-        }
-        try {
-            if (snapshot.needsFile(nowMs, expirationMs)) {
-                chainOf(snapshot.fileId());
-            }
-            snapshot.checkSnapshot();
-            return true;
-        } catch (UnusableFileException | DamagedException e) {
-            return false;
-        }
     }
 }

@@ -49,6 +49,11 @@ public final class SplitSnapshot {
         return isSplit() ? snapshot.link().entries() : 0;
     }
 
+    /** Whether both have the same name and the same link. */
+    public boolean isSameAs(SplitSnapshot other) {
+        return other != null && snapshot.equals(other.snapshot);
+    }
+
     FileId fileId() {
         return new FileId(offset(), snapshot.link().number());
     }

@@ -33,7 +33,7 @@ final class LogOnDisk {
         log.clear();
         log.beforeUnpacking = budget.events()::willUnpack;
         budget.disks().willLoad(log.directory);
-        SnapshotLoads.Search search = budget.loads().begin(log, 0, 0);
+        SnapshotLoads.Search search = budget.loads().begin(log, 0);
         if (Files.exists(snapshot)) {
             List<PackedEntry> forKafka = search.read(snapshot);
             if (forKafka == null) {

@@ -112,7 +112,7 @@ class SnapshotsTest {
         disk.roll();
         disk.log.clear();
         synchronized (disk.log) {
-            budget.loads().begin(disk.log, 0, 0).read(disk.snapshot);
+            budget.loads().begin(disk.log, 0).read(disk.snapshot);
         }
         assertEquals(ENTRIES, disk.log.entries());
     }
@@ -126,7 +126,18 @@ class SnapshotsTest {
     }
 
     @Test
-    void so_does_a_damaged_one() throws IOException {
+    void a_recovery_that_loads_the_snapshot_twice_counts_the_loss_once() throws IOException {
+        long inSnapshot = writeSplit();
+        Files.delete(disk.packedFile);
+        budget = new FakeMachine().budget();
+        disk.log.clear();
+        budget.loads().begin(disk.log, 0).read(disk.snapshot);
+        disk.load(budget);
+        assertLost(inSnapshot, " and " + (ENTRIES - inSnapshot) + " other entries are forgotten");
+    }
+
+    @Test
+    void a_damaged_file_costs_only_its_own_entries() throws IOException {
         long inSnapshot = writeSplit();
         byte[] bytes = Files.readAllBytes(disk.packedFile);
         bytes[bytes.length / 2] ^= 1;
@@ -216,8 +227,7 @@ class SnapshotsTest {
     @Test
     void an_error_of_the_snapshot_itself_reaches_kafka() throws IOException {
         disk.write(0, ENTRIES);
-        assertThrows(
-                IOException.class, () -> budget.loads().begin(disk.log, 0, 0).read(disk.snapshot));
+        assertThrows(IOException.class, () -> budget.loads().begin(disk.log, 0).read(disk.snapshot));
         Files.createDirectory(disk.snapshot);
         assertThrows(IOException.class, disk::roll);
         assertFalse(Files.exists(disk.packedFile));

@@ -4,7 +4,6 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,8 +22,6 @@ final class Broker {
         void on(Log log) throws Exception;
     }
 
-    private static final Pattern REBUILDS =
-            Pattern.compile("Tollgate rebuilds the packed producers of (\\S+):.* from offset (\\d+)");
     private static final Pattern LOST = Pattern.compile("Tollgate has lost packed producers of (\\S+):");
     private static final String SHARE = "producer.id.quota.heap.share";
     private static final int FIRST_ENTRY_AT = 10;
@@ -54,7 +51,6 @@ final class Broker {
     /** Whether the last stop was one after which a removal forgets nobody. */
     private boolean wasSafeToRemove = true;
 
-    private boolean hasReplayed;
     // Of the agent's current run:
     private boolean isGuarded;
     private double leastShare;
@@ -284,35 +280,23 @@ final class Broker {
      */
     private void compare(List<Partition> changed) throws Exception {
         for (Partition one : partitions) {
-            if (hasReplayed) {
-                one.alignSnapshots();
-            }
             if (changed.contains(one) || one.guarded.producerIdCount() != one.stock.producerIdCount()) {
                 twins.saw("allowed difference", one.compare(latestMs));
             }
         }
-        hasReplayed = false;
     }
 
     private void readLog() throws Exception {
-        Map<Partition, Long> replays = new HashMap<>();
         boolean hasLost = false;
         for (String line : twins.log.size() == 0 ? List.<String>of() : twins.takeLines()) {
             story.add("  log: " + line);
             twins.saw(line.replaceFirst("^(Tollgate( [a-z]+){1,4}).*", "$1"), line.startsWith("Tollgate") ? 1 : 0);
             hasSaidForgetting |= line.startsWith("Tollgate forgets");
-            Matcher rebuilds = REBUILDS.matcher(line);
             Matcher lost = LOST.matcher(line);
-            if (rebuilds.lookingAt()) {
-                replays.merge(withBadFile(rebuilds.group(1), line), Long.parseLong(rebuilds.group(2)), Math::min);
-            } else if (lost.lookingAt()) {
+            if (lost.lookingAt()) {
                 withBadFile(lost.group(1), line).allowLoss();
                 hasLost = true;
             }
-        }
-        for (Map.Entry<Partition, Long> replay : replays.entrySet()) {
-            replay.getKey().willReplayFrom(replay.getValue());
-            hasReplayed = true;
         }
         if (agent != null) {
             checkCounters(hasLost);

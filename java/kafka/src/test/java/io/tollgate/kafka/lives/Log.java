@@ -67,7 +67,4 @@ public interface Log {
 
     /** For the twin, to follow a difference that is allowed. Null removes the entry. */
     void set(long producerId, Entry entry) throws Exception;
-
-    /** The same for a snapshot. */
-    void deleteSnapshot(long offset) throws Exception;
 }

@@ -4,7 +4,6 @@ import io.tollgate.kafka.lives.Log.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -52,8 +51,6 @@ final class Partition {
      * They had written before a loss that the manual names. An older snapshot may show that later.
      */
     private final Set<Long> mayBeLost = new HashSet<>();
-    /** They had written before a replay, which knows other earlier batches than a snapshot. */
-    private final Set<Long> replayed = new HashSet<>();
 
     Partition(String name, Clients clients, Disk guardedDisk, Disk stockDisk) throws IOException {
         this.name = name;
@@ -95,26 +92,6 @@ final class Partition {
     void allowLoss() {
         if (mayBeLost.addAll(written.keySet())) {
             clients.renew();
-        }
-    }
-
-    /**
-     * The agent has let Kafka replay the log. The twin gets the same damage, in Kafka's own files.
-     */
-    void willReplayFrom(long offset) throws IOException {
-        replayed.addAll(written.keySet());
-        for (long later : snapshots(stockFolder).tailSet(offset, false)) {
-            Files.write(snapshot(stockFolder, later), new byte[] {1}, StandardOpenOption.APPEND);
-        }
-    }
-
-    /** After such a replay, the twin keeps no snapshot that the other has dropped. */
-    void alignSnapshots() throws Exception {
-        Set<Long> kept = snapshots(guardedFolder);
-        for (long offset : snapshots(stockFolder)) {
-            if (!kept.contains(offset)) {
-                stock.deleteSnapshot(offset);
-            }
         }
     }
 
@@ -185,7 +162,7 @@ final class Partition {
             return (expected == null ? actual : expected).isExpired(latestMs);
         }
         boolean mayHaveExpired = written.get(id).oldestMs <= latestMs - Log.EXPIRATION_MS;
-        return (mayHaveExpired || replayed.contains(id)) && expected.endsLike(actual);
+        return mayHaveExpired && expected.endsLike(actual);
     }
 
     private static long transactionOf(Entry entry) {

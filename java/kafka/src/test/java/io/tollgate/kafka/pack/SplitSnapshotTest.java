@@ -8,14 +8,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
-import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -138,24 +135,5 @@ class SplitSnapshotTest {
         assertEquals(
                 "a newer Tollgate has written it: it has version 3, and this release reads versions 1 to 2",
                 whyUnusable(snapshot));
-    }
-
-    @Test
-    void a_replay_starts_at_the_newest_snapshot_that_lacks_nothing_if_the_log_reaches_back_to_it() throws IOException {
-        for (long offset : List.of(0L, 400L, 500L, 600L)) {
-            Files.createFile(file(offset, "log"));
-            write(offset, Entries.plainOnes(0, offset / 2), 10);
-        }
-        SplitSnapshot latest = SplitSnapshot.open(file(600, "snapshot"));
-        LongFunction<OptionalLong> start = logStart -> new Chains(folder).replayStart(latest, logStart, 0, 1);
-        assertEquals(OptionalLong.of(500), start.apply(0));
-        Files.delete(file(500, "tollgate"));
-        assertEquals(OptionalLong.of(400), start.apply(0));
-        assertEquals(OptionalLong.empty(), start.apply(400));
-        Files.write(file(400, "snapshot"), new byte[] {1}, StandardOpenOption.APPEND);
-        assertEquals(OptionalLong.of(0), start.apply(0));
-        // Tiered storage has the first segment.
-        Files.delete(file(0, "log"));
-        assertEquals(OptionalLong.empty(), start.apply(0));
     }
 }

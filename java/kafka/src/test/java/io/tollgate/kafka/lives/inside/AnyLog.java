@@ -294,11 +294,4 @@ public final class AnyLog implements Log {
         Calls.field(ProducerStateManager.class, "producerIdCount")
                 .setInt(manager, producers().size());
     }
-
-    @Override
-    public void deleteSnapshot(long offset) throws Exception {
-        Method delete = ProducerStateManager.class.getDeclaredMethod("removeAndDeleteSnapshot", long.class);
-        delete.setAccessible(true);
-        delete.invoke(manager, offset);
-    }
 }
