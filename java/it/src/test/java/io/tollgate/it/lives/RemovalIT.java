@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RemovalIT {
     private static final String TOPIC = "flooded";
     private static final int PRODUCERS = 1_000_000;
+    private static final int EMPTY_FILE_BYTES = 62;
     private static final String EXPIRATION = "producer.id.expiration.ms";
 
     private final BrokerBuilder builder = Guarded.broker("removal")
@@ -91,12 +92,14 @@ class RemovalIT {
         Guarded.append(broker, EXPIRATION, "1000");
         start();
         Eventually.assertEquals(-1L, () -> Guarded.total(broker, "RemovalIdleSeconds"));
-        Eventually.assertEquals(List.of(), this::packedFiles);
+        Eventually.assertEquals(List.of(), this::filesWithEntries);
     }
 
-    private List<Path> packedFiles() throws Exception {
+    private List<Path> filesWithEntries() throws Exception {
         try (Stream<Path> files = Files.list(broker.data().resolve(TOPIC + "-0"))) {
-            return files.filter(file -> file.toString().endsWith(".tollgate")).toList();
+            return files.filter(file -> file.toString().endsWith(".tollgate")
+                            && file.toFile().length() > EMPTY_FILE_BYTES)
+                    .toList();
         }
     }
 

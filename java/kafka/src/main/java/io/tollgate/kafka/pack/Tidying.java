@@ -13,12 +13,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
  * One round of keeping a log's packed files small. Each snapshot begins with a whole file. This
- * class shrinks all but the newest to their differences from the next one, and deletes those that
- * no snapshot needs.
+ * class shrinks all but the newest to their differences from the next one, empties those whose
+ * entries have expired, and deletes those that no snapshot links to.
  *
  * <p>Each step replaces one file by a rename, after the new file and its base are on the disk. So
  * after a crash or an error, each snapshot still has all its entries. It keeps nothing between two
@@ -43,7 +44,10 @@ public final class Tidying {
     private final long expirationMs;
     private final Map<FileId, PackedFile> files = new HashMap<>();
     /** Those that a snapshot links to, the oldest first. */
-    private final List<FileId> linked = new ArrayList<>();
+    private final Set<FileId> linked =
+            new TreeSet<>(Comparator.comparingLong(FileId::offset).thenComparingInt(FileId::number));
+    /** A snapshot links to each, and says that all its entries have expired. */
+    private final Set<FileId> expired = new HashSet<>();
     /** Their headers say nothing, and no snapshot needs a file with their offset. */
     private final List<Path> junk = new ArrayList<>();
     /** Null until a rewrite needs it. */
@@ -81,9 +85,9 @@ public final class Tidying {
         for (Path path : view.listing().packed()) {
             examine(path);
         }
-        linked.sort(Comparator.comparingLong(FileId::offset));
         // First, because on a full disk the rest needs that room.
         deleteUnneeded();
+        emptyExpired();
         absorbOrphans();
         shrink();
         deleteUnneeded();
@@ -93,7 +97,11 @@ public final class Tidying {
         if (!Files.isRegularFile(path)) {
             return;
         }
-        FileId wanted = wantedAt(Listing.offsetOf(path));
+        SplitSnapshot snapshot = splitAt(Listing.offsetOf(path));
+        FileId wanted = snapshot == null ? null : snapshot.fileId();
+        if (wanted != null && !snapshot.needsFile(nowMs, expirationMs)) {
+            expired.add(wanted);
+        }
         try {
             PackedFile file = PackedFile.open(path);
             files.put(file.id(), file);
@@ -101,21 +109,21 @@ public final class Tidying {
                 linked.add(file.id());
             }
         } catch (DamagedException | TooNewException e) {
-            if (wanted == null) {
+            if (wanted == null || expired.contains(wanted)) {
                 junk.add(path);
             }
         }
     }
 
-    /** @return null unless there is a snapshot at this offset, and it needs a file */
-    private FileId wantedAt(long offset) throws IOException {
+    /** @return null unless there is a snapshot at this offset, and it links to a file */
+    private SplitSnapshot splitAt(long offset) throws IOException {
         if (!view.listing().snapshots().contains(offset)) {
             return null;
         }
         try {
             SplitSnapshot snapshot =
                     SplitSnapshot.open(Listing.snapshot(view.listing().directory(), offset));
-            return snapshot != null && snapshot.needsFile(nowMs, expirationMs) ? snapshot.fileId() : null;
+            return snapshot != null && snapshot.isSplit() ? snapshot : null;
         } catch (NoSuchFileException deletedMeanwhile) {
             return null;
         }
@@ -146,13 +154,26 @@ public final class Tidying {
         folder.change(view, () -> Files.deleteIfExists(path));
     }
 
+    /** A start may have a longer expiration, and would then miss a file that was deleted. */
+    private void emptyExpired() throws IOException {
+        for (FileId id : expired) {
+            PackedFile file = files.get(id);
+            if (file == null) {
+                // It was damaged, or another file has its usual name.
+                write(Listing.displaced(view.listing().directory(), id), id, null, out -> {});
+                linked.add(id);
+            } else if (!file.isWhole() || file.entries() > 0) {
+                replace(file, null, out -> {});
+            }
+        }
+    }
+
     /** A base loses its snapshot in a truncation, a recovery or a compaction. */
     private void absorbOrphans() throws IOException {
-        Set<FileId> withSnapshot = new HashSet<>(linked);
         for (FileId id : linked) {
             PackedFile file = files.get(id);
             PackedFile base = files.get(file.base());
-            while (base != null && !withSnapshot.contains(base.id()) && isIntact(file) && isIntact(base)) {
+            while (base != null && !linked.contains(base.id()) && isIntact(file) && isIntact(base)) {
                 file = replace(file, base.base(), Rewrite.withBase(file, base, this::stays));
                 base = files.get(file.base());
             }
@@ -193,7 +214,7 @@ public final class Tidying {
                 && (file.oldestMs() <= nowMs - expirationMs || log.survivors() != null);
     }
 
-    /** Its snapshot does not say when it expires, and would miss it if it were deleted. */
+    /** Its snapshot does not say when it expires. */
     private void emptyIfExpired(PackedFile ofVersion1) throws IOException {
         boolean isOld = Files.getLastModifiedTime(ofVersion1.path()).toMillis() <= nowMs - expirationMs;
         if (!isOld || !isIntact(ofVersion1)) {
@@ -229,15 +250,19 @@ public final class Tidying {
     }
 
     private PackedFile replace(PackedFile file, FileId base, Rewrite.Body body) throws IOException {
+        return write(file.path(), file.id(), base, body);
+    }
+
+    private PackedFile write(Path path, FileId id, FileId base, Rewrite.Body body) throws IOException {
         Path temporary = Listing.temporary(view.listing().directory());
         try {
             PackedFile written;
             try (PackedFileWriter out = folder.change(view, () -> new PackedFileWriter(temporary))) {
                 body.writeTo(out);
-                written = out.finish(file.id(), base, true).at(file.path());
+                written = out.finish(id, base, true).at(path);
             }
-            folder.change(view, () -> Files.move(temporary, file.path(), StandardCopyOption.ATOMIC_MOVE));
-            files.put(file.id(), written);
+            folder.change(view, () -> Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE));
+            files.put(id, written);
             // Before its old base is deleted.
             FileParts.sync(view.listing().directory());
             return written;

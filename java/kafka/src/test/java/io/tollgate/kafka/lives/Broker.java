@@ -304,8 +304,7 @@ final class Broker {
     }
 
     private Partition withBadFile(String name, String line) {
-        // A file goes when its entries have expired, and a clock that is set back revives them.
-        if (!hasBadFile && nowMs == latestMs && torn.stream().noneMatch(file -> line.contains(file.toString()))) {
+        if (!hasBadFile && torn.stream().noneMatch(file -> line.contains(file.toString()))) {
             throw new AssertionError("the agent misses a file, although the disk has had no such error");
         }
         return partitions.stream()

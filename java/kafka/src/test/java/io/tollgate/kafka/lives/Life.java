@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class Life {
     private static final int STEPS = 40;
     private static final int ENTRY_BYTES = 440;
+    private static final int EMPTY_FILE_BYTES = 62;
     private static final long HOUR_MS = 3_600_000;
     private static final String PREFIX = "producer.id.quota.";
 
@@ -386,7 +387,7 @@ final class Life {
         }
     }
 
-    /** Each snapshot that is left has to load, or else the files have to go with their entries. */
+    /** Each snapshot has to load, or else the files have to be empty once their entries expire. */
     private void end() throws Exception {
         if (broker.runs()) {
             broker.stop(null);
@@ -405,16 +406,21 @@ final class Life {
                             null);
                 }
             } else {
-                checkFilesGo(partition);
+                checkFilesAreEmptied(partition);
             }
         }
     }
 
-    private void checkFilesGo(Partition partition) throws Exception {
+    private void checkFilesAreEmptied(Partition partition) throws Exception {
         tell("last expiry", partition.name);
         broker.setClock(broker.nowMs() + 10L * Log.EXPIRATION_MS);
         broker.step(partition, Log::expire, null);
         broker.tidy(null);
-        partition.assertSame("the agent's files", List.of(), Partition.files(partition.guardedFolder, Disk::isOfAgent));
+        for (Path file : Partition.files(partition.guardedFolder, Disk::isOfAgent)) {
+            boolean hasSnapshot = Partition.snapshots(partition.guardedFolder).contains(Partition.offsetOf(file));
+            if (!hasSnapshot || Files.size(file) != EMPTY_FILE_BYTES) {
+                throw new AssertionError(file + " is left, with " + Files.size(file) + " bytes");
+            }
+        }
     }
 }

@@ -99,10 +99,14 @@ final class Partition {
         return folder.resolve("%020d.snapshot".formatted(offset));
     }
 
+    static long offsetOf(Path file) {
+        return Long.parseLong(file.getFileName().toString().substring(0, 20));
+    }
+
     static TreeSet<Long> snapshots(Path folder) throws IOException {
         TreeSet<Long> offsets = new TreeSet<>();
         for (Path file : files(folder, Disk::isSnapshot)) {
-            offsets.add(Long.parseLong(file.getFileName().toString().substring(0, 20)));
+            offsets.add(offsetOf(file));
         }
         return offsets;
     }

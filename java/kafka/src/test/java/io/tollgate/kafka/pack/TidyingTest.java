@@ -2,7 +2,6 @@ package io.tollgate.kafka.pack;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.pack.KafkaSnapshot.Link;
@@ -158,7 +157,7 @@ class TidyingTest implements Tidying.Log {
     }
 
     @Test
-    void the_files_go_when_their_entries_have_expired() throws Exception {
+    void expired_files_are_emptied_and_go_with_their_snapshots() throws Exception {
         for (int segment = 0; segment < 3; segment++) {
             flood(1_000);
             roll();
@@ -167,9 +166,18 @@ class TidyingTest implements Tidying.Log {
         tidy();
         assertNothingIsLost();
         nowMs++;
+        Files.write(Listing.packed(directory, promised.firstKey()), new byte[100]);
+        tidy();
+        for (Path file : Listing.of(directory).packed()) {
+            assertEquals(PackedFile.HEADER_BYTES, Files.size(file));
+        }
+        for (long offset : List.copyOf(promised.keySet())) {
+            // As a start with a longer expiration reads it.
+            assertEquals(IN_SNAPSHOT, load(offset).size());
+            deleteSnapshot(offset);
+        }
         tidy();
         assertEquals(List.of(), Listing.of(directory).packed());
-        assertFalse(SplitSnapshot.open(Listing.snapshot(directory, endOffset)).needsFile(nowMs, DAY_MS));
     }
 
     @Test
