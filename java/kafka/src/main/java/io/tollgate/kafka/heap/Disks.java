@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.Tidying;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,6 +87,9 @@ public final class Disks {
     private void createMarker(String disk) {
         try {
             Files.createFile(Path.of(disk, MARKER));
+            try (FileChannel directory = FileChannel.open(Path.of(disk))) {
+                directory.force(true);
+            }
         } catch (FileAlreadyExistsException e) {
             // An earlier run has packed, too.
         } catch (IOException e) {
@@ -109,11 +113,11 @@ public final class Disks {
         }
     }
 
-    /** Kafka is about to sync a log, and then to move its recovery point. */
-    public void flush(Object manager) {
+    /** Kafka is about to sync a log, and then to move its recovery point to the offset. */
+    public void flush(Object manager, long offset) {
         TrackedLog log = logs.ifOpen(manager);
         try {
-            if (log != null && log.folder().sync()) {
+            if (log != null && log.folder().sync(offset)) {
                 tidy(log);
             }
         } catch (IOException e) {

@@ -28,8 +28,8 @@ final class FlushHook implements Hook {
 
     private static final class FlushAdvice {
         @Advice.OnMethodEnter(suppress = Throwable.class)
-        static void enter(@Advice.FieldValue(LogHook.STATE) Object manager) {
-            SnapshotCallbacks.willFlush(manager);
+        static void enter(@Advice.FieldValue(LogHook.STATE) Object manager, @Advice.Argument(0) long offset) {
+            SnapshotCallbacks.willFlush(manager, offset);
         }
     }
 }

@@ -77,9 +77,9 @@ public final class SnapshotCallbacks {
         }
     }
 
-    public static void willFlush(Object manager) {
+    public static void willFlush(Object manager, long offset) {
         try {
-            BUDGET.disks().flush(manager);
+            BUDGET.disks().flush(manager, offset);
         } catch (Throwable e) {
             BUDGET.addFault(e);
         }

@@ -43,6 +43,9 @@ public final class PackedFolder {
     /** Grows when a name gets another meaning. */
     private long version;
 
+    /** Kafka's recovery point is not beyond this, as far as a flush has moved it. */
+    private long flushedOffset = -1;
+
     private boolean isClosed;
 
     public PackedFolder(Supplier<Path> directory) {
@@ -81,20 +84,22 @@ public final class PackedFolder {
         }
         FileId id = new FileId(offset, number);
         Path file = Listing.packed(snapshot.getParent(), id.offset());
+        // A recovery loads the snapshot at the recovery point, if a power failure has spared it.
+        boolean syncsFile = sync || offset <= flushedOffset;
         mayHaveFiles = true;
         freeName(file);
         PackedFileWriter out = new PackedFileWriter(file);
         try {
             try (out) {
                 selection.writeOthers(out);
-                out.finish(id, null, sync);
+                out.finish(id, null, syncsFile);
             }
             KafkaSnapshot.write(snapshot, linkOf(selection, number), selection.chosen(), sync);
         } catch (IOException | RuntimeException e) {
             deleteQuietly(file, e);
             throw e;
         }
-        if (!sync) {
+        if (!syncsFile) {
             unsynced.add(id);
         }
     }
@@ -160,6 +165,7 @@ public final class PackedFolder {
         try {
             write(temporary, snapshot.offset(), selection, number, true);
             Files.move(temporary, snapshot.path(), StandardCopyOption.ATOMIC_MOVE);
+            FileParts.sync(snapshot.path().getParent());
         } catch (IOException e) {
             deleteQuietly(temporary, e);
             throw e;
@@ -170,9 +176,14 @@ public final class PackedFolder {
      * Syncs the files that were written without a sync. A second thread that calls it meanwhile
      * syncs them, too, so neither returns early.
      *
+     * @param offset where the log's recovery point is about to move
      * @return whether there were any
      */
-    public boolean sync() throws IOException {
+    public boolean sync(long offset) throws IOException {
+        // A write at the same time either sees this offset, or has noted its file by then.
+        synchronized (this) {
+            flushedOffset = Math.max(flushedOffset, offset);
+        }
         boolean hadAny = false;
         IOException failure = null;
         for (FileId id : unsynced) {

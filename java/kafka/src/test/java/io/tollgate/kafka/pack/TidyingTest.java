@@ -2,6 +2,7 @@ package io.tollgate.kafka.pack;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.pack.KafkaSnapshot.Link;
@@ -90,7 +91,7 @@ class TidyingTest implements Tidying.Log {
 
     private void roll() throws IOException {
         snapshot();
-        folder.sync();
+        folder.sync(endOffset);
         tidy();
     }
 
@@ -208,6 +209,17 @@ class TidyingTest implements Tidying.Log {
     }
 
     @Test
+    void the_file_of_a_snapshot_at_the_recovery_point_waits_for_no_flush() throws Exception {
+        flood(1_000);
+        folder.sync(endOffset);
+        snapshot();
+        assertFalse(folder.sync(endOffset));
+        flood(1);
+        snapshot();
+        assertTrue(folder.sync(endOffset));
+    }
+
+    @Test
     void a_closed_directory_stays_as_it_is() throws Exception {
         flood(1_000);
         roll();
@@ -298,7 +310,7 @@ class TidyingTest implements Tidying.Log {
                 }
             }
             snapshot();
-            folder.sync();
+            folder.sync(endOffset);
         } else if (dice < 9) {
             endOffset = offsets.get(offsets.size() - 1 - random.nextInt(3));
             for (long offset : offsets.subList(offsets.indexOf(endOffset) + 1, offsets.size())) {
