@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.Tidying;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -39,6 +40,7 @@ public final class Disks {
     private final Lasting stillSplit = new Lasting();
     private final Lasting unsynced = new Lasting();
     private final Lasting untidy = new Lasting();
+    private final Lasting unmoved = new Lasting();
     private final Lasting unmarked = new Lasting();
 
     private volatile boolean hasPacked;
@@ -71,6 +73,14 @@ public final class Disks {
     public void willLoad(Path directory) {
         if (!hasPacked && Files.exists(directory.resolveSibling(MARKER))) {
             foundPacked();
+        }
+        try {
+            PackedFolder.keepThroughSwap(directory);
+        } catch (IOException e) {
+            warn(
+                    unmoved,
+                    "Tollgate cannot rename its files of packed producers in " + directory + " (" + e + "). Kafka may"
+                            + " now delete some that older snapshots need");
         }
     }
 

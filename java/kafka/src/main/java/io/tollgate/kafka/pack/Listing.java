@@ -61,7 +61,7 @@ record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> s
         return directory.resolve(String.format(Locale.ROOT, "%020d.tollgate", offset));
     }
 
-    /** Where a file goes when a later one takes its name. */
+    /** Where a file goes when a later one takes its name. Kafka sees no offset in this one. */
     static Path displaced(Path directory, FileId id) {
         return directory.resolve(String.format(Locale.ROOT, "%020d-%08x.tollgate", id.offset(), id.number()));
     }

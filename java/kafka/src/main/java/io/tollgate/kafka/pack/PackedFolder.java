@@ -61,6 +61,23 @@ public final class PackedFolder {
         }
     }
 
+    /**
+     * After a crash within the log cleaner's swap, Kafka deletes each file whose name is an offset
+     * of the swapped segments. Older snapshots may need those as bases, so they get their other
+     * name. Call it before Kafka loads the log.
+     */
+    public static void keepThroughSwap(Path directory) throws IOException {
+        String[] swapped = directory.toFile().list((parent, name) -> name.endsWith(".log.swap"));
+        if (swapped == null || swapped.length == 0) {
+            return;
+        }
+        for (Path file : Listing.of(directory).packed()) {
+            if (Files.isRegularFile(file)) {
+                tryDisplace(file);
+            }
+        }
+    }
+
     /** As far as this object has written or found any. */
     public boolean mayHaveFiles() {
         return mayHaveFiles;
@@ -108,14 +125,21 @@ public final class PackedFolder {
     private void freeName(Path file) throws IOException {
         if (Files.isRegularFile(file)) {
             version++;
-            try {
-                Files.move(
-                        file,
-                        Listing.displaced(
-                                file.getParent(), PackedFile.open(file).id()));
-            } catch (DamagedException | TooNewException e) {
+            if (!tryDisplace(file)) {
                 Files.delete(file);
             }
+        }
+    }
+
+    /** @return false if its header does not say which file it is */
+    private static boolean tryDisplace(Path file) throws IOException {
+        try {
+            Files.move(
+                    file,
+                    Listing.displaced(file.getParent(), PackedFile.open(file).id()));
+            return true;
+        } catch (DamagedException | TooNewException e) {
+            return false;
         }
     }
 

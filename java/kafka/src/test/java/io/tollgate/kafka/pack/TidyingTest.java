@@ -220,6 +220,21 @@ class TidyingTest implements Tidying.Log {
     }
 
     @Test
+    void a_base_survives_a_crash_within_the_swap_of_its_segment() throws Exception {
+        for (int segment = 0; segment < 3; segment++) {
+            flood(1_000);
+            roll();
+        }
+        Files.createFile(directory.resolve("00000000000000002000.log.swap"));
+        PackedFolder.keepThroughSwap(directory);
+        // That start has crashed, too.
+        PackedFolder.keepThroughSwap(directory);
+        deleteSnapshot(2_000);
+        Files.deleteIfExists(Listing.packed(directory, 2_000));
+        assertNothingIsLost();
+    }
+
+    @Test
     void a_closed_directory_stays_as_it_is() throws Exception {
         flood(1_000);
         roll();
