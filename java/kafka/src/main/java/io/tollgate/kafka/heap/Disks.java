@@ -153,13 +153,16 @@ public final class Disks {
         }
     }
 
-    private void tidyNow(TrackedLog log) {
+    /** Only for the background, or for the thread that loads the log. */
+    void tidyNow(TrackedLog log) {
         // Before the round, so that a change during it asks for a further one.
         waiting.remove(log);
         try {
             Tidying.run(log.folder(), log, jvm.wallMs(), log.state().expirationMs());
         } catch (IOException e) {
             reportUntidy(log.state(), e);
+        } catch (RuntimeException e) {
+            faults.accept(e);
         }
     }
 

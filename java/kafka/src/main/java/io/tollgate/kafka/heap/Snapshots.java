@@ -116,19 +116,39 @@ public final class Snapshots {
             return false;
         }
         TrackedLog log = logs.ifOpen(manager);
-        PackedFolder folder = log != null ? log.folder() : new PackedFolder(state::directory);
-        Frozen entries = producers.freeze();
+        if (log != null) {
+            writeSplit(state, log.folder(), file, most, sync);
+            if (sync) {
+                disks.tidy(log);
+            }
+        } else if (logs.isLoading(manager)) {
+            writeInLoad(logs.of(manager), file, most);
+        } else {
+            // Nobody will flush a log that is closed.
+            writeSplit(state, new PackedFolder(state::directory), file, most, true);
+        }
+        return true;
+    }
+
+    /**
+     * A recovery deletes the snapshots after its recovery point, and writes one for each segment.
+     * The log is not open yet, so this thread has to keep the files small.
+     */
+    private void writeInLoad(TrackedLog log, Path file, long most) throws IOException {
+        disks.tidyNow(log);
+        writeSplit(log.state(), log.folder(), file, most, true);
+        disks.tidyNow(log);
+    }
+
+    private void writeSplit(ProducerState state, PackedFolder folder, Path file, long most, boolean sync)
+            throws IOException {
+        Frozen entries = state.producers().freeze();
         Selection selection = new Selection(entries, most);
         try {
-            // Nobody will flush a log that is not open.
-            folder.write(file, selection, (int) jvm.secret(), sync || log == null);
+            folder.write(file, selection, (int) jvm.secret(), sync);
         } catch (IOException | RuntimeException failure) {
             writeWithoutFile(state, folder, file, entries, selection, sync, failure);
         }
-        if (log != null && sync) {
-            disks.tidy(log);
-        }
-        return true;
     }
 
     private long grant(ProducerState state, boolean isLoading) {

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 
 /**
  * The agent's files in one log's directory. Kafka's threads write and load snapshots there, and
- * {@link Tidying} shrinks and deletes files in the background.
+ * {@link Tidying} shrinks and deletes files: in the background, or between the writes of a load.
  *
  * <p>Kafka's threads hold this object's monitor while they write or load. The tidying holds it only
  * to list, create, rename or delete a file, and never while it waits for a sync.

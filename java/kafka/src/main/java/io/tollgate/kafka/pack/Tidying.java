@@ -62,7 +62,7 @@ public final class Tidying {
     }
 
     /**
-     * The caller must hold no lock, and run only one round at a time.
+     * The caller must hold no log's lock, and run only one round at a time.
      *
      * @throws IOException if the disk has failed. Nothing is lost, but files stay larger
      */
