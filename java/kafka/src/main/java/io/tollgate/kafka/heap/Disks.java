@@ -30,6 +30,7 @@ public final class Disks {
 
     private final Jvm jvm;
     private final TrackedLogs logs;
+    private final DiskSpace space;
     private final BooleanSupplier canPack;
     private final Consumer<Throwable> faults;
     private final Set<TrackedLog> waiting = ConcurrentHashMap.newKeySet();
@@ -46,9 +47,10 @@ public final class Disks {
     private volatile boolean hasPacked;
 
     /** @param canPack whether all hooks that packing needs fit this Kafka */
-    Disks(Jvm jvm, TrackedLogs logs, BooleanSupplier canPack, Consumer<Throwable> faults) {
+    Disks(Jvm jvm, TrackedLogs logs, DiskSpace space, BooleanSupplier canPack, Consumer<Throwable> faults) {
         this.jvm = jvm;
         this.logs = logs;
+        this.space = space;
         this.canPack = canPack;
         this.faults = faults;
     }
@@ -158,7 +160,8 @@ public final class Disks {
         // Before the round, so that a change during it asks for a further one.
         waiting.remove(log);
         try {
-            Tidying.run(log.folder(), log, jvm.wallMs(), log.state().expirationMs());
+            Tidying.run(
+                    log.folder(), log, space::borrow, jvm.wallMs(), log.state().expirationMs());
         } catch (IOException e) {
             reportUntidy(log.state(), e);
         } catch (RuntimeException e) {

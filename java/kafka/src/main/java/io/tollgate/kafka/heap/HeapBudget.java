@@ -28,6 +28,7 @@ public final class HeapBudget {
     final Refuser refuser;
     final Sensors sensors;
     final Removal removal;
+    final DiskSpace space;
     final Tick tick;
 
     private final Brokers brokers = new Brokers();
@@ -57,10 +58,11 @@ public final class HeapBudget {
         forgetter = new Forgetter(jvm, planner, logs, usage, steps, oldProducers::record);
         refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
         sensors = new Sensors(usage, jvm, steps, planner);
-        disks = new Disks(jvm, logs, canPack, faults::add);
+        space = new DiskSpace(jvm, logs, usage, shares);
+        disks = new Disks(jvm, logs, space, canPack, faults::add);
         events = new LogEvents(
                 jvm, planner, logs, usage, packer, forgetter, refuser, shares, disks, oldProducers, this::wake);
-        snapshots = new Snapshots(jvm, logs, usage, shares, disks);
+        snapshots = new Snapshots(jvm, logs, usage, shares, disks, space);
         loads = new SnapshotLoads(logs, usage, shares, disks, events, forgetter);
         cleanerBuffer =
                 new CleanerBuffer(jvm, () -> planner.forLoad(disks.hasPacked()).policy());

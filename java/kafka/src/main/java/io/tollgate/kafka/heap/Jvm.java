@@ -5,6 +5,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
+import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
@@ -14,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** The heap, the clocks and the threads. Tests bring their own. */
+/** The heap, the clocks, the disks and the threads. Tests bring their own. */
 public interface Jvm {
     /**
      * The old generation.
@@ -45,6 +46,12 @@ public interface Jvm {
     /** A number that no client can guess. */
     default long secret() {
         return 0;
+    }
+
+    /** What the directory's disk has left. A file system that tells no size has no limit. */
+    default long freeBytes(Path directory) {
+        long free = directory.toFile().getUsableSpace();
+        return free > 0 || directory.toFile().getTotalSpace() > 0 ? free : Long.MAX_VALUE;
     }
 
     /** Runs work on the disks, one task after the other. */

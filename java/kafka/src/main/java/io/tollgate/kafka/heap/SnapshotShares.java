@@ -154,6 +154,11 @@ final class SnapshotShares {
         return Math.max(wanted, latestOf(log.state()).entries);
     }
 
+    /** Those of the log's latest snapshot. */
+    synchronized long entriesOf(ProducerState state) {
+        return latestOf(state).entries;
+    }
+
     private Latest latestOf(ProducerState state) {
         return held.getOrDefault(Partition.of(state), Latest.NONE);
     }

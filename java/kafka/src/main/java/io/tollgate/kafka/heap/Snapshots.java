@@ -6,6 +6,7 @@ import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.pack.Selection;
 import io.tollgate.kafka.pack.SplitSnapshot;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,6 +26,9 @@ public final class Snapshots {
     private final Usage usage;
     private final SnapshotShares shares;
     private final Disks disks;
+    private final DiskSpace space;
+    /** Loads hold it while they write to a disk that is short of room. */
+    private final Object turn = new Object();
 
     /**
      * By the latest settings. Kafka writes its last snapshots after the broker's guard has stopped.
@@ -37,12 +41,13 @@ public final class Snapshots {
     /** Only for the thread that ticks. */
     private boolean isMarked;
 
-    Snapshots(Jvm jvm, TrackedLogs logs, Usage usage, SnapshotShares shares, Disks disks) {
+    Snapshots(Jvm jvm, TrackedLogs logs, Usage usage, SnapshotShares shares, Disks disks, DiskSpace space) {
         this.jvm = jvm;
         this.logs = logs;
         this.usage = usage;
         this.shares = shares;
         this.disks = disks;
+        this.space = space;
     }
 
     void configure(Policy policy) {
@@ -111,7 +116,7 @@ public final class Snapshots {
     public boolean write(Object manager, Path file, boolean sync) throws IOException {
         ProducerState state = logs.stateOf(manager);
         ProducerMap<?> producers = state.producers();
-        long most = grant(state, logs.isLoading(manager));
+        long most = logs.isLoading(manager) ? grantInLoad(logs.of(manager)) : grant(state, false);
         if (producers.packed().isEmpty() && most >= producers.size()) {
             return false;
         }
@@ -121,11 +126,16 @@ public final class Snapshots {
             if (sync) {
                 disks.tidy(log);
             }
-        } else if (logs.isLoading(manager)) {
-            writeInLoad(logs.of(manager), file, most);
-        } else {
+        } else if (!logs.isLoading(manager)) {
             // Nobody will flush a log that is closed.
             writeSplit(state, new PackedFolder(state::directory), file, most, true);
+        } else if (space.isShort(file.getParent())) {
+            // Each load gives its room back, so one after the other they may all find enough.
+            synchronized (turn) {
+                writeInLoad(logs.of(manager), file, most);
+            }
+        } else {
+            writeInLoad(logs.of(manager), file, most);
         }
         return true;
     }
@@ -144,11 +154,29 @@ public final class Snapshots {
             throws IOException {
         Frozen entries = state.producers().freeze();
         Selection selection = new Selection(entries, most);
+        if (selection.leftOut() == 0) {
+            // It is the very file that Kafka would write.
+            folder.write(file, selection, 0, sync);
+            return;
+        }
         try {
-            folder.write(file, selection, (int) jvm.secret(), sync);
+            Closeable claim = space.claim(file.getParent(), selection.bytesOnDisk());
+            try (claim) {
+                folder.write(file, selection, (int) jvm.secret(), sync);
+            }
         } catch (IOException | RuntimeException failure) {
             writeWithoutFile(state, folder, file, entries, selection, sync, failure);
         }
+    }
+
+    /**
+     * On a broker that packs, a recovery's snapshots may be larger than those that it has deleted. If
+     * the disk has no room for that, it is better to forget entries than to lose the segments.
+     */
+    private long grantInLoad(TrackedLog log) {
+        long granted = grant(log.state(), true);
+        boolean packs = disks.hasPacked() || usage.packedEntries() > 0;
+        return packs ? Math.min(granted, space.mostEntriesInLoad(log)) : granted;
     }
 
     private long grant(ProducerState state, boolean isLoading) {
@@ -171,7 +199,10 @@ public final class Snapshots {
             Exception failure)
             throws IOException {
         try {
-            folder.writeWhole(file, entries, sync);
+            Closeable claim = space.claim(file.getParent(), SplitSnapshot.bytesFor(entries.count()));
+            try (claim) {
+                folder.writeWhole(file, entries, sync);
+            }
             shares.set(state, state.endOffset(), entries.count());
             disks.reportWhole(file, failure);
         } catch (IOException noRoom) {
@@ -207,7 +238,11 @@ public final class Snapshots {
         }
         long most = grant(state, false);
         if (most >= state.producers().size() || most > SnapshotShares.ENLARGE_FACTOR * latest.entriesInSnapshot()) {
-            log.folder().replace(latest, new Selection(state.producers().freeze(), most), (int) jvm.secret());
+            Selection selection = new Selection(state.producers().freeze(), most);
+            Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());
+            try (claim) {
+                log.folder().replace(latest, selection, (int) jvm.secret());
+            }
         } else {
             shares.set(state, latest.offset(), latest.entriesInSnapshot());
         }

@@ -105,12 +105,16 @@ final class TrackedLogs {
         return open.values();
     }
 
-    /** Also those that are being loaded. */
-    List<TrackedLog> all() {
+    List<TrackedLog> loading() {
         // A load that fails never ends with an open log.
         loading.keySet().stream().filter(thread -> !thread.isAlive()).forEach(this::endLoading);
+        return loading.values().stream().map(Loading::log).toList();
+    }
+
+    /** Also those that are being loaded. */
+    List<TrackedLog> all() {
         List<TrackedLog> all = new ArrayList<>(open.values());
-        loading.values().forEach(one -> all.add(one.log));
+        all.addAll(loading());
         return all;
     }
 }

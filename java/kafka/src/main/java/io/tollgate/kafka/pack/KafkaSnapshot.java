@@ -60,8 +60,8 @@ record KafkaSnapshot(Path path, int count, Link link) {
         }
     }
 
-    static long bytesOf(int entries) {
-        return ENTRIES_AT + (long) entries * ENTRY_BYTES;
+    static long bytesOf(long entries) {
+        return ENTRIES_AT + entries * ENTRY_BYTES;
     }
 
     /** Reads only the beginning. Returns null if the file has a format that only Kafka knows. */

@@ -49,6 +49,12 @@ record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> s
         }
     }
 
+    int segmentsAfterSnapshots() {
+        return snapshots.isEmpty()
+                ? segments.size()
+                : segments.tailSet(snapshots.last()).size();
+    }
+
     static long offsetOf(Path file) {
         return Long.parseLong(file.getFileName().toString().substring(0, OFFSET_DIGITS));
     }

@@ -4,6 +4,7 @@ import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -33,6 +34,21 @@ final class PackedFileWriter implements Closeable {
                 .position(PackedFile.HEADER_BYTES);
         out = new DataOutputStream(new BufferedOutputStream(
                 new CheckedOutputStream(Channels.newOutputStream(file), checksum), FileParts.BUFFER_BYTES));
+    }
+
+    /** This one only counts, and is neither finished nor closed. */
+    private PackedFileWriter() {
+        path = null;
+        file = null;
+        out = new DataOutputStream(OutputStream.nullOutputStream());
+    }
+
+    /** The size of a file with this body. It writes nothing. */
+    static long bytesOf(Rewrite.Body body) throws IOException {
+        PackedFileWriter counter = new PackedFileWriter();
+        body.writeTo(counter);
+        counter.closeBlock();
+        return PackedFile.HEADER_BYTES + counter.bodyBytes;
     }
 
     void add(PackedEntry entry) throws IOException {

@@ -39,6 +39,8 @@ public final class PackedFolder {
     private final Set<FileId> unsafe = ConcurrentHashMap.newKeySet();
 
     private volatile boolean mayHaveFiles;
+    /** 0 until somebody has asked. */
+    private volatile int segmentsToRecover;
     // Guarded by this:
     /** Grows when a name gets another meaning. */
     private long version;
@@ -76,6 +78,22 @@ public final class PackedFolder {
                 tryDisplace(file);
             }
         }
+    }
+
+    /**
+     * For a log that is being loaded: how many snapshots Kafka may still write, and at least one. It
+     * counts only once, because each segment of a recovery gets a new object of this class.
+     */
+    public int segmentsToRecover() {
+        if (segmentsToRecover == 0) {
+            try {
+                segmentsToRecover = Math.max(1, Listing.of(directory.get()).segmentsAfterSnapshots());
+            } catch (IOException e) {
+                // Kafka lists the directory before each segment, so it will get no further either.
+                return 1;
+            }
+        }
+        return segmentsToRecover;
     }
 
     /** As far as this object has written or found any. */
@@ -158,18 +176,13 @@ public final class PackedFolder {
 
     /** Writes the snapshot that Kafka would have written without the agent. */
     public synchronized void writeWhole(Path snapshot, Frozen entries, boolean sync) throws IOException {
-        // A try would fill the disk for a moment, and other logs would fail.
-        if (snapshot.getParent().toFile().getUsableSpace() < entries.count() * KafkaSnapshot.ENTRY_BYTES) {
-            throw new IOException("the disk has no room for " + entries.count() + " entries");
-        }
         KafkaSnapshot.write(snapshot, null, entries.all(), sync);
     }
 
     /** Writes only Kafka's part. A load then finds that the packed file is missing. */
     public synchronized void writeWithoutFile(Path snapshot, Selection selection, int number, boolean sync)
             throws IOException {
-        KafkaSnapshot.write(
-                snapshot, selection.leftOut() == 0 ? null : linkOf(selection, number), selection.chosen(), sync);
+        KafkaSnapshot.write(snapshot, linkOf(selection, number), selection.chosen(), sync);
     }
 
     /** @return null if the log has no snapshot at this offset that the agent can read */

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
  * a transactional producer may not have been, because a marker changes it and leaves no offset.
  */
 final class Rewrite {
-    /** Writes the new file's entries. */
+    /** Writes the new file's entries, the same ones in each call. */
     interface Body {
         void writeTo(PackedFileWriter out) throws IOException;
     }

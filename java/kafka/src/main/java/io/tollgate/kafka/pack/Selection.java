@@ -102,8 +102,15 @@ public final class Selection {
     }
 
     /** How many entries were not chosen. */
-    long leftOut() {
+    public long leftOut() {
         return count - chosen.size();
+    }
+
+    /** About what the snapshot and its packed file take together. It errs towards more. */
+    public long bytesOnDisk() {
+        long ofBlocks =
+                leftOut() == 0 ? 0 : blocks.stream().mapToLong(Block::heapBytes).sum();
+        return SplitSnapshot.bytesFor(chosen.size() + otherUnpacked.size()) + PackedFile.HEADER_BYTES + ofBlocks;
     }
 
     /** No entry that {@link #writeOthers} writes is newer. */

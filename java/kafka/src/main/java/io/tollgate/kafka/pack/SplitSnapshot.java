@@ -22,6 +22,16 @@ public final class SplitSnapshot {
         return snapshot == null ? null : new SplitSnapshot(snapshot);
     }
 
+    /** The size of Kafka's file with so many entries and a link. */
+    public static long bytesFor(long entries) {
+        return KafkaSnapshot.bytesOf(entries + 1);
+    }
+
+    /** The inverse of {@link #bytesFor}. */
+    public static long entriesIn(long bytes) {
+        return (bytes - bytesFor(0)) / KafkaSnapshot.ENTRY_BYTES;
+    }
+
     Path path() {
         return snapshot.path();
     }

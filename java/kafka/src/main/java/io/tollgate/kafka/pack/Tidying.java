@@ -1,6 +1,7 @@
 package io.tollgate.kafka.pack;
 
 import io.tollgate.kafka.pack.PackedFolder.View;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -34,12 +35,19 @@ public final class Tidying {
         LongPredicate survivors();
     }
 
+    /** The free space of the disks. */
+    public interface Space {
+        /** @throws IOException if no file of this size may be begun now */
+        Closeable claim(Path directory, long bytes) throws IOException;
+    }
+
     /** The newest file is written anew when it has this many times the entries of its log. */
     private static final int TRIM_FACTOR = 2;
 
     private final PackedFolder folder;
     private final View view;
     private final Log log;
+    private final Space space;
     private final long nowMs;
     private final long expirationMs;
     private final Map<FileId, PackedFile> files = new HashMap<>();
@@ -53,10 +61,11 @@ public final class Tidying {
     /** Null until a rewrite needs it. */
     private LongPredicate isPresent;
 
-    private Tidying(PackedFolder folder, View view, Log log, long nowMs, long expirationMs) {
+    private Tidying(PackedFolder folder, View view, Log log, Space space, long nowMs, long expirationMs) {
         this.folder = folder;
         this.view = view;
         this.log = log;
+        this.space = space;
         this.nowMs = nowMs;
         this.expirationMs = expirationMs;
     }
@@ -64,13 +73,14 @@ public final class Tidying {
     /**
      * The caller must hold no log's lock, and run only one round at a time.
      *
-     * @throws IOException if the disk has failed. Nothing is lost, but files stay larger
+     * @throws IOException if the disk has failed or is nearly full. Nothing is lost by that
      */
-    public static void run(PackedFolder folder, Log log, long nowMs, long expirationMs) throws IOException {
+    public static void run(PackedFolder folder, Log log, Space space, long nowMs, long expirationMs)
+            throws IOException {
         View view = null;
         try {
             view = folder.view();
-            new Tidying(folder, view, log, nowMs, expirationMs).run();
+            new Tidying(folder, view, log, space, nowMs, expirationMs).run();
         } catch (NoSuchFileException e) {
             // Kafka has renamed the directory.
         } catch (IOException | DamagedException e) {
@@ -88,9 +98,13 @@ public final class Tidying {
         // First, because on a full disk the rest needs that room.
         deleteUnneeded();
         emptyExpired();
-        absorbOrphans();
-        shrink();
-        deleteUnneeded();
+        try {
+            absorbOrphans();
+        } finally {
+            // Also if that has found no room, because these two make some.
+            deleteUnneeded();
+            shrink();
+        }
     }
 
     private void examine(Path path) throws IOException {
@@ -255,16 +269,17 @@ public final class Tidying {
 
     private PackedFile write(Path path, FileId id, FileId base, Rewrite.Body body) throws IOException {
         Path temporary = Listing.temporary(view.listing().directory());
-        try {
+        Closeable claim = space.claim(view.listing().directory(), PackedFileWriter.bytesOf(body));
+        try (claim) {
             PackedFile written;
             try (PackedFileWriter out = folder.change(view, () -> new PackedFileWriter(temporary))) {
                 body.writeTo(out);
                 written = out.finish(id, base, true).at(path);
             }
             folder.change(view, () -> Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE));
-            files.put(id, written);
             // Before its old base is deleted.
             FileParts.sync(view.listing().directory());
+            files.put(id, written);
             return written;
         } finally {
             delete(temporary);

@@ -5,6 +5,7 @@ import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.QuotaSensors;
 import io.tollgate.kafka.seen.OldProducers;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -37,6 +38,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     /** What the partitions in open transactions take at the coordinator. */
     long partitionBytes;
 
+    LongSupplier freeBytes = () -> Long.MAX_VALUE;
+
     int measurements;
     /** Whether the agent gets real threads, which wait by the real clock. */
     boolean hasThreads;
@@ -61,6 +64,11 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     public HeapBudget budget() {
         return new HeapBudget(this, manager -> (FakeLog) manager, oldProducers, () -> true);
+    }
+
+    @Override
+    public long freeBytes(Path directory) {
+        return freeBytes.getAsLong();
     }
 
     @Override

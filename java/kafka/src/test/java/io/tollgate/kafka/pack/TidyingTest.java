@@ -3,9 +3,11 @@ package io.tollgate.kafka.pack;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.pack.KafkaSnapshot.Link;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -39,6 +41,7 @@ class TidyingTest implements Tidying.Log {
     private boolean hasForgotten;
     private long endOffset;
     private long nextId;
+    private long freeBytes = Long.MAX_VALUE;
     private long nowMs = Entries.NOW_MS;
     private Path directory;
     private PackedFolder folder;
@@ -57,6 +60,13 @@ class TidyingTest implements Tidying.Log {
     @Override
     public LongPredicate survivors() {
         return hasForgotten ? entries::contains : null;
+    }
+
+    private Closeable claim(Path in, long bytes) throws IOException {
+        if (bytes > freeBytes) {
+            throw new IOException("no room");
+        }
+        return () -> {};
     }
 
     private PackedEntry batch(long id) {
@@ -96,7 +106,7 @@ class TidyingTest implements Tidying.Log {
     }
 
     private void tidy() throws IOException {
-        Tidying.run(folder, this, nowMs, DAY_MS);
+        Tidying.run(folder, this, this::claim, nowMs, DAY_MS);
     }
 
     private void deleteSnapshot(long offset) throws IOException {
@@ -235,6 +245,22 @@ class TidyingTest implements Tidying.Log {
     }
 
     @Test
+    void a_rewrite_without_room_does_not_hold_up_those_that_make_room() throws Exception {
+        for (int segment = 0; segment < 2; segment++) {
+            flood(1_000);
+            roll();
+        }
+        deleteSnapshot(2_000);
+        freeBytes = PackedFile.HEADER_BYTES;
+        for (int segment = 0; segment < 2; segment++) {
+            flood(1_000);
+            assertThrows(IOException.class, this::roll);
+        }
+        assertEquals(PackedFile.HEADER_BYTES, Files.size(Listing.packed(directory, 3_000)));
+        assertNothingIsLost();
+    }
+
+    @Test
     void a_closed_directory_stays_as_it_is() throws Exception {
         flood(1_000);
         roll();
@@ -304,7 +330,7 @@ class TidyingTest implements Tidying.Log {
     private void tidyUntil(AtomicBoolean isOver) {
         try {
             while (!isOver.get()) {
-                Tidying.run(folder, this, Entries.NOW_MS, DAY_MS);
+                Tidying.run(folder, this, this::claim, Entries.NOW_MS, DAY_MS);
             }
         } catch (IOException e) {
             throw new AssertionError(e);
