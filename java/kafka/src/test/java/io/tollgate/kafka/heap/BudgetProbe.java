@@ -1,5 +1,8 @@
 package io.tollgate.kafka.heap;
 
+import java.lang.reflect.Field;
+import java.util.function.ObjLongConsumer;
+
 /** Lets tests of other packages reach into a budget. */
 public record BudgetProbe(HeapBudget budget) {
     public void tick() {
@@ -21,6 +24,18 @@ public record BudgetProbe(HeapBudget budget) {
 
     public long forgotten() {
         return budget.forgetter.entries();
+    }
+
+    /** @param watcher gets the partition and the producer ID of each entry that goes */
+    @SuppressWarnings("unchecked")
+    public void watchForgetter(ObjLongConsumer<String> watcher) throws ReflectiveOperationException {
+        Field field = Forgetter.class.getDeclaredField("gone");
+        field.setAccessible(true);
+        ObjLongConsumer<TrackedLog> gone = (ObjLongConsumer<TrackedLog>) field.get(budget.forgetter);
+        field.set(budget.forgetter, (ObjLongConsumer<TrackedLog>) (log, id) -> {
+            gone.accept(log, id);
+            watcher.accept(log.state().topic() + "-" + log.state().partition(), id);
+        });
     }
 
     public long faults() {

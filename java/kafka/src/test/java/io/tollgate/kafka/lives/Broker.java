@@ -1,20 +1,15 @@
 package io.tollgate.kafka.lives;
 
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
- * A broker and its stock twin. It does each step on both, and checks what the agent has said of it.
- * A loss needs a cause that the manual names, and a line in the log.
+ * A broker and its stock twin. Both get the same events, and nothing else. After each step it
+ * compares them.
  */
 final class Broker {
     /** What one of the twins does. */
@@ -22,9 +17,7 @@ final class Broker {
         void on(Log log) throws Exception;
     }
 
-    private static final Pattern LOST = Pattern.compile("Tollgate has lost packed producers of (\\S+):");
     private static final String SHARE = "producer.id.quota.heap.share";
-    private static final int FIRST_ENTRY_AT = 10;
     private static final int OPEN_TRANSACTIONS_BYTES = 100 * 600;
 
     final List<Partition> partitions = new ArrayList<>();
@@ -33,20 +26,13 @@ final class Broker {
 
     /** Null while the broker runs without it. */
     Agent agent;
-    /** Whether a file of the agent may be missing, damaged or unreadable. */
-    boolean hasBadFile;
 
     private final Twins twins;
-    /**
-     * A crash came before their sync. Kafka may load such a snapshot, if it has to rebuild an
-     * index.
-     */
-    private final Set<Path> torn = new HashSet<>();
-
+    private final Losses losses;
     private final Random secrets;
     private final long heapBytes;
     private volatile long nowMs = 1_800_000_000_000L;
-    private long latestMs = nowMs;
+    private int expirationMs = Log.DAY_MS;
     private boolean wasClean = true;
     /** Whether the last stop was one after which a removal forgets nobody. */
     private boolean wasSafeToRemove = true;
@@ -54,8 +40,6 @@ final class Broker {
     // Of the agent's current run:
     private boolean isGuarded;
     private double leastShare;
-    private long forgotten;
-    private boolean hasSaidForgetting;
 
     Broker(Twins twins, Random random, long heapBytes) throws Exception {
         this.twins = twins;
@@ -64,6 +48,8 @@ final class Broker {
         for (String name : List.of("orders-0", "events-0")) {
             partitions.add(new Partition(name, new Clients(random, this::nowMs), twins.guardedDisk, twins.stockDisk));
         }
+        losses = new Losses(twins, partitions);
+        setClock(nowMs);
     }
 
     long nowMs() {
@@ -72,7 +58,23 @@ final class Broker {
 
     void setClock(long timeMs) {
         nowMs = timeMs;
-        latestMs = Math.max(latestMs, timeMs);
+        partitions.forEach(one -> one.histories.setExpiredUpTo(nowMs - expirationMs));
+    }
+
+    int expirationMs() {
+        return expirationMs;
+    }
+
+    /** For the running broker, or for its next start. */
+    void setExpiration(int ms) {
+        expirationMs = ms;
+        setClock(nowMs);
+        if (runs()) {
+            for (Partition one : partitions) {
+                one.guarded.setExpiration(ms);
+                one.stock.setExpiration(ms);
+            }
+        }
     }
 
     boolean wasSafeToRemove() {
@@ -81,11 +83,10 @@ final class Broker {
 
     /** @param settings null if the agent does not guard the broker */
     void startAgent(Map<String, String> settings) throws Exception {
-        agent = twins.agents.start(heapBytes, this::nowMs, secrets::nextLong);
+        agent = twins.agents.start(heapBytes, this::nowMs, secrets::nextLong, twins.guardedDisk::freeBytes);
         isGuarded = false;
         leastShare = 0.25;
-        forgotten = 0;
-        hasSaidForgetting = false;
+        losses.agentStarts();
         if (settings != null) {
             configure(settings);
         }
@@ -102,7 +103,6 @@ final class Broker {
     void tick() throws Exception {
         if (agent != null && isGuarded) {
             agent.tick();
-            readLog();
             compare(List.of());
         }
     }
@@ -112,23 +112,20 @@ final class Broker {
         boolean hasPacked = Files.exists(twins.guardedDisk.root.resolve("tollgate.packed"));
         Log.Opener kafka = agent != null ? twins.guardedKafka : twins.stockKafka;
         plan(crash);
+        twins.guardedDisk.isLoading = true;
         for (Partition one : order) {
-            one.guarded = kafka.open(one.guardedFolder, this::nowMs, wasClean, one.checkpoint);
+            one.guarded = kafka.open(one.guardedFolder, this::nowMs, wasClean, one.checkpoint, expirationMs);
         }
-        readLog();
         follow(crash);
         for (Partition one : order) {
-            one.stock = twins.stockKafka.open(one.stockFolder, this::nowMs, wasClean, one.checkpoint);
-        }
-        if (agent == null && !wasSafeToRemove) {
-            partitions.forEach(Partition::allowLoss);
+            one.stock = twins.stockKafka.open(one.stockFolder, this::nowMs, wasClean, one.checkpoint, expirationMs);
         }
         if (agent != null && hasPacked && agent.usedBytes() > heapBytes + OPEN_TRANSACTIONS_BYTES) {
             throw new AssertionError("a start has taken " + agent.usedBytes() + " bytes of a heap of " + heapBytes);
         }
         twins.saw("loaded packed", agent == null ? 0 : agent.packedEntries());
-        wasSafeToRemove = false;
         end(partitions, crash);
+        wasSafeToRemove = false;
     }
 
     /** @param crash null, or one that comes within the step */
@@ -136,12 +133,11 @@ final class Broker {
         long recoveryPoint = partition.guarded.checkpoint().recoveryPoint();
         plan(crash);
         step.on(partition.guarded);
-        if (agent != null && !hasBadFile) {
+        if (agent != null && !twins.guardedDisk.harmed.contains(partition.guardedFolder)) {
             // Retention moves it to the log's start, but Kafka loads no snapshot up to there.
             Log.Checkpoint after = partition.guarded.checkpoint();
             checkSynced(partition, Math.max(recoveryPoint, after.startOffset()), after.recoveryPoint());
         }
-        readLog();
         follow(crash);
         step.on(partition.stock);
         end(List.of(partition), crash);
@@ -152,10 +148,9 @@ final class Broker {
         for (long offset :
                 Partition.snapshots(partition.guardedFolder).subSet(before, false, Math.max(before, after), true)) {
             Path file = partition.guardedFolder.resolve("%020d.tollgate".formatted(offset));
-            // The link is the first entry. A whole snapshot may have a stale file beside it.
-            ByteBuffer snapshot =
-                    ByteBuffer.wrap(Files.readAllBytes(Partition.snapshot(partition.guardedFolder, offset)));
-            boolean isSplit = snapshot.limit() > FIRST_ENTRY_AT + Long.BYTES && snapshot.getLong(FIRST_ENTRY_AT) == -1;
+            // A whole snapshot may have a stale file beside it.
+            boolean isSplit = SnapshotCopy.of(Partition.snapshot(partition.guardedFolder, offset))
+                    .isSplit();
             if (isSplit && !twins.guardedDisk.isSynced(file)) {
                 throw new AssertionError("the recovery point has moved to " + after + " before the sync of " + file);
             }
@@ -168,19 +163,28 @@ final class Broker {
         if (agent != null) {
             agent.runBackground();
         }
-        readLog();
         follow(crash);
         end(List.of(), crash);
     }
 
-    /** @return the answer of both */
+    /**
+     * If the twins may answer a producer differently, their logs would part. So another leader takes
+     * that batch, and both fetch it.
+     *
+     * @return the answer of both
+     */
     String request(Partition partition, RawBatch batch, short transactionVersion) throws Exception {
         partition.willWrite(List.of(batch));
-        String answer = partition.guarded.appendAsLeader(batch, transactionVersion);
-        partition.assertSame("answer to " + batch, partition.stock.appendAsLeader(batch, transactionVersion), answer);
-        readLog();
+        boolean isFetched = partition.differsFor(batch.producerId());
+        twins.saw("excused request", isFetched ? 1 : 0);
+        List<String> answers = new ArrayList<>();
+        for (Log log : List.of(partition.guarded, partition.stock)) {
+            answers.add(
+                    isFetched ? log.appendAsFollower(List.of(batch)) : log.appendAsLeader(batch, transactionVersion));
+        }
+        partition.assertSame("answer to " + batch, answers.get(1), answers.get(0));
         compare(List.of());
-        return answer;
+        return answers.get(0);
     }
 
     void stop(Crash crash) throws Exception {
@@ -195,7 +199,6 @@ final class Broker {
         for (Partition one : partitions) {
             one.guarded.close();
         }
-        readLog();
         follow(crash);
         for (Partition one : partitions) {
             one.stock.close();
@@ -204,6 +207,7 @@ final class Broker {
             end(partitions, crash);
             return;
         }
+        findLosses();
         for (Partition one : partitions) {
             one.checkpoint = one.stock.checkpoint();
         }
@@ -236,10 +240,11 @@ final class Broker {
             compare(changed);
             return;
         }
+        findLosses();
         twins.stockDisk.takeImage();
-        twins.stockDisk.syncSnapshotsLike(twins.guardedDisk);
+        twins.guardedDisk.exposeSnapshotsLike(twins.stockDisk);
         abandon();
-        torn.addAll(twins.guardedDisk.crash(crash.lossSeed()));
+        twins.guardedDisk.crash(crash.lossSeed());
         twins.stockDisk.crash(crash.lossSeed());
         ended(false);
     }
@@ -279,59 +284,33 @@ final class Broker {
      * @param changed these are compared in full. The agent may have removed entries of the others
      */
     private void compare(List<Partition> changed) throws Exception {
+        for (Partition one : changed) {
+            one.compareLogs();
+        }
+        findLosses();
         for (Partition one : partitions) {
-            if (changed.contains(one) || one.guarded.producerIdCount() != one.stock.producerIdCount()) {
-                twins.saw("allowed difference", one.compare(latestMs));
+            if (changed.contains(one) || one.hasMoved()) {
+                one.compareEntries();
             }
         }
     }
 
-    private void readLog() throws Exception {
-        boolean hasLost = false;
-        for (String line : twins.log.size() == 0 ? List.<String>of() : twins.takeLines()) {
+    private void findLosses() {
+        List<String> lines = twins.log.size() == 0 ? List.of() : twins.takeLines();
+        for (String line : lines) {
             story.add("  log: " + line);
             twins.saw(line.replaceFirst("^(Tollgate( [a-z]+){1,4}).*", "$1"), line.startsWith("Tollgate") ? 1 : 0);
-            hasSaidForgetting |= line.startsWith("Tollgate forgets");
-            Matcher lost = LOST.matcher(line);
-            if (lost.lookingAt()) {
-                withBadFile(lost.group(1), line).allowLoss();
-                hasLost = true;
-            }
+            twins.saw("room left for Kafka", line.contains("must stay free for Kafka") ? 1 : 0);
         }
         if (agent != null) {
-            checkCounters(hasLost);
+            if (agent.faults() > 0) {
+                throw new AssertionError("the agent has had an internal error");
+            }
+            losses.find(agent, lines, (long) (leastShare * heapBytes));
+        } else if (!wasSafeToRemove) {
+            losses.findWithoutAgent();
         }
-    }
-
-    private Partition withBadFile(String name, String line) {
-        if (!hasBadFile && torn.stream().noneMatch(file -> line.contains(file.toString()))) {
-            throw new AssertionError("the agent misses a file, although the disk has had no such error");
-        }
-        return partitions.stream()
-                .filter(one -> one.name.equals(name))
-                .findAny()
-                .orElseThrow();
-    }
-
-    private void checkCounters(boolean hasLost) {
-        if (agent.faults() > 0) {
-            throw new AssertionError("the agent has had an internal error");
-        }
-        boolean hasForgotten = agent.forgotten() > forgotten;
-        forgotten = agent.forgotten();
-        if (!hasForgotten || hasLost && !hasSaidForgetting) {
-            return;
-        }
-        if (!hasSaidForgetting) {
-            throw new AssertionError("the agent has forgotten entries, and its log does not say so");
-        }
-        long livingBytes =
-                partitions.stream().mapToLong(one -> one.livingBytes(nowMs)).sum();
-        if (!hasLost && livingBytes <= leastShare * heapBytes) {
-            throw new AssertionError(
-                    "the agent has forgotten entries, although those that have not expired take at most " + livingBytes
-                            + " bytes of a heap of " + heapBytes);
-        }
-        partitions.forEach(Partition::allowLoss);
+        twins.guardedDisk.endStep();
+        twins.stockDisk.endStep();
     }
 }

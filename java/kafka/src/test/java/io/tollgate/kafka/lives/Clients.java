@@ -4,6 +4,7 @@ import io.tollgate.kafka.lives.RawBatch.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.LongSupplier;
 
 /** Draws the batches of one partition's producers: good ones, retries, zombies and floods. */
@@ -56,8 +57,15 @@ final class Clients {
         }
     }
 
+    /** So that the rest of the life still shows something. */
+    void replaceIfAnyOf(Set<Long> forgottenIds) {
+        if (producers.stream().anyMatch(producer -> forgottenIds.contains(producer.id))) {
+            renew();
+        }
+    }
+
     /** New producers take over. The old ones still come back now and then. */
-    void renew() {
+    private void renew() {
         flooders.addAll(producers);
         producers.clear();
         for (int i = 0; i < PRODUCERS; i++) {
@@ -133,9 +141,9 @@ final class Clients {
     }
 
     /** When the latest batch of some producer expires. */
-    long anyExpiryMs() {
+    long anyExpiryMs(int expirationMs) {
         List<RawBatch> sent = anyProducer().sent;
-        return sent.isEmpty() ? 0 : sent.get(sent.size() - 1).timeMs() + Log.EXPIRATION_MS;
+        return sent.isEmpty() ? 0 : sent.get(sent.size() - 1).timeMs() + expirationMs;
     }
 
     private RawBatch next(Producer producer, long timeMs) {
@@ -179,7 +187,7 @@ final class Clients {
         return switch (areOdd ? random.nextInt(20) : -1) {
             case 0 -> ODD_TIMES[random.nextInt(ODD_TIMES.length)];
             case 1 -> random.nextLong();
-            case 2 -> now - random.nextInt(2 * Log.EXPIRATION_MS);
+            case 2 -> now - random.nextInt(2 * Log.DAY_MS);
             default -> now;
         };
     }

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.lives;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.CopyOption;
@@ -8,8 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -42,21 +45,35 @@ public final class Disk {
 
     private static final int NUMBER_AT = 14;
     private static final int BASE_AT = 18;
+    private static final int HEADER_BYTES = 62;
+    /** So much has room for the files of any life, beside what the agent leaves free for Kafka. */
+    static final long AMPLE_BYTES = 3 << 20;
+
     private static final Map<Path, Disk> BY_ROOT = new ConcurrentHashMap<>();
 
     final Path root;
+    /** The logs in which a file of the agent may be missing, damaged or unreadable. */
+    final Set<Path> harmed = new HashSet<>();
+    /** A power failure came before their sync. */
+    final Set<Path> torn = new HashSet<>();
+    /** The snapshots that Kafka's own code has loaded in this step. */
+    final List<SnapshotCopy> loaded = new ArrayList<>();
+    /** Those, and the ones that anybody has opened. */
+    final List<SnapshotCopy> opened = new ArrayList<>();
+
     /** Null, or what goes wrong now. */
     Fault fault;
-    /**
-     * Whether a snapshot with all entries finds no room either, after a write of the agent has
-     * failed.
-     */
-    boolean isFull;
+    /** Whether a call has met the fault, or a snapshot the limit. */
+    boolean hasMetTrouble;
 
+    boolean isLoading;
     int failedCalls;
 
     private final Map<Path, Long> syncedBytes = new HashMap<>();
-    private boolean failsNextSnapshot;
+    /** Null without a limit. */
+    private Capacity capacity;
+
+    private boolean isNearlyFull;
 
     // Since a crash was planned. Both twins make Kafka's calls in the same order.
     private int callsToCrash = -1;
@@ -102,28 +119,43 @@ public final class Disk {
     }
 
     /**
-     * At a clean stop, the agent may write a snapshot again and sync it. The twin must keep its
-     * own, too.
+     * At a clean stop, the agent may write a snapshot again and sync it. A power failure that tears
+     * the stock twin's snapshot tears this one all the same, so that both get the same event.
      */
-    void syncSnapshotsLike(Disk other) {
-        image.syncedBytes.keySet().removeIf(file -> {
-            Path twin = other.root.resolve(root.relativize(file));
-            return isSnapshot(file)
-                    && other.image.files.containsKey(twin)
-                    && !other.image.syncedBytes.containsKey(twin);
-        });
+    void exposeSnapshotsLike(Disk stock) {
+        for (Path file : stock.image.syncedBytes.keySet()) {
+            if (isSnapshot(file)) {
+                image.syncedBytes.put(root.resolve(stock.root.relativize(file)), 0L);
+            }
+        }
+    }
+
+    /** Something else fills the disk. */
+    void leaveFree(long bytes) throws IOException {
+        capacity = new Capacity(this, bytes);
+        isNearlyFull = bytes < AMPLE_BYTES;
+    }
+
+    long freeBytes() {
+        try {
+            return capacity == null ? Long.MAX_VALUE : capacity.free();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    void endStep() {
+        loaded.clear();
+        opened.clear();
+        isLoading = false;
     }
 
     boolean isSynced(Path file) {
         return !syncedBytes.containsKey(file);
     }
 
-    /**
-     * @param seed null if only the process has died. Otherwise it decides what is lost of each file
-     * @return the files that may have lost bytes
-     */
-    Set<Path> crash(Long seed) throws IOException {
-        Set<Path> unsynced = image.syncedBytes.keySet();
+    /** @param seed null if only the process has died. Otherwise it decides what each file loses */
+    void crash(Long seed) throws IOException {
         for (Path file : files()) {
             Files.delete(file);
         }
@@ -139,9 +171,10 @@ public final class Disk {
         }
         if (seed == null) {
             syncedBytes.putAll(image.syncedBytes);
+        } else {
+            torn.addAll(image.syncedBytes.keySet());
         }
         image = null;
-        return seed == null ? Set.of() : unsynced;
     }
 
     /** The same on both twins, if both have the file. */
@@ -172,6 +205,9 @@ public final class Disk {
         }
         Files.createDirectories(root);
         syncedBytes.clear();
+        harmed.clear();
+        torn.clear();
+        endStep();
         heal();
         callsToCrash = -1;
         image = null;
@@ -180,8 +216,9 @@ public final class Disk {
 
     void heal() {
         fault = null;
-        isFull = false;
-        failsNextSnapshot = false;
+        capacity = null;
+        isNearlyFull = false;
+        hasMetTrouble = false;
     }
 
     static boolean isOfAgent(Path file) {
@@ -210,17 +247,54 @@ public final class Disk {
         }
         if (isOfAgent && fault != null && fault.fails(call)) {
             failedCalls++;
-            failsNextSnapshot = isFull && !file.toString().endsWith(".tmp");
+            hasMetTrouble = true;
+            // An error that only keeps a file from being written must cost nothing.
+            if (call == Call.SYNC || call == Call.READ || call == Call.RENAME && isInSwap(file)) {
+                harmed.add(file.getParent());
+            }
             throw new IOException("the test lets this " + call + " fail");
         }
-        if (failsNextSnapshot && isSnapshot(file) && call == Call.WRITE) {
-            failsNextSnapshot = false;
-            throw new IOException("No space left on device");
+        if (call == Call.CREATE && isSnapshot(file) && capacity != null) {
+            hasMetTrouble = true;
+            if (isNearlyFull) {
+                harmed.add(file.getParent());
+            }
+        }
+        if (call == Call.CREATE && isPacked(file) && isLoading) {
+            checkCopies(file.getParent());
         }
     }
 
-    /** The file has so many bytes just before a write. */
-    void written(Path file, long bytesBefore) {
+    private static boolean isPacked(Path file) {
+        return file.toString().endsWith(".tollgate");
+    }
+
+    private static boolean isInSwap(Path file) throws IOException {
+        return !Partition.files(file.getParent(), one -> one.toString().endsWith(".log.swap"))
+                .isEmpty();
+    }
+
+    /** With the file that a load now begins, the disk has a log's entries at most twice. */
+    private void checkCopies(Path folder) throws IOException {
+        if (fault != null || isNearlyFull || harmed.contains(folder)) {
+            return;
+        }
+        List<Path> whole = new ArrayList<>();
+        for (Path file : Partition.files(folder, Disk::isPacked)) {
+            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+            if (bytes.limit() > HEADER_BYTES && bytes.getLong(BASE_AT) == -1 && !torn.contains(file)) {
+                whole.add(file.getFileName());
+            }
+        }
+        if (whole.size() > 1) {
+            throw new AssertionError("a load begins a further whole file beside " + whole + " in " + folder);
+        }
+    }
+
+    void willWrite(Path file, long bytesBefore, long endPosition) throws IOException {
+        if (capacity != null) {
+            capacity.grow(file, bytesBefore, endPosition);
+        }
         if (isSegment(file)) {
             syncedBytes.putIfAbsent(file, bytesBefore);
         } else if (isSnapshot(file) || isOfAgent(file)) {
@@ -262,21 +336,37 @@ public final class Disk {
         boolean writes =
                 List.of(options).contains(StandardOpenOption.WRITE) && !(isSegment(file) && Files.exists(file));
         disk.before(writes ? Call.CREATE : Call.READ, file);
+        if (!writes && isSnapshot(file)) {
+            disk.opened.add(SnapshotCopy.of(file));
+        }
         return new WatchedChannel(FileChannel.open(file, options), file, disk);
+    }
+
+    public static byte[] readAllBytes(Path file) throws IOException {
+        Disk disk = of(file);
+        if (disk != null && isSnapshot(file)) {
+            SnapshotCopy copy = SnapshotCopy.of(file);
+            disk.loaded.add(copy);
+            disk.opened.add(copy);
+        }
+        return Files.readAllBytes(file);
     }
 
     public static Path move(Path from, Path to, CopyOption... options) throws IOException {
         Disk disk = of(from);
         if (disk != null) {
             disk.before(Call.RENAME, from);
-            if (isOfAgent(from) && Files.exists(to)) {
+            if (isOfAgent(from) && !from.equals(to) && Files.exists(to)) {
                 disk.checkReplacement(from);
             }
         }
         Files.move(from, to, options);
         if (disk != null) {
-            disk.syncedBytes.remove(to);
             Long synced = disk.syncedBytes.remove(from);
+            disk.syncedBytes.remove(to);
+            if (disk.torn.contains(from) && isPacked(from)) {
+                disk.torn.add(to);
+            }
             if (synced != null) {
                 disk.syncedBytes.put(to, synced);
             }

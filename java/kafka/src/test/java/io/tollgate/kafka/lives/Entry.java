@@ -11,8 +11,9 @@ import java.util.List;
 public record Entry(short epoch, int coordinatorEpoch, long timeMs, long transactionOffset, List<Batch> batches) {
     public record Batch(int lastSequence, long lastOffset, int offsetDelta, long timeMs) {}
 
-    boolean isExpired(long nowMs) {
-        return transactionOffset < 0 && nowMs - timeMs >= Log.EXPIRATION_MS;
+    /** -1 without a batch. */
+    long lastOffset() {
+        return batches.isEmpty() ? -1 : last().lastOffset;
     }
 
     /** Whether they differ only in what they know of the time before the producer's last write. */

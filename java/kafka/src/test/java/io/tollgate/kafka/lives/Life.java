@@ -42,6 +42,9 @@ final class Life {
         TRUNCATION(4),
         RETENTION(2),
         COMPACTION(1),
+        OLD_TRANSACTIONS(1),
+        QUICK_ROLLS(1),
+        EXPIRATION(2),
         SETTINGS(2),
         STOP(3);
 
@@ -62,10 +65,15 @@ final class Life {
     // How many of a hundred steps or starts have each.
     private final int crashes;
     private final int diskErrors;
+    private final int fullDisks;
     private final int damages;
     private final int otherSettings;
     private final int withoutAgent;
     private final boolean hasSecondThread;
+    /** That of server.properties. */
+    private final int expirationInFileMs;
+
+    private int storedExpirationMs;
 
     Life(Twins twins, long seed) throws Exception {
         this.twins = twins;
@@ -74,10 +82,13 @@ final class Life {
         budgetEntries = oneOf(10, 15, 30, 100);
         crashes = oneOf(0, 4, 12);
         diskErrors = oneOf(0, 0, 15);
+        fullDisks = oneOf(0, 0, 0, 15);
         damages = oneOf(0, 0, 0, 30);
         otherSettings = oneOf(0, 30, 60);
         withoutAgent = oneOf(0, 0, 20);
         hasSecondThread = random.nextInt(8) == 0;
+        expirationInFileMs = oneOf(Log.DAY_MS, Log.DAY_MS, Log.DAY_MS, Log.DAY_MS / 4);
+        storedExpirationMs = expirationInFileMs;
         for (Event event : Event.values()) {
             events.addAll(
                     Collections.nCopies(event.weight * (event.weight > 4 ? oneOf(1, 2) : oneOf(0, 1, 1, 3)), event));
@@ -117,16 +128,23 @@ final class Life {
                         : null;
                 if (crash != null) {
                     tell("crash", crash);
-                } else if (chance(diskErrors)) {
+                }
+                if (twins.guardedDisk.fault == null && chance(diskErrors)) {
                     breakDisk();
+                }
+                if (chance(broker.runs() ? fullDisks : 3 * fullDisks)) {
+                    fillDisk();
                 }
                 if (broker.runs()) {
                     happen(events.get(random.nextInt(events.size())), crash);
                 } else {
                     start(crash);
                 }
-                twins.guardedDisk.heal();
+                if (twins.guardedDisk.hasMetTrouble) {
+                    healDisk();
+                }
             }
+            healDisk();
             twins.saw("failed call", twins.guardedDisk.failedCalls);
             end();
         } finally {
@@ -143,24 +161,34 @@ final class Life {
         broker.stop(null);
     }
 
-    /** For one step. An error that only keeps a file from being written must cost nothing. */
+    /** The error stays armed until the end of a step in which a call has met it. */
     private void breakDisk() {
-        Disk disk = twins.guardedDisk;
-        AtomicInteger left = new AtomicInteger(random.nextInt(8));
-        String kind =
-                List.of("one call", "all writes", "full", "syncs", "reads").get(random.nextInt(5));
-        disk.isFull = kind.equals("full");
-        disk.fault = call -> {
-            boolean fails = switch (kind) {
-                case "one call" -> left.getAndDecrement() == 0;
-                case "syncs" -> call == Call.SYNC;
-                case "reads" -> call == Call.READ;
-                default -> call == Call.WRITE;
-            };
-            broker.hasBadFile |= fails && (disk.isFull || call == Call.SYNC || call == Call.READ);
-            return fails;
+        AtomicInteger left = new AtomicInteger(random.nextInt(oneOf(8, 40)));
+        String kind = List.of("one call", "writes", "syncs", "reads", "renames", "deletions")
+                .get(random.nextInt(6));
+        twins.guardedDisk.fault = call -> switch (kind) {
+            case "writes" -> call == Call.WRITE;
+            case "syncs" -> call == Call.SYNC;
+            case "reads" -> call == Call.READ;
+            case "renames" -> call == Call.RENAME;
+            case "deletions" -> call == Call.DELETE;
+            default -> left.getAndDecrement() == 0;
         };
         tell("disk error", kind);
+    }
+
+    /** It stays that full until the end of a step with a snapshot. */
+    private void fillDisk() throws Exception {
+        long bytes = chance(20) ? Disk.AMPLE_BYTES : oneOf(0, 0, 1 << 20) + random.nextInt(oneOf(20_000, 100_000));
+        tell("full disk", bytes + " bytes are free");
+        twins.guardedDisk.leaveFree(bytes);
+        twins.stockDisk.leaveFree(bytes);
+    }
+
+    private void healDisk() {
+        broker.story.add("the disk is well again");
+        twins.guardedDisk.heal();
+        twins.stockDisk.heal();
     }
 
     private void start(Crash crash) throws Exception {
@@ -176,10 +204,12 @@ final class Life {
         }
         List<Partition> order = new ArrayList<>(broker.partitions);
         Collections.shuffle(order, random);
-        if (broker.agent == null && crash != null) {
-            broker.partitions.forEach(Partition::allowLoss);
-        }
+        // With KRaft, a stored value may arrive only after the logs have loaded.
+        broker.setExpiration(chance(70) ? expirationInFileMs : storedExpirationMs);
+        broker.story.add("  with an expiration of " + broker.expirationMs());
+        twins.saw("start with a longer expiration", broker.expirationMs() > storedExpirationMs ? 1 : 0);
         broker.load(order, crash);
+        broker.setExpiration(storedExpirationMs);
     }
 
     private Map<String, String> settings() {
@@ -215,7 +245,7 @@ final class Life {
             Path file = files.get(chance(50) ? files.size() - 1 : random.nextInt(files.size()));
             byte[] bytes = Files.readAllBytes(file);
             tell("damaged file", file);
-            broker.hasBadFile = true;
+            twins.guardedDisk.harmed.add(partition.guardedFolder);
             if (bytes.length == 0 || chance(30)) {
                 Files.delete(file);
             } else {
@@ -258,7 +288,10 @@ final class Life {
             case QUIET_DAY -> quietDay(partition, crash);
             case TRUNCATION -> truncate(partition, anyOffset(partition, start, end), crash);
             case RETENTION -> retention(partition, anyOffset(partition, start, end), crash);
-            case COMPACTION -> broker.step(partition, partition.canBeCompacted() ? Log::compact : Log::flush, crash);
+            case COMPACTION -> compact(partition, chance(50), crash);
+            case OLD_TRANSACTIONS -> oldTransactions(partition, crash);
+            case QUICK_ROLLS -> quickRolls(partition);
+            case EXPIRATION -> storeExpiration(partition, crash);
             case SETTINGS -> changeSettings();
             case STOP -> broker.stop(crash);
         }
@@ -326,20 +359,76 @@ final class Life {
         }
     }
 
+    /** Many segments roll before the recovery point is stored again, and the broker is killed. */
+    private void quickRolls(Partition partition) throws Exception {
+        for (int left = random.nextInt(6); left >= 0; left--) {
+            replicate(partition, partition.clients.fetched(1 + random.nextInt(3)), null);
+            // As with flush.messages, which moves the recovery point to where the segment rolls.
+            if (chance(20)) {
+                broker.step(partition, Log::flush, null);
+                broker.storeCheckpoints();
+            }
+            broker.step(partition, Log::roll, null);
+        }
+        if (chance(50)) {
+            broker.step(partition, Log::runBackground, null);
+        }
+        broker.tidy(new Crash(Integer.MAX_VALUE, chance(50) ? random.nextLong() : null));
+    }
+
+    private void compact(Partition partition, boolean joins, Crash crash) throws Exception {
+        broker.step(partition, Log::expire, null);
+        boolean compacts = partition.canBeCompacted();
+        twins.saw(
+                "compaction beside packed entries",
+                compacts && broker.agent != null && broker.agent.packedEntries() > 0 ? 1 : 0);
+        // Its swaps come after many writes.
+        Crash late = crash == null ? null : new Crash(random.nextInt(40), crash.lossSeed());
+        broker.step(partition, compacts ? log -> log.compact(joins) : Log::flush, late);
+    }
+
+    /** A snapshot has open transactions. After a later flood, the cleaner removes their markers. */
+    private void oldTransactions(Partition partition, Crash crash) throws Exception {
+        replicate(partition, partition.clients.fetched(20), null);
+        broker.step(partition, Log::roll, null);
+        letAllExpire(partition);
+        replicate(partition, partition.clients.flood(3 * budgetEntries, 0), null);
+        broker.step(partition, Log::roll, null);
+        // It removes the records first, then notes the time in the markers, and then removes those.
+        for (int round = 0; round < 3; round++) {
+            compact(partition, false, null);
+        }
+        if (chance(70)) {
+            broker.stop(crash);
+        }
+    }
+
+    /** A short one is the usual cure for a flood. */
+    private void storeExpiration(Partition partition, Crash crash) throws Exception {
+        storedExpirationMs = oneOf(60_000, (int) HOUR_MS, Log.DAY_MS, Log.DAY_MS, 2 * Log.DAY_MS);
+        broker.story.add("  of " + storedExpirationMs);
+        broker.setExpiration(storedExpirationMs);
+        expire(partition, crash);
+    }
+
     /** Each flood has ended and expires. Then a few producers write, and the broker may stop. */
     private void quietDay(Partition partition, Crash crash) throws Exception {
+        letAllExpire(partition);
+        replicate(partition, partition.clients.flood(1 + random.nextInt(budgetEntries / 2), 0), null);
+        if (chance(70)) {
+            broker.stop(crash);
+        }
+    }
+
+    private void letAllExpire(Partition partition) throws Exception {
         broker.tick();
         for (Partition one : broker.partitions) {
             if (one.hasOpenTransaction()) {
                 replicate(one, one.clients.timeout(), null);
             }
         }
-        broker.setClock(broker.nowMs() + 25 * HOUR_MS);
+        broker.setClock(broker.nowMs() + broker.expirationMs() + HOUR_MS);
         expire(partition, null);
-        replicate(partition, partition.clients.flood(1 + random.nextInt(budgetEntries / 2), 0), null);
-        if (chance(70)) {
-            broker.stop(crash);
-        }
     }
 
     private void background(Partition partition, Crash crash) throws Exception {
@@ -355,8 +444,8 @@ final class Life {
 
     /** At the very millisecond at which some producer's batch expires, if that is still to come. */
     private void expire(Partition partition, Crash crash) throws Exception {
-        long dueMs = partition.clients.anyExpiryMs();
-        if (chance(30) && dueMs > broker.nowMs() && dueMs - broker.nowMs() <= Log.EXPIRATION_MS) {
+        long dueMs = partition.clients.anyExpiryMs(broker.expirationMs());
+        if (chance(30) && dueMs > broker.nowMs() && dueMs - broker.nowMs() <= broker.expirationMs()) {
             broker.setClock(dueMs);
         }
         for (Partition one : broker.partitions) {
@@ -367,9 +456,6 @@ final class Life {
 
     private void truncate(Partition partition, long offset, Crash crash) throws Exception {
         broker.story.add("  to " + offset);
-        if (broker.agent == null) {
-            partition.allowLoss();
-        }
         broker.step(partition, log -> log.truncateTo(offset), crash);
     }
 
@@ -394,10 +480,11 @@ final class Life {
         }
         tell("start", "for the end");
         broker.startAgent(Map.of("log.cleaner.enable", "false"));
+        broker.setExpiration(expirationInFileMs);
         broker.load(broker.partitions, null);
         broker.tidy(null);
         for (Partition partition : broker.partitions) {
-            if (partition.clients.areOdd || broker.hasBadFile || chance(80)) {
+            if (partition.clients.areOdd || chance(80)) {
                 for (long offset : Partition.snapshots(partition.stockFolder).descendingSet()) {
                     tell("truncation", partition.name);
                     truncate(
@@ -413,7 +500,7 @@ final class Life {
 
     private void checkFilesAreEmptied(Partition partition) throws Exception {
         tell("last expiry", partition.name);
-        broker.setClock(broker.nowMs() + 10L * Log.EXPIRATION_MS);
+        broker.setClock(broker.nowMs() + 10L * Log.DAY_MS);
         broker.step(partition, Log::expire, null);
         broker.tidy(null);
         for (Path file : Partition.files(partition.guardedFolder, Disk::isOfAgent)) {

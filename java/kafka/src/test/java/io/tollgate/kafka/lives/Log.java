@@ -7,7 +7,8 @@ import java.util.function.LongSupplier;
 
 /** An open log of Kafka. Its background tasks wait until {@link #runBackground}. */
 public interface Log {
-    int EXPIRATION_MS = 86_400_000;
+    /** The default of producer.id.expiration.ms. */
+    int DAY_MS = 86_400_000;
 
     /** What a broker knows of a log beside its files. */
     record Checkpoint(long startOffset, long recoveryPoint) {
@@ -18,7 +19,8 @@ public interface Log {
     }
 
     interface Opener {
-        Log open(Path folder, LongSupplier nowMs, boolean wasClean, Checkpoint checkpoint) throws Exception;
+        Log open(Path folder, LongSupplier nowMs, boolean wasClean, Checkpoint checkpoint, int expirationMs)
+                throws Exception;
     }
 
     /** @return the offsets that the client gets, or its error */
@@ -34,14 +36,21 @@ public interface Log {
 
     void runBackground();
 
+    /** As kafka-configs does. */
+    void setExpiration(int expirationMs);
+
     void expire() throws Exception;
 
     void truncateTo(long offset) throws Exception;
 
     void deleteBefore(long offset) throws Exception;
 
-    /** With Kafka's own cleaner. */
-    void compact() throws Exception;
+    /**
+     * With Kafka's own cleaner.
+     *
+     * @param joins false if the segments count as too large to be joined
+     */
+    void compact(boolean joins) throws Exception;
 
     /** As a broker that stops. */
     void close() throws Exception;
@@ -64,7 +73,4 @@ public interface Log {
 
     /** What the log cleaner would get for each of these producers. */
     List<String> cleanersView(List<Long> producerIds) throws Exception;
-
-    /** For the twin, to follow a difference that is allowed. Null removes the entry. */
-    void set(long producerId, Entry entry) throws Exception;
 }

@@ -4,7 +4,6 @@ import io.tollgate.kafka.lives.Log.Checkpoint;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -17,27 +16,14 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * One partition on both twins, and the promises between the two. Records and open transactions are
- * always equal. An entry differs only in a way that the manual names. The stock twin then takes it
- * over, so that each later answer has to be equal again.
+ * One partition on both twins, and the promises between the two. Records, the last stable offset,
+ * the open transactions and the set of snapshots are always equal. An entry differs only if {@link
+ * Histories} excuses it. Nothing here changes a twin.
  */
 final class Partition {
-    /**
-     * The times of a producer's batches. Those that overflow Kafka's rule count as the end of time.
-     */
-    private static final class Times {
-        long oldestMs = Long.MAX_VALUE;
-        long newestMs = Long.MIN_VALUE;
-        int batches;
-    }
-
-    // Upper bounds of what an entry takes when it is packed.
-    private static final int ENTRY_BYTES = 8;
-    private static final int BATCH_BYTES = 8;
-    private static final int ODD_BATCH_BYTES = 32;
-
     final String name;
     final Clients clients;
+    final Histories histories = new Histories();
     final Path guardedFolder;
     final Path stockFolder;
 
@@ -46,11 +32,11 @@ final class Partition {
     /** What the broker has stored of the log. It may lag behind. */
     Checkpoint checkpoint = new Checkpoint(0, 0);
 
-    private final Map<Long, Times> written = new HashMap<>();
-    /**
-     * They had written before a loss that the manual names. An older snapshot may show that later.
-     */
-    private final Set<Long> mayBeLost = new HashSet<>();
+    // As of the latest comparison:
+    private final Set<Long> differing = new HashSet<>();
+    private boolean cleanersAgree;
+    private int countDifference;
+    private boolean hasForgottenSince;
 
     Partition(String name, Clients clients, Disk guardedDisk, Disk stockDisk) throws IOException {
         this.name = name;
@@ -59,40 +45,33 @@ final class Partition {
         stockFolder = Files.createDirectory(stockDisk.root.resolve(name));
     }
 
-    void willWrite(List<RawBatch> batches) {
-        for (RawBatch batch : batches) {
-            Times times = written.computeIfAbsent(batch.producerId(), id -> new Times());
-            times.oldestMs = Math.min(times.oldestMs, batch.timeMs());
-            times.newestMs =
-                    Math.max(times.newestMs, batch.timeMs() < Long.MIN_VALUE / 2 ? Long.MAX_VALUE : batch.timeMs());
-            times.batches++;
-        }
+    void willWrite(List<RawBatch> batches) throws Exception {
+        histories.willWrite(batches, stock.endOffset());
     }
 
     boolean hasOpenTransaction() throws Exception {
         return stock.entries().values().stream().anyMatch(entry -> entry.transactionOffset() >= 0);
     }
 
-    /** Kafka's own cleaner fails on a negative time. */
+    /** The cleaner keeps an empty batch for each entry, so a missing entry would part the logs. */
     boolean canBeCompacted() {
-        return written.values().stream().allMatch(times -> times.oldestMs >= -1);
+        return cleanersAgree && !histories.hasNegativeTimes();
     }
 
-    /** At most what the entries that have not expired take when they are packed. */
-    long livingBytes(long nowMs) {
-        return written.values().stream()
-                .filter(times -> times.newestMs > nowMs - Log.EXPIRATION_MS)
-                .mapToLong(times -> ENTRY_BYTES
-                        + Math.min(times.batches, 5)
-                                * (clients.areOdd && times.batches > 1 ? ODD_BATCH_BYTES : BATCH_BYTES))
-                .sum();
+    /** Whether the twins may give this producer different answers. */
+    boolean differsFor(long producerId) {
+        return differing.contains(producerId);
     }
 
-    /** So that the rest of the life still shows something, new producers take over. */
-    void allowLoss() {
-        if (mayBeLost.addAll(written.keySet())) {
-            clients.renew();
-        }
+    void forgotten(Set<Long> producerIds) {
+        producerIds.forEach(histories::forgotten);
+        clients.replaceIfAnyOf(producerIds);
+        hasForgottenSince = true;
+    }
+
+    /** Whether the agent may have removed entries since the latest comparison. */
+    boolean hasMoved() {
+        return hasForgottenSince || stock.producerIdCount() - guarded.producerIdCount() != countDifference;
     }
 
     static Path snapshot(Path folder, long offset) {
@@ -117,60 +96,38 @@ final class Partition {
         }
     }
 
-    /**
-     * @param latestMs the latest time that the clock has ever shown
-     * @return how many entries differed
-     */
-    int compare(long latestMs) throws Exception {
+    /** What consumers and tiered storage rely on. No loss of entries excuses a difference here. */
+    void compareLogs() throws Exception {
         assertSame("records", records(stockFolder), records(guardedFolder));
-        assertSame("snapshots", snapshots(stockFolder), snapshots(guardedFolder));
         assertSame("status", stock.status(), guarded.status());
-        int differences = compareEntries(latestMs);
-        List<Long> some = clients.someIds();
-        assertSame("cleaner's view", stock.cleanersView(some), guarded.cleanersView(some));
-        return differences;
+        assertSame("snapshots", snapshots(stockFolder), snapshots(guardedFolder));
     }
 
-    private int compareEntries(long latestMs) throws Exception {
+    void compareEntries() throws Exception {
         Map<Long, Entry> expected = stock.entries();
         Map<Long, Entry> actual = guarded.entries();
         assertSame("ProducerIdCount", actual.size(), guarded.producerIdCount());
-        if (expected.equals(actual)) {
-            return 0;
-        }
-        Set<Long> ids = new TreeSet<>(expected.keySet());
-        ids.addAll(actual.keySet());
-        int differences = 0;
-        for (long id : ids) {
-            if (!Objects.equals(expected.get(id), actual.get(id))) {
-                if (!isAllowed(id, expected.get(id), actual.get(id), latestMs)) {
-                    assertSame("producer " + id, expected.get(id), actual.get(id));
-                }
-                stock.set(id, actual.get(id));
-                differences++;
-            }
-        }
-        return differences;
+        differing.clear();
+        cleanersAgree = true;
+        countDifference = expected.size() - actual.size();
+        hasForgottenSince = false;
+        expected.forEach((id, entry) -> compare(id, entry, actual.remove(id)));
+        actual.forEach((id, entry) -> compare(id, null, entry));
+
+        List<Long> some =
+                clients.someIds().stream().filter(id -> !differsFor(id)).toList();
+        assertSame("cleaner's view", stock.cleanersView(some), guarded.cleanersView(some));
     }
 
-    private boolean isAllowed(long id, Entry expected, Entry actual, long latestMs) {
-        if (transactionOf(expected) != transactionOf(actual)) {
-            return false;
+    private void compare(long producerId, Entry expected, Entry actual) {
+        if (Objects.equals(expected, actual)) {
+            return;
         }
-        if (mayBeLost.contains(id)) {
-            return true;
+        if (!histories.excuses(producerId, expected, actual)) {
+            assertSame("producer " + producerId, expected, actual);
         }
-        // Kafka's own check for expired entries may come at any time, and then has the same
-        // effects.
-        if (expected == null || actual == null) {
-            return (expected == null ? actual : expected).isExpired(latestMs);
-        }
-        boolean mayHaveExpired = written.get(id).oldestMs <= latestMs - Log.EXPIRATION_MS;
-        return mayHaveExpired && expected.endsLike(actual);
-    }
-
-    private static long transactionOf(Entry entry) {
-        return entry == null ? -1 : entry.transactionOffset();
+        differing.add(producerId);
+        cleanersAgree &= expected != null && actual != null && expected.lastOffset() == actual.lastOffset();
     }
 
     private static Map<String, String> records(Path folder) throws IOException {

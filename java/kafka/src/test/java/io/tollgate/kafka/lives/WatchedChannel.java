@@ -9,6 +9,7 @@ import java.nio.channels.FileLock;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
+import java.util.Arrays;
 
 /** An open file that tells its {@link Disk} of each call. A sync is only noted. */
 final class WatchedChannel extends FileChannel {
@@ -30,10 +31,10 @@ final class WatchedChannel extends FileChannel {
         return real;
     }
 
-    private FileChannel toWrite() throws IOException {
+    private FileChannel toWrite(long endPosition) throws IOException {
         if (disk != null) {
             disk.before(Call.WRITE, file);
-            disk.written(file, real.size());
+            disk.willWrite(file, real.size(), endPosition);
         }
         return real;
     }
@@ -79,22 +80,25 @@ final class WatchedChannel extends FileChannel {
 
     @Override
     public int write(ByteBuffer source) throws IOException {
-        return toWrite().write(source);
+        return toWrite(position() + source.remaining()).write(source);
     }
 
     @Override
     public long write(ByteBuffer[] sources, int from, int count) throws IOException {
-        return toWrite().write(sources, from, count);
+        long bytes = Arrays.stream(sources, from, from + count)
+                .mapToLong(ByteBuffer::remaining)
+                .sum();
+        return toWrite(position() + bytes).write(sources, from, count);
     }
 
     @Override
     public int write(ByteBuffer source, long position) throws IOException {
-        return toWrite().write(source, position);
+        return toWrite(position + source.remaining()).write(source, position);
     }
 
     @Override
     public long transferFrom(ReadableByteChannel source, long position, long count) throws IOException {
-        return toWrite().transferFrom(source, position, count);
+        return toWrite(position + count).transferFrom(source, position, count);
     }
 
     @Override

@@ -9,9 +9,13 @@ import io.tollgate.kafka.heap.Jvm;
 import io.tollgate.kafka.hooks.HeapCallbacks;
 import io.tollgate.kafka.lives.Agent;
 import io.tollgate.kafka.seen.OldProducers;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
@@ -21,8 +25,9 @@ public final class AgentRun implements Agent, Jvm {
         public Starter() {}
 
         @Override
-        public Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets) throws Exception {
-            AgentRun run = new AgentRun(heapBytes, wallMs, secrets);
+        public Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes)
+                throws Exception {
+            AgentRun run = new AgentRun(heapBytes, wallMs, secrets, freeBytes);
             Calls.field(HeapCallbacks.class, "BUDGET").set(null, run.probe.budget());
             return run;
         }
@@ -34,15 +39,21 @@ public final class AgentRun implements Agent, Jvm {
     private final long heapBytes;
     private final LongSupplier wallMs;
     private final LongSupplier secrets;
+    private final LongSupplier freeBytes;
+    private final Map<String, Set<Long>> removed = new HashMap<>();
     private final BudgetProbe probe;
     private long nowMs;
 
-    private AgentRun(long heapBytes, LongSupplier wallMs, LongSupplier secrets) {
+    private AgentRun(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes)
+            throws ReflectiveOperationException {
         this.heapBytes = heapBytes;
         this.wallMs = wallMs;
         this.secrets = secrets;
+        this.freeBytes = freeBytes;
         OldProducers oldProducers = new OldProducers(heapBytes, this::nowMs);
         probe = new BudgetProbe(new HeapBudget(this, AgentRun::stateOf, oldProducers, () -> true));
+        probe.watchForgetter((log, id) ->
+                removed.computeIfAbsent(log, same -> new HashSet<>()).add(id));
         probe.budget().prepareLoads(Settings.readLeniently(Map.of("log.cleaner.enable", "false")));
     }
 
@@ -103,6 +114,13 @@ public final class AgentRun implements Agent, Jvm {
     }
 
     @Override
+    public Map<String, Set<Long>> takeRemoved() {
+        Map<String, Set<Long>> taken = Map.copyOf(removed);
+        removed.clear();
+        return taken;
+    }
+
+    @Override
     public long faults() {
         return probe.faults();
     }
@@ -140,6 +158,11 @@ public final class AgentRun implements Agent, Jvm {
     @Override
     public void pause() {
         Thread.yield();
+    }
+
+    @Override
+    public long freeBytes(Path directory) {
+        return freeBytes.getAsLong();
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.tollgate.kafka.lives.RawBatch;
 import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
+import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
@@ -30,6 +31,7 @@ import org.apache.kafka.storage.internals.log.LogConfig;
 import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 import org.apache.kafka.storage.internals.log.ProducerStateEntry;
 import org.apache.kafka.storage.internals.log.ProducerStateManager;
+import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
 import org.apache.kafka.storage.internals.log.SkimpyOffsetMap;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -45,6 +47,8 @@ public final class AnyLog implements Log {
             512,
             "segment.ms",
             Long.MAX_VALUE,
+            "delete.retention.ms",
+            0L,
             "retention.ms",
             -1L,
             "message.timestamp.after.max.ms",
@@ -56,8 +60,9 @@ public final class AnyLog implements Log {
         public Opener() throws ClassNotFoundException {}
 
         @Override
-        public Log open(Path folder, LongSupplier nowMs, boolean wasClean, Checkpoint checkpoint) throws Exception {
-            return new AnyLog(type, folder, nowMs, wasClean, checkpoint);
+        public Log open(Path folder, LongSupplier nowMs, boolean wasClean, Checkpoint checkpoint, int expirationMs)
+                throws Exception {
+            return new AnyLog(type, folder, nowMs, wasClean, checkpoint, expirationMs);
         }
     }
 
@@ -68,15 +73,18 @@ public final class AnyLog implements Log {
     private final Object log;
     private final Object lock;
     private final ProducerStateManager manager;
+    private final ProducerStateManagerConfig stateConfig;
 
-    private AnyLog(Class<?> type, Path folder, LongSupplier nowMs, boolean wasClean, Checkpoint checkpoint)
+    private AnyLog(
+            Class<?> type, Path folder, LongSupplier nowMs, boolean wasClean, Checkpoint checkpoint, int expirationMs)
             throws Exception {
         this.folder = folder;
         time = (Time) Calls.proxy(Time.class, (self, method, arguments) -> nowMs.getAsLong());
         Method create = Calls.longest(type, type.getName().startsWith("kafka.") ? "apply" : "create");
         List<Object> given = new ArrayList<>(List.of(folder.toFile(), CONFIG, time, scheduler(), failures));
         given.addAll(List.of(checkpoint.startOffset(), checkpoint.recoveryPoint()));
-        given.addAll(List.of(TRANSACTION_TIMEOUT_MS, EXPIRATION_MS, wasClean));
+        stateConfig = (ProducerStateManagerConfig) Calls.construct(ProducerStateManagerConfig.class, expirationMs);
+        given.addAll(List.of(TRANSACTION_TIMEOUT_MS, DAY_MS, wasClean, stateConfig));
         log = create.invoke(null, Calls.arguments(create, given.toArray()));
         manager = (ProducerStateManager) call("producerStateManager");
         lock = Calls.field(type, "lock").get(log);
@@ -162,6 +170,11 @@ public final class AnyLog implements Log {
     }
 
     @Override
+    public void setExpiration(int expirationMs) {
+        stateConfig.setProducerIdExpirationMs(expirationMs);
+    }
+
+    @Override
     public void expire() throws Exception {
         call("removeExpiredProducers", time.milliseconds());
     }
@@ -178,7 +191,19 @@ public final class AnyLog implements Log {
     }
 
     @Override
-    public void compact() throws Exception {
+    public void compact(boolean joins) throws Exception {
+        // The setting itself allows no segments that are small enough for a life.
+        Field segmentBytes = Calls.field(LogConfig.class, "segmentSize");
+        int usual = segmentBytes.getInt(CONFIG);
+        segmentBytes.setInt(CONFIG, joins ? usual : 1);
+        try {
+            clean();
+        } finally {
+            segmentBytes.setInt(CONFIG, usual);
+        }
+    }
+
+    private void clean() throws Exception {
         long start = checkpoint().startOffset();
         long stable = (Long) call("lastStableOffset");
         // Kafka cleans whole segments, and neither the active one nor one with an open transaction.
@@ -279,19 +304,9 @@ public final class AnyLog implements Log {
         Map<?, ?> map = view instanceof scala.collection.Map<?, ?> scala
                 ? CollectionConverters.asJava(scala)
                 : (Map<?, ?>) view;
-        return producerIds.stream()
-                .map(id -> id + " of " + map.size() + ": " + map.get(id))
-                .toList();
-    }
-
-    @Override
-    public void set(long producerId, Entry entry) throws Exception {
-        if (entry == null) {
-            producers().remove(producerId);
-        } else {
-            producers().put(producerId, EntryCopies.forKafka(producerId, entry));
+        if (map.size() != producerIdCount()) {
+            throw new AssertionError("the cleaner sees " + map.size() + " of " + producerIdCount() + " entries");
         }
-        Calls.field(ProducerStateManager.class, "producerIdCount")
-                .setInt(manager, producers().size());
+        return producerIds.stream().map(id -> id + ": " + map.get(id)).toList();
     }
 }

@@ -1,6 +1,5 @@
 package io.tollgate.kafka.lives.inside;
 
-import io.tollgate.kafka.lives.Log;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
@@ -88,7 +87,6 @@ final class Calls {
             case "ConcurrentMap" -> new ConcurrentHashMap<>();
             case "Function1", "Consumer" -> proxy(type, (self, method, arguments) -> null);
             case "BrokerTopicStats" -> statistics = statistics != null ? statistics : construct(type);
-            case "ProducerStateManagerConfig" -> construct(type, Log.EXPIRATION_MS);
             case "LogOffsetsListener" -> type.getField("NO_OP_OFFSETS_LISTENER").get(null);
             case "LogStartOffsetIncrementReason" ->
                 type.getField("ClientRecordDeletion").get(null);

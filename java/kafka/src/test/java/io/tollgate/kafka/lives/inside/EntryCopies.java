@@ -2,14 +2,12 @@ package io.tollgate.kafka.lives.inside;
 
 import static io.tollgate.kafka.pack.PackedEntry.FIELDS;
 
-import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.lives.Entry;
 import io.tollgate.kafka.lives.Entry.Batch;
 import io.tollgate.kafka.pack.PackedEntry;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.LongStream;
 import org.apache.kafka.storage.internals.log.BatchMetadata;
 import org.apache.kafka.storage.internals.log.ProducerStateEntry;
 
@@ -50,20 +48,5 @@ final class EntryCopies {
         }
         return new Entry(
                 entry.epoch(), entry.coordinatorEpoch(), entry.lastTimeMs(), entry.transactionOffset(), batches);
-    }
-
-    static Object forKafka(long producerId, Entry entry) {
-        long[] numbers = entry.batches().stream()
-                .flatMapToLong(batch ->
-                        LongStream.of(batch.lastSequence(), batch.lastOffset(), batch.offsetDelta(), batch.timeMs()))
-                .toArray();
-        PackedEntry packed = new PackedEntry(
-                producerId,
-                entry.epoch(),
-                entry.coordinatorEpoch(),
-                entry.timeMs(),
-                entry.transactionOffset(),
-                numbers);
-        return KafkaEntries.fromPacked(List.of(packed)).get(0);
     }
 }

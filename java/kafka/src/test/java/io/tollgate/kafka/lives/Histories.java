@@ -1,0 +1,89 @@
+package io.tollgate.kafka.lives;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What has happened to each producer of one partition. That alone decides whether its entry may
+ * differ between the twins: the very producer must have been forgotten, or have expired.
+ */
+final class Histories {
+    private static final class History {
+        /** Of its batches. A time that overflows Kafka's rule counts as the end of time. */
+        long newestMs = Long.MIN_VALUE;
+
+        long oldestMs = Long.MAX_VALUE;
+        int batches;
+        /** Since its first write, a check for expired entries would have removed one of this time. */
+        long expiredUpToMs = Long.MIN_VALUE;
+        /** Its batches before this offset may be forgotten. An older snapshot may show that later. */
+        long forgottenBefore = -1;
+    }
+
+    // Upper bounds of what an entry takes when it is packed.
+    private static final int ENTRY_BYTES = 8;
+    private static final int BATCH_BYTES = 8;
+    private static final int ODD_BATCH_BYTES = 32;
+
+    private final Map<Long, History> byId = new HashMap<>();
+    private long expiredUpToMs;
+    private long highestOffset;
+
+    /** The clock or the expiration has changed. */
+    void setExpiredUpTo(long timeMs) {
+        expiredUpToMs = timeMs;
+        byId.values().forEach(one -> one.expiredUpToMs = Math.max(one.expiredUpToMs, timeMs));
+    }
+
+    void willWrite(List<RawBatch> batches, long offset) {
+        highestOffset = Math.max(
+                highestOffset,
+                offset + batches.stream().mapToLong(RawBatch::records).sum());
+        for (RawBatch batch : batches) {
+            History one = byId.computeIfAbsent(batch.producerId(), id -> new History());
+            one.oldestMs = Math.min(one.oldestMs, batch.timeMs());
+            one.newestMs =
+                    Math.max(one.newestMs, batch.timeMs() < Long.MIN_VALUE / 2 ? Long.MAX_VALUE : batch.timeMs());
+            one.expiredUpToMs = Math.max(one.expiredUpToMs, expiredUpToMs);
+            one.batches++;
+        }
+    }
+
+    void forgotten(long producerId) {
+        byId.get(producerId).forgottenBefore = highestOffset;
+    }
+
+    /** Whether it was ever forgotten, or a batch of it has expired. */
+    boolean hasGap(long producerId) {
+        History one = byId.get(producerId);
+        return one.forgottenBefore >= 0 || one.oldestMs <= one.expiredUpToMs;
+    }
+
+    /** One of the two entries may be null. */
+    boolean excuses(long producerId, Entry ofStock, Entry ofGuarded) {
+        if (ofStock != null && ofGuarded != null) {
+            return hasGap(producerId) && ofStock.endsLike(ofGuarded);
+        }
+        History one = byId.get(producerId);
+        Entry only = ofStock != null ? ofStock : ofGuarded;
+        // Kafka's own check for expired entries may come at any time, and has the same effect.
+        boolean hasExpired = one.expiredUpToMs - only.timeMs() >= 0;
+        boolean isForgotten = ofGuarded == null && only.lastOffset() < one.forgottenBefore;
+        return only.transactionOffset() < 0 && (hasExpired || isForgotten);
+    }
+
+    /** Kafka's own cleaner fails on those. */
+    boolean hasNegativeTimes() {
+        return byId.values().stream().anyMatch(one -> one.oldestMs < -1);
+    }
+
+    /** At most what the entries that have not expired take when they are packed. */
+    long livingBytes(boolean areOdd) {
+        return byId.values().stream()
+                .filter(one -> one.newestMs > expiredUpToMs)
+                .mapToLong(one -> ENTRY_BYTES
+                        + Math.min(one.batches, 5) * (areOdd && one.batches > 1 ? ODD_BATCH_BYTES : BATCH_BYTES))
+                .sum();
+    }
+}

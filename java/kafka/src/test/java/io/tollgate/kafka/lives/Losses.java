@@ -1,0 +1,147 @@
+package io.tollgate.kafka.lives;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Finds out after each step which producers the guarded twin has forgotten. Each loss needs a cause
+ * that the manual names, a line in the log, and its count.
+ */
+final class Losses {
+    private static final Pattern LOST =
+            Pattern.compile("Tollgate has lost packed producers of (\\S+): it cannot use (\\S+),"
+                    + " .* (\\d+) other entries.* offset (\\d+)");
+
+    private final Twins twins;
+    private final List<Partition> partitions;
+    // Of the agent's current run:
+    private long counted;
+    private boolean hasSaidForgetting;
+
+    Losses(Twins twins, List<Partition> partitions) {
+        this.twins = twins;
+        this.partitions = partitions;
+    }
+
+    void agentStarts() {
+        counted = 0;
+        hasSaidForgetting = false;
+    }
+
+    /** Kafka alone loads only its own part of a split snapshot. */
+    void findWithoutAgent() {
+        for (Partition partition : partitions) {
+            for (SnapshotCopy loaded : twins.guardedDisk.loaded) {
+                if (loaded.path().startsWith(partition.guardedFolder)) {
+                    leftOut(partition, Partition.offsetOf(loaded.path())).forEach(partition::forgotten);
+                }
+            }
+        }
+    }
+
+    /** @param budgetBytes the least that the agent has had in this run */
+    void find(Agent agent, List<String> lines, long budgetBytes) {
+        for (String line : lines) {
+            hasSaidForgetting |= line.startsWith("Tollgate forgets");
+            Matcher lost = LOST.matcher(line);
+            if (lost.matches()) {
+                long count = Long.parseLong(lost.group(3));
+                lostFile(named(lost.group(1)), Path.of(lost.group(2)), Long.parseLong(lost.group(4)), count);
+                counted += count;
+            }
+        }
+        Map<String, Set<Long>> removed = agent.takeRemoved();
+        long forHeap = agent.forgotten() - counted;
+        counted = agent.forgotten();
+        if (forHeap != 0) {
+            forgottenForHeap(removed, forHeap, budgetBytes);
+        }
+    }
+
+    private void lostFile(Partition partition, Path file, long offset, long count) {
+        if (twins.guardedDisk.harmed.contains(partition.guardedFolder)) {
+            List<Set<Long>> leftOut = leftOut(partition, offset);
+            checkCount(
+                    leftOut.stream()
+                            .mapToLong(ids -> withoutGap(partition, ids))
+                            .min()
+                            .orElseThrow(),
+                    count);
+            leftOut.forEach(partition::forgotten);
+        } else if (!twins.guardedDisk.torn.contains(file)) {
+            throw new AssertionError("the agent misses a file, although the disk has had no such error");
+        }
+        // Kafka may load a torn file to rebuild an index. That excuses nobody, because the recovery
+        // then begins at an older snapshot.
+    }
+
+    /**
+     * The producers that the stock twin has loaded from this snapshot, and the other one's lacks. A
+     * recovery may write a snapshot anew, so each version gives a set.
+     */
+    private List<Set<Long>> leftOut(Partition partition, long offset) {
+        List<Set<Long>> leftOut = new ArrayList<>();
+        for (SnapshotCopy whole : versions(twins.stockDisk.loaded, partition.stockFolder, offset)) {
+            for (SnapshotCopy own : versions(twins.guardedDisk.opened, partition.guardedFolder, offset)) {
+                if (own.isSplit()) {
+                    Set<Long> ids = whole.producerIds();
+                    ids.removeAll(own.producerIds());
+                    leftOut.add(ids);
+                }
+            }
+        }
+        return leftOut;
+    }
+
+    private static List<SnapshotCopy> versions(List<SnapshotCopy> copies, Path folder, long offset) {
+        Path path = Partition.snapshot(folder, offset);
+        return copies.stream()
+                .filter(copy -> copy.path().equals(path) && copy.isIntact())
+                .distinct()
+                .toList();
+    }
+
+    private void forgottenForHeap(Map<String, Set<Long>> removed, long count, long budgetBytes) {
+        if (!hasSaidForgetting) {
+            throw new AssertionError("the agent has forgotten " + count + " entries, and its log does not say so");
+        }
+        long livingBytes = partitions.stream()
+                .mapToLong(one -> one.histories.livingBytes(one.clients.areOdd))
+                .sum();
+        if (livingBytes <= budgetBytes) {
+            throw new AssertionError(
+                    "the agent has forgotten entries, although those that have not expired take at most " + livingBytes
+                            + " bytes of a budget of " + budgetBytes);
+        }
+        checkCount(
+                removed.entrySet().stream()
+                        .mapToLong(one -> withoutGap(named(one.getKey()), one.getValue()))
+                        .sum(),
+                count);
+        removed.forEach((name, ids) -> named(name).forgotten(ids));
+    }
+
+    private static long withoutGap(Partition partition, Set<Long> producerIds) {
+        return producerIds.stream()
+                .filter(id -> !partition.histories.hasGap(id))
+                .count();
+    }
+
+    private static void checkCount(long least, long count) {
+        if (count < least) {
+            throw new AssertionError("the agent counts " + count + " of at least " + least + " forgotten entries");
+        }
+    }
+
+    private Partition named(String name) {
+        return partitions.stream()
+                .filter(one -> one.name.equals(name))
+                .findAny()
+                .orElseThrow();
+    }
+}

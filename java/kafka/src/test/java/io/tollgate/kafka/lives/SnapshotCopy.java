@@ -1,0 +1,37 @@
+package io.tollgate.kafka.lives;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+
+/** A snapshot of Kafka as it was at one moment. It uses no code of the agent. */
+record SnapshotCopy(Path path, ByteBuffer bytes) {
+    private static final int COUNT_AT = 6;
+    private static final int ENTRIES_AT = 10;
+    private static final int ENTRY_BYTES = 46;
+
+    static SnapshotCopy of(Path path) throws IOException {
+        return new SnapshotCopy(path, ByteBuffer.wrap(Files.readAllBytes(path)));
+    }
+
+    /** Crashes and damage in the lives change a snapshot's length. */
+    boolean isIntact() {
+        return bytes.limit() >= ENTRIES_AT && bytes.limit() == ENTRIES_AT + (long) ENTRY_BYTES * bytes.getInt(COUNT_AT);
+    }
+
+    /** The link is the first entry. */
+    boolean isSplit() {
+        return isIntact() && bytes.limit() > ENTRIES_AT && bytes.getLong(ENTRIES_AT) == -1;
+    }
+
+    Set<Long> producerIds() {
+        Set<Long> ids = new HashSet<>();
+        for (int at = ENTRIES_AT; at < bytes.limit(); at += ENTRY_BYTES) {
+            ids.add(bytes.getLong(at));
+        }
+        return ids;
+    }
+}
