@@ -112,6 +112,7 @@ public final class SnapshotLoads {
                     new Chains(directory).read(snapshot, load);
                 } catch (UnusableFileException e) {
                     load.discard();
+                    load.log.state().producers().noteMissing(snapshot.newestPackedMs(nowMs));
                     reportLoss(manager, snapshot, e.file().toString(), e.getMessage());
                 }
             }

@@ -46,6 +46,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private static final int GUESTS_FOR_ONE_THAT_STAYS = 8;
 
     private static final int SAMPLED = 256;
+    private static final long NOTHING_MISSING = Long.MIN_VALUE;
 
     /** Copies an entry, with all that it has. */
     public interface Codec<E> {
@@ -80,6 +81,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
 
     private long unpackedWithoutRoom;
     private int largestSize;
+    /** The time of the newest entry that this map lacks, and Kafka's own would still have. */
+    private long newestMissingMs = NOTHING_MISSING;
     /** Volatile for {@link #packed()}. It changes only under the monitor. */
     private volatile PackedEntries packed = PackedEntries.EMPTY;
     /** Guarded by the log's lock. */
@@ -172,8 +175,23 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return (int) Math.min(Integer.MAX_VALUE, unpacked.size() + packed.count());
     }
 
+    /**
+     * Unlike {@link #size}, it answers as Kafka's own map would. If a truncation finds the map empty,
+     * Kafka does not replay the log, and misses a transaction whose marker it has just cut off.
+     */
+    @Override
+    public synchronized boolean isEmpty() {
+        return size() == 0 && newestMissingMs == NOTHING_MISSING;
+    }
+
+    /** The agent has removed an entry of this time, or could not load it. */
+    public synchronized void noteMissing(long timeMs) {
+        newestMissingMs = Math.max(newestMissingMs, Block.forExpiry(timeMs));
+    }
+
     @Override
     public synchronized void clear() {
+        newestMissingMs = NOTHING_MISSING;
         unpacked = inOrderOfUse();
         guests = new ArrayDeque<>(0);
         largestSize = 0;
@@ -273,7 +291,13 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
 
     /** @param goes is asked once for each packed entry in the range */
     public synchronized void removePacked(Range range, Predicate<PackedEntry> goes) {
-        packed = packed.without(range, goes);
+        packed = packed.without(range, entry -> {
+            boolean isRemoved = goes.test(entry);
+            if (isRemoved) {
+                noteMissing(entry.lastTimeMs());
+            }
+            return isRemoved;
+        });
     }
 
     /**
@@ -309,6 +333,11 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         }
         for (Range range : packed.ranges(block -> block.mayHaveExpired(nowMs, expirationMs))) {
             removePacked(range, entry -> entry.isExpired(nowMs, expirationMs));
+        }
+        synchronized (this) {
+            if (newestMissingMs <= nowMs - expirationMs) {
+                newestMissingMs = NOTHING_MISSING;
+            }
         }
     }
 

@@ -54,6 +54,11 @@ public final class SplitSnapshot {
         return isSplit() && snapshot.link().mayHaveLiving(nowMs, expirationMs);
     }
 
+    /** No entry of the packed file is newer. A link of version 1 does not say, so it gives now. */
+    public long newestPackedMs(long nowMs) {
+        return snapshot.link().newestMs() < 0 ? nowMs : snapshot.link().newestMs();
+    }
+
     /** How many further entries the packed file has. */
     public long entriesOnlyPacked() {
         return isSplit() ? snapshot.link().entries() : 0;

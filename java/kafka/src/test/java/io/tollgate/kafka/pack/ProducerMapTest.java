@@ -59,6 +59,23 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Test
+    void it_is_empty_only_when_a_map_of_kafka_would_be() {
+        map.addPacked(List.of(Entries.committed(1, 100)));
+        map.removePacked(new PackedEntries.Range(1, 1), forgotten -> true);
+        map.beginExpiry(109, 10);
+        assertEquals(0, map.size());
+        assertFalse(map.isEmpty());
+        map.beginExpiry(110, 10);
+        assertTrue(map.isEmpty());
+
+        map.addPacked(List.of(Entries.committed(1, 100)));
+        assertTrue(map.expirePacked(110, 10, id -> {}));
+        assertFalse(map.isEmpty());
+        map.clear();
+        assertTrue(map.isEmpty());
+    }
+
+    @Test
     void it_behaves_like_a_map_whatever_is_packed() {
         Random random = new Random(3);
         TreeMap<Long, PackedEntry> model = new TreeMap<>();
