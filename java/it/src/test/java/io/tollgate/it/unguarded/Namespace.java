@@ -11,8 +11,14 @@ import java.util.List;
  * Launchers for a broker that has mounts of its own or fewer rights. The mounts are in a namespace
  * of the broker's process. Nobody else sees them, and they disappear when the process ends.
  */
-final class Namespace {
+public final class Namespace {
     private static final String MOUNT = "mount -t tmpfs -o \"$1\" tmpfs \"$2\" && shift 2 && exec \"$@\"";
+    /** The working directory still shows the files that the mount hides. */
+    private static final String COPY = """
+            (cd "$2" && mount -t tmpfs tmpfs "$2" && cp -a . "$2") &&
+            mount -o remount,size=$(($(df -B1 --output=used "$2" | tail -n 1) + $1)) "$2" &&
+            shift 2 && exec "$@"
+            """;
 
     private Namespace() {}
 
@@ -23,13 +29,23 @@ final class Namespace {
      * @param directory the mount point, which must exist
      */
     static String[] withTmpfs(String options, Path directory) throws Exception {
+        return mounting(MOUNT, options, directory);
+    }
+
+    /** The same with a copy of the directory's files, and so much room beside them. */
+    public static String[] withCopyOf(Path directory, long freeBytes) throws Exception {
+        return mounting(COPY, "" + freeBytes, directory.toAbsolutePath());
+    }
+
+    private static String[] mounting(String script, String argument, Path directory) throws Exception {
         for (String unshare : List.of("-rm", "-m")) {
-            List<String> command = List.of("unshare", unshare, "/bin/sh", "-c", MOUNT, "mounting", options, directory.toString());
+            List<String> command =
+                    List.of("unshare", unshare, "/bin/sh", "-c", script, "mounting", argument, directory.toString());
             if (works(command)) {
                 return command.toArray(String[]::new);
             }
         }
-        assumeTrue(false, "neither unshare -rm nor unshare -m can mount a tmpfs here; NativeLibraryTest limits the file size instead");
+        assumeTrue(false, "neither unshare -rm nor unshare -m can mount a tmpfs here");
         throw new AssertionError();
     }
 
@@ -42,7 +58,9 @@ final class Namespace {
             return new String[0];
         }
         List<String> command = List.of("setpriv", "--bounding-set=-dac_override,-dac_read_search");
-        assumeTrue(works(command), "the tests run as root, and setpriv can't drop the rights that override file permissions");
+        assumeTrue(
+                works(command),
+                "the tests run as root, and setpriv can't drop the rights that override file permissions");
         return command.toArray(String[]::new);
     }
 
@@ -50,8 +68,12 @@ final class Namespace {
         List<String> command = new ArrayList<>(launcher);
         command.add("true");
         try {
-            return new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start()
-                    .waitFor() == 0;
+            return new ProcessBuilder(command)
+                            .redirectErrorStream(true)
+                            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                            .start()
+                            .waitFor()
+                    == 0;
         } catch (IOException missing) {
             return false;
         }

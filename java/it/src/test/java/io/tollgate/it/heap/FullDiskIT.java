@@ -1,0 +1,86 @@
+package io.tollgate.it.heap;
+
+import static io.tollgate.it.heap.Heap.FLOODED;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.tollgate.it.Ci;
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.broker.BrokerBuilder;
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.client.PartitionFiles;
+import io.tollgate.it.unguarded.Namespace;
+import java.nio.file.Files;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Several flooded logs recover many segments at once, on one disk that is nearly full. */
+@Ci
+class FullDiskIT {
+    private static final int LOGS = 4;
+    private static final int SEGMENTS = 12;
+    /** In each log. They take about 0.6 MB when they are packed, and 7 MB in a stock snapshot. */
+    private static final int PRODUCERS = 150_000;
+
+    private static BrokerBuilder builder;
+    private static BrokerProcess broker;
+    private static Heap heap;
+
+    @BeforeAll
+    static void floodAndCrash() throws Exception {
+        builder = Guarded.broker("full-disk")
+                .heapMb(128)
+                .property("broker.heartbeat.interval.ms", "300")
+                .property("num.recovery.threads.per.data.dir", "" + LOGS);
+        broker = builder.start();
+        heap = new Heap(broker);
+        broker.createTopic(FLOODED, Heap.PARTITIONS);
+        broker.stop();
+        for (int partition = 0; partition < LOGS; partition++) {
+            try (PartitionFiles files = new PartitionFiles(broker, FLOODED, partition)) {
+                files.addProducers(PRODUCERS - SEGMENTS);
+                for (int segment = 0; segment < SEGMENTS; segment++) {
+                    files.roll();
+                    files.addProducers(1);
+                }
+            }
+        }
+        Files.delete(broker.data().resolve(".kafka_cleanshutdown"));
+    }
+
+    @AfterEach
+    void kill() throws Exception {
+        broker.kill();
+    }
+
+    @AfterAll
+    static void end() {
+        broker.close();
+    }
+
+    @Test
+    void with_less_room_than_a_stock_broker_needs_nothing_is_lost() throws Exception {
+        recoverWithFreeMb(18);
+        assertEquals(List.of(), heap.lines("Tollgate cannot"));
+        assertEquals(LOGS * PRODUCERS, broker.producerIdCount());
+    }
+
+    @Test
+    void without_room_for_the_packed_files_only_their_entries_are_lost() throws Exception {
+        recoverWithFreeMb(2);
+        heap.assertLine("Tollgate cannot write", "must stay free for Kafka");
+        heap.assertLine("Tollgate has lost packed producers", "WARN");
+        assertEquals(LOGS * PRODUCERS, broker.producerIdCount() + heap.get("Forgotten"));
+    }
+
+    private static void recoverWithFreeMb(long freeMb) throws Exception {
+        builder.launcher(Namespace.withCopyOf(broker.data(), freeMb << 20));
+        heap.startAgain(Heap.PARTITIONS);
+        assertEquals(LOGS * PRODUCERS, heap.records());
+        assertFalse(broker.log().contains("No space left"));
+        assertEquals(0, heap.get("Faults"));
+    }
+}
