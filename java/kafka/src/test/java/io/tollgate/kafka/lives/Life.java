@@ -43,7 +43,7 @@ final class Life {
         RETENTION(2),
         COMPACTION(1),
         OLD_TRANSACTIONS(1),
-        QUICK_ROLLS(1),
+        QUICK_ROLLS(2),
         EXPIRATION(2),
         SETTINGS(2),
         STOP(3);
@@ -133,7 +133,8 @@ final class Life {
                     breakDisk();
                 }
                 if (chance(broker.runs() ? fullDisks : 3 * fullDisks)) {
-                    fillDisk();
+                    fillDisk(
+                            chance(20) ? Disk.AMPLE_BYTES : oneOf(0, 1 << 20) + random.nextInt(oneOf(20_000, 100_000)));
                 }
                 if (broker.runs()) {
                     happen(events.get(random.nextInt(events.size())), crash);
@@ -178,8 +179,7 @@ final class Life {
     }
 
     /** It stays that full until the end of a step with a snapshot. */
-    private void fillDisk() throws Exception {
-        long bytes = chance(20) ? Disk.AMPLE_BYTES : oneOf(0, 0, 1 << 20) + random.nextInt(oneOf(20_000, 100_000));
+    private void fillDisk(long bytes) throws Exception {
         tell("full disk", bytes + " bytes are free");
         twins.guardedDisk.leaveFree(bytes);
         twins.stockDisk.leaveFree(bytes);
@@ -359,21 +359,33 @@ final class Life {
         }
     }
 
-    /** Many segments roll before the recovery point is stored again, and the broker is killed. */
+    /** Many segments roll just after a flood, and the broker dies. Its disk may be nearly full. */
     private void quickRolls(Partition partition) throws Exception {
+        // As with flush.messages, which moves the recovery point to where the segment rolls.
+        boolean flushesEachWrite = chance(30);
+        replicate(partition, partition.clients.flood(3 * budgetEntries, 0), null);
+        broker.tick();
         for (int left = random.nextInt(6); left >= 0; left--) {
-            replicate(partition, partition.clients.fetched(1 + random.nextInt(3)), null);
-            // As with flush.messages, which moves the recovery point to where the segment rolls.
-            if (chance(20)) {
+            replicate(partition, partition.clients.flood(1 + random.nextInt(3), 0), null);
+            if (flushesEachWrite) {
                 broker.step(partition, Log::flush, null);
                 broker.storeCheckpoints();
             }
             broker.step(partition, Log::roll, null);
         }
-        if (chance(50)) {
-            broker.step(partition, Log::runBackground, null);
+        if (flushesEachWrite) {
+            broker.tidy(new Crash(Integer.MAX_VALUE, random.nextLong()));
+            return;
         }
-        broker.tidy(new Crash(Integer.MAX_VALUE, chance(50) ? random.nextLong() : null));
+        broker.step(partition, Log::runBackground, null);
+        broker.tidy(null);
+        if (chance(50)) {
+            broker.storeCheckpoints();
+            compact(partition, false, new Crash(random.nextInt(8), null));
+        } else {
+            broker.tidy(new Crash(0, null));
+            fillDisk(chance(30) ? Disk.AMPLE_BYTES : random.nextInt(16_000));
+        }
     }
 
     private void compact(Partition partition, boolean joins, Crash crash) throws Exception {
@@ -382,9 +394,7 @@ final class Life {
         twins.saw(
                 "compaction beside packed entries",
                 compacts && broker.agent != null && broker.agent.packedEntries() > 0 ? 1 : 0);
-        // Its swaps come after many writes.
-        Crash late = crash == null ? null : new Crash(random.nextInt(40), crash.lossSeed());
-        broker.step(partition, compacts ? log -> log.compact(joins) : Log::flush, late);
+        broker.step(partition, compacts ? log -> log.compact(joins) : Log::flush, crash);
     }
 
     /** A snapshot has open transactions. After a later flood, the cleaner removes their markers. */
@@ -393,13 +403,15 @@ final class Life {
         broker.step(partition, Log::roll, null);
         letAllExpire(partition);
         replicate(partition, partition.clients.flood(3 * budgetEntries, 0), null);
+        broker.tick();
         broker.step(partition, Log::roll, null);
         // It removes the records first, then notes the time in the markers, and then removes those.
         for (int round = 0; round < 3; round++) {
             compact(partition, false, null);
         }
-        if (chance(70)) {
+        if (chance(50)) {
             broker.stop(crash);
+            damage(partition);
         }
     }
 
