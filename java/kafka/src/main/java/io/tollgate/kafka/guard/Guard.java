@@ -64,7 +64,7 @@ public final class Guard implements AutoCloseable {
         this.users = new Users(context, engine, clients);
         this.throttles = new ThrottleLog(context, liveQuotas, clients, new RaiseCommand(broker.properties()));
         this.quota = new ProducerIdQuota(context, engine, users, clients, throttles);
-        this.member = new BudgetMember(context, budget, heapAdapter, user -> clients.describe(user, clock.getAsLong()));
+        this.member = new BudgetMember(context, budget, heapAdapter, user -> clients.howMany(user, clock.getAsLong()));
         HeapGuard heap = member.guard();
         this.waits = new TransactionalWaits(context, quota);
         this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota, waits, heap);

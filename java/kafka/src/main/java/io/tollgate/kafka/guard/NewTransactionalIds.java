@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Bounded: one entry for each request thread, while it handles such a request.
  */
 final class NewTransactionalIds {
-    private record Paid(String user, long source, String transactionalId) {}
+    private record Paid(String user, Client client, String transactionalId) {}
 
     private final TransactionAdapter transactions;
     private final ProducerIdQuota quota;
@@ -42,7 +42,7 @@ final class NewTransactionalIds {
     int charge(String user, Client client, String transactionalId, int timeoutMs, int leastMs, long nowMs) {
         int throttleMs = waits.charge(user, client, key(transactionalId), timeoutMs, leastMs, nowMs);
         if (throttleMs == 0) {
-            underWay.put(Thread.currentThread(), new Paid(user, quota.source(client), transactionalId));
+            underWay.put(Thread.currentThread(), new Paid(user, client, transactionalId));
         }
         return throttleMs;
     }
@@ -75,7 +75,7 @@ final class NewTransactionalIds {
         long producerId = transactions.producerIdOf(paid.transactionalId);
         if (producerId != BrokerAdapter.NONE) {
             quota.remember(paid.user, producerId, nowMs);
-            heap.admit(new Applicant(paid.user, paid.source, true), producerId, 0, nowMs);
+            heap.admit(new Applicant(paid.user, paid.client, quota.source(paid.client), true), producerId, 0, nowMs);
         }
     }
 

@@ -150,8 +150,8 @@ final class ProduceGuard implements AutoCloseable {
     /** Charges the user for each producer ID that is new to the engine and to this broker. */
     private Verdict charge(Produce produce, long nowMs) {
         String user = produce.user();
-        Applicant applicant =
-                heap.applicant(produce.request(), user, quota.source(produce.client()), produce.isTransactional());
+        Applicant applicant = heap.applicant(
+                produce.request(), user, produce.client(), quota.source(produce.client()), produce.isTransactional());
         int waitToOpenMs =
                 needsRoomToOpen(produce.request()) ? heap.openInLogs(applicant, openings(produce), nowMs) : 0;
         if (waitToOpenMs > 0) {

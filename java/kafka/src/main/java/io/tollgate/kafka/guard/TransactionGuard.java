@@ -80,7 +80,7 @@ final class TransactionGuard {
         }
         String user = broker.user(request);
         Client client = broker.client(request);
-        Applicant applicant = heap.applicant(request, user, quota.source(client), true);
+        Applicant applicant = heap.applicant(request, user, client, quota.source(client), true);
         short errorCode = RefusalCode.COORDINATOR_LOAD_IN_PROGRESS;
         int throttleMs = heap.waitMsForTransactionalId(applicant, transactionalId, nowMs);
         if (throttleMs > 0) {
@@ -114,7 +114,7 @@ final class TransactionGuard {
             return false;
         }
         Client client = broker.client(request);
-        Applicant applicant = new Applicant(broker.user(request), quota.source(client), true);
+        Applicant applicant = new Applicant(broker.user(request), client, quota.source(client), true);
         int throttleMs = heap.openInCoordinator(applicant, transactions.openings(request), nowMs);
         return throttleMs > 0
                 && refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);
@@ -138,7 +138,7 @@ final class TransactionGuard {
         }
         newIds.rememberPaid(user, nowMs);
         Client client = broker.client(request);
-        Applicant applicant = heap.applicant(request, user, quota.source(client), true);
+        Applicant applicant = heap.applicant(request, user, client, quota.source(client), true);
         int throttleMs = heap.waitMs(applicant, 1, nowMs);
         if (throttleMs > 0) {
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);

@@ -11,8 +11,8 @@ import java.util.function.UnaryOperator;
  * The guarded brokers that share this JVM's heap. There is one, except in tests that embed several.
  */
 final class Brokers {
-    /** @param clients describes the clients of a user, for the log */
-    record GuardedBroker(HeapAdapter adapter, UnaryOperator<String> clients) {}
+    /** @param newIds says how many new producer IDs a user has brought, for the log */
+    record GuardedBroker(HeapAdapter adapter, UnaryOperator<String> newIds) {}
 
     private final List<GuardedBroker> all = new CopyOnWriteArrayList<>();
 
@@ -56,10 +56,10 @@ final class Brokers {
                 .orElse("nothing yet");
     }
 
-    String clients(String user) {
+    String newIds(String user) {
         return all.stream()
-                .map(broker -> broker.clients.apply(user))
-                .filter(clients -> !clients.isEmpty())
+                .map(broker -> broker.newIds.apply(user))
+                .filter(newIds -> !newIds.isEmpty())
                 .findFirst()
                 .orElse("");
     }

@@ -22,11 +22,11 @@ public final class BudgetMember implements AutoCloseable {
 
     /**
      * @param adapter null if this Kafka lacks what the budget needs; everything passes then
-     * @param clients describes the clients of a user, for the log
+     * @param newIds says how many new producer IDs a user has brought, for the log
      */
-    public BudgetMember(Context context, HeapBudget budget, HeapAdapter adapter, UnaryOperator<String> clients) {
+    public BudgetMember(Context context, HeapBudget budget, HeapAdapter adapter, UnaryOperator<String> newIds) {
         this.budget = budget;
-        this.broker = adapter == null ? null : new GuardedBroker(adapter, clients);
+        this.broker = adapter == null ? null : new GuardedBroker(adapter, newIds);
         long maxThrottleMs = context.settings().whole(Setting.MAX_THROTTLE);
         this.guard = new HeapGuard(budget.planner, budget.coordinators, budget.refuser, adapter, maxThrottleMs);
         addAttributes(context.beans());

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
@@ -33,9 +34,9 @@ public final class HeapGuard {
     }
 
     /** @param source the number of the client's address, as in the quota */
-    public Applicant applicant(Object request, String user, long source, boolean isTransactional) {
+    public Applicant applicant(Object request, String user, Client client, long source, boolean isTransactional) {
         int sensorBytes = adapter == null ? 0 : adapter.sensors().bytesAddedBy(request);
-        return new Applicant(user, source, isTransactional, sensorBytes);
+        return new Applicant(user, client, source, isTransactional, sensorBytes);
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.report.ClientBytes;
+import io.tollgate.kafka.report.Member;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -70,6 +72,9 @@ final class Ledger {
     /** By kind. One turn for a transactional ID can take hours, and must hold up no entry. */
     private final double[] nextTurnMs = new double[Kind.ALL.size()];
 
+    /** Only for the log. Clients choose their IDs, so no refusal depends on those. */
+    private final ClientBytes clients = new ClientBytes();
+
     private boolean hasHeavyTransactions;
     private int accounts;
     private long withoutAccount;
@@ -92,7 +97,8 @@ final class Ledger {
         return (long) Math.ceil(waitMs);
     }
 
-    synchronized void charge(Applicant who, Amounts amounts, Plan plan, long nowMs) {
+    /** @param client null if it is no longer known */
+    synchronized void charge(Applicant who, Member client, Amounts amounts, Plan plan, long nowMs) {
         if (amounts.of(plan.limited()) > 0) {
             Account pool = poolFor(who, amounts, plan, nowMs);
             if (pool != null) {
@@ -104,6 +110,12 @@ final class Ledger {
         User user = user(who.user());
         user.account.add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
         address(user, who.source()).add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
+        for (Kind kind : Kind.ALL) {
+            if (amounts.of(kind) > 0) {
+                long periodMs = SlidingSum.longestMs(plan.policy().windowMs(kind));
+                clients.add(kind.name(), who.user(), client, amounts.of(kind), periodMs, nowMs);
+            }
+        }
     }
 
     /** @return null if the client needs a turn */
@@ -181,6 +193,7 @@ final class Ledger {
 
     /** Removes the accounts that hold nothing. */
     synchronized void sweep(Policy policy, long nowMs) {
+        clients.sweep(nowMs);
         users.values().removeIf(user -> user.account.held(Kind.ALL, policy::windowMs, nowMs) == 0);
         accounts = users.size();
         for (User user : users.values()) {
@@ -199,6 +212,11 @@ final class Ledger {
                 .filter(share -> share.bytes > 0)
                 .sorted(Comparator.comparingLong(Share::bytes).reversed())
                 .toList();
+    }
+
+    /** See {@link ClientBytes#describe}. */
+    synchronized String clients(Kind kind, String user, long nowMs) {
+        return clients.describe(kind.name(), user, nowMs);
     }
 
     /** Times that a user or an address had to share an account. */

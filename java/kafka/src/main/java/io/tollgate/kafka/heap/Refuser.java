@@ -4,6 +4,8 @@ import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.heap.StepReporter.Step;
 import io.tollgate.kafka.heap.Tickets.Ticket;
+import io.tollgate.kafka.report.Member;
+import io.tollgate.kafka.report.RecentClients;
 import java.util.List;
 
 /**
@@ -19,6 +21,7 @@ final class Refuser {
     private final Ledger ledger;
     private final StepReporter steps;
     private final Tickets tickets = new Tickets();
+    private final RecentClients clients = new RecentClients();
     private final PaidOpenings paid;
 
     Refuser(Jvm jvm, Planner planner, Brokers brokers, Usage usage, Ledger ledger, StepReporter steps) {
@@ -38,8 +41,9 @@ final class Refuser {
 
     /** Its first entries count at once, because Kafka may add them much later. */
     void admit(Applicant who, long producerId, int entries, long nowMs) {
-        charge(who, ofEntries(who, entries).plus(Kind.SENSORS, who.sensorBytes()), nowMs);
-        tickets.put(new Ticket(producerId, who, entries));
+        Member client = Member.of(who.client());
+        charge(who, client, ofEntries(who, entries).plus(Kind.SENSORS, who.sensorBytes()), nowMs);
+        tickets.put(new Ticket(producerId, who, clients.handleOf(client), entries));
     }
 
     /** Its producer is known afterwards, so that needs room, too. */
@@ -49,7 +53,8 @@ final class Refuser {
     }
 
     void admitTransactionalId(Applicant who, long idBytes, long nowMs) {
-        charge(who, Amounts.NONE.plus(Kind.TRANSACTIONAL_IDS, idBytes).plus(Kind.SENSORS, who.sensorBytes()), nowMs);
+        Amounts ofId = Amounts.NONE.plus(Kind.TRANSACTIONAL_IDS, idBytes);
+        charge(who, Member.of(who.client()), ofId.plus(Kind.SENSORS, who.sensorBytes()), nowMs);
     }
 
     /** Asks for room for transactions in further partitions, and takes it if there is some. */
@@ -70,8 +75,8 @@ final class Refuser {
                 openings.stream().filter(one -> !paid.contains(one)).toList();
         Amounts amounts = Amounts.NONE.plus(Kind.TRANSACTIONS, unpaid.size() * bytesEach);
         long waitMs = waitMs(who, amounts, nowMs);
-        if (waitMs == 0) {
-            charge(who, amounts, nowMs);
+        if (waitMs == 0 && !unpaid.isEmpty()) {
+            charge(who, Member.of(who.client()), amounts, nowMs);
             unpaid.forEach(one -> paid.add(one, planner.policy().limits(), nowMs));
         }
         return waitMs;
@@ -84,7 +89,7 @@ final class Refuser {
     void chargeEntry(TrackedLog log, long producerId) {
         Ticket ticket = log.isLoading() ? null : tickets.get(producerId);
         if (ticket != null && brokers.replicasIfLeader(log.state()) > 0 && !ticket.takePrepaid()) {
-            charge(ticket.who, ofEntries(ticket.who, 1), jvm.nowMs());
+            charge(ticket, ofEntries(ticket.who, 1));
         }
     }
 
@@ -92,7 +97,7 @@ final class Refuser {
     void chargeVerification(TrackedLog log, long producerId) {
         Ticket ticket = tickets.get(producerId);
         if (ticket != null && !log.state().producers().containsKey(producerId)) {
-            charge(ticket.who, Amounts.NONE.plus(Kind.TRANSACTIONS, Limits.VERIFICATION_BYTES), jvm.nowMs());
+            charge(ticket, Amounts.NONE.plus(Kind.TRANSACTIONS, Limits.VERIFICATION_BYTES));
         }
     }
 
@@ -112,10 +117,14 @@ final class Refuser {
         return waitMs;
     }
 
-    private void charge(Applicant who, Amounts amounts, long nowMs) {
+    private void charge(Ticket ticket, Amounts amounts) {
+        charge(ticket.who, clients.use(ticket.client), amounts, jvm.nowMs());
+    }
+
+    private void charge(Applicant who, Member client, Amounts amounts, long nowMs) {
         Plan plan = planner.latest();
         if (plan.policy().isOn() && amounts.of(Kind.ALL) > 0) {
-            ledger.charge(who, amounts, plan, nowMs);
+            ledger.charge(who, client, amounts, plan, nowMs);
         }
     }
 

@@ -78,7 +78,16 @@ final class Situation {
         List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());
         long ofRecentEntries = recentEntries * usage.bytesPerEntry() / RECENT_DIVISOR;
         long leastBytes = Math.max(policy.limits().budget() / BLAME_DIVISOR, ofRecentEntries);
-        return StepMessages.culprits(shares, leastBytes, brokers::clients);
+        return StepMessages.culprits(shares, leastBytes, user -> clients(kind, user));
+    }
+
+    private String clients(Kind kind, String user) {
+        String clients = ledger.clients(kind, user, jvm.nowMs());
+        String newIds = brokers.newIds(user);
+        if (clients.isEmpty()) {
+            return newIds;
+        }
+        return (newIds.isEmpty() ? "" : newIds + ": ") + clients + "; shares by bytes";
     }
 
     String ofSensors(long usedBytes) {

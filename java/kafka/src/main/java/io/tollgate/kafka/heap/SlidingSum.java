@@ -14,6 +14,11 @@ final class SlidingSum {
     private long currentSinceMs;
     private long sum;
 
+    /** No amount counts for longer. */
+    static long longestMs(long windowMs) {
+        return (PARTS + 1) * Math.max(1, windowMs / PARTS);
+    }
+
     void add(long amount, long nowMs, long windowMs) {
         advance(nowMs, windowMs);
         parts[current] += amount;

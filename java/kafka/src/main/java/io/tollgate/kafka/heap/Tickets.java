@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.report.RecentClients.Handle;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
@@ -15,12 +16,14 @@ final class Tickets {
     static final class Ticket {
         private final long producerId;
         final Applicant who;
+        final Handle client;
         /** Charged at its admission, and not yet added. Guarded by this. */
         private int prepaidEntries;
 
-        Ticket(long producerId, Applicant who, int prepaidEntries) {
+        Ticket(long producerId, Applicant who, Handle client, int prepaidEntries) {
             this.producerId = producerId;
-            this.who = who;
+            this.who = who.withoutClient();
+            this.client = client;
             this.prepaidEntries = prepaidEntries;
         }
 

@@ -24,7 +24,7 @@ final class Addresses {
     private DistinctCount distinct;
 
     /** @return whether another address lost its counter */
-    boolean add(InetAddress address) {
+    boolean add(InetAddress address, long weight) {
         boolean drops = counts.wouldDrop(address);
         if (drops && distinct == null) {
             distinct = new DistinctCount();
@@ -33,7 +33,7 @@ final class Addresses {
         if (distinct != null) {
             distinct.add(address.getAddress());
         }
-        counts.add(address, () -> null);
+        counts.add(address, weight, () -> null);
         return drops;
     }
 
@@ -56,7 +56,7 @@ final class Addresses {
      * adds examples.
      *
      * @param all the whole to which the shares refer
-     * @param missed how many of the group's additions this object may not have seen
+     * @param missed how much of the group's weight this object may not have seen
      * @param isOneApplication otherwise no address is an example of the others
      */
     String blame(long all, long missed, boolean isOneApplication) {

@@ -1,26 +1,14 @@
 package io.tollgate.kafka.report;
 
-import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.report.HeavyHitters.Counter;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the most frequent {@link ClientGroup}s, each with its addresses. Not thread-safe. */
+/** Counts the heaviest {@link ClientGroup}s, each with its addresses. Not thread-safe. */
 final class GroupCounts {
     /** A counter with its tables, but without the characters of its texts and its addresses. */
     private static final int GROUP_BYTES = 512;
-
-    /** A client with its group, which is worked out before any lock is taken. */
-    record Member(ClientGroup group, String id, InetAddress address) {
-        static Member of(Client client) {
-            return new Member(ClientGroup.of(client), ClientGroup.idOf(client), client.address());
-        }
-
-        Member in(ClientGroup wider) {
-            return new Member(wider, id, address);
-        }
-    }
 
     /** What is known of a group's clients since it got its counter. */
     static final class Members {
@@ -69,16 +57,16 @@ final class GroupCounts {
     }
 
     /** @return the least that the member's group has brought */
-    long add(Member member, long nowMs) {
+    long add(Member member, long weight, long nowMs) {
         if (wouldDrop(member.group())) {
             dropped.increment();
         }
-        Counter<ClientGroup, Members> counter = groups.add(member.group(), () -> new Members(member, nowMs));
+        Counter<ClientGroup, Members> counter = groups.add(member.group(), weight, () -> new Members(member, nowMs));
         Members members = counter.value();
         if (!members.id.equals(member.id())) {
             members.id = members.group.idPattern();
         }
-        if (members.addresses.add(member.address())) {
+        if (members.addresses.add(member.address(), weight)) {
             dropped.increment();
         }
         return counter.atLeast();

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Finds the most frequent keys with a fixed number of counters. This is Space-Saving, by Metwally,
+ * Finds the heaviest keys with a fixed number of counters. This is Space-Saving, by Metwally,
  * Agrawal and El Abbadi: a new key takes over the lowest counter, and that count becomes its error.
  *
- * <p>With k counters and after n additions, no error is above n / k, and each key that came more
- * often has a counter. Up to k keys, all counts are exact. Not thread-safe.
+ * <p>With k counters and a total weight of n, no error is above n / k, and each key that weighs
+ * more has a counter. Up to k keys, all counts are exact. Not thread-safe.
  *
  * @param <V> what the caller keeps about a key for as long as it has a counter
  */
@@ -64,7 +64,7 @@ final class HeavyHitters<K, V> {
         return ranking.size() == capacity && !byKey.containsKey(key);
     }
 
-    Counter<K, V> add(K key, Supplier<V> ifNew) {
+    Counter<K, V> add(K key, long weight, Supplier<V> ifNew) {
         Counter<K, V> counter = byKey.get(key);
         if (counter == null) {
             long error = ranking.size() == capacity ? dropLowest() : 0;
@@ -72,12 +72,14 @@ final class HeavyHitters<K, V> {
             byKey.put(key, counter);
             ranking.add(counter);
         }
-        // As the first among its equals, it can grow by one without breaking the order.
-        int first = firstRankOf(counter.atMost);
-        Collections.swap(ranking, first, counter.rank);
-        ranking.get(counter.rank).rank = counter.rank;
-        counter.rank = first;
-        counter.atMost++;
+        counter.atMost += weight;
+        while (counter.rank > 0 && ranking.get(counter.rank - 1).atMost < counter.atMost) {
+            // One swap overtakes all that have the same count.
+            int first = firstEqualOf(counter.rank - 1);
+            Collections.swap(ranking, first, counter.rank);
+            ranking.get(counter.rank).rank = counter.rank;
+            counter.rank = first;
+        }
         return counter;
     }
 
@@ -87,9 +89,10 @@ final class HeavyHitters<K, V> {
         return lowest.atMost;
     }
 
-    private int firstRankOf(long count) {
+    private int firstEqualOf(int rank) {
+        long count = ranking.get(rank).atMost;
         int low = 0;
-        int high = ranking.size() - 1;
+        int high = rank;
         while (low < high) {
             int middle = (low + high) / 2;
             if (ranking.get(middle).atMost > count) {

@@ -1,6 +1,5 @@
 package io.tollgate.kafka.report;
 
-import io.tollgate.kafka.report.GroupCounts.Member;
 import io.tollgate.kafka.report.GroupCounts.Members;
 import io.tollgate.kafka.report.HeavyHitters.Counter;
 import java.util.List;
@@ -8,7 +7,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 
 /**
- * Who has brought how many new producer IDs since a point in time, and whom to name for them.
+ * Who has brought how much since a point in time, and whom to name for it. The weights are either
+ * new producer IDs or bytes of state.
  *
  * <p>It has {@value #GROUPS} counters for groups, so a share is at most a sixteenth of the whole
  * too low. IDs may vary in a way that no pattern catches. So once the counters run out, it also
@@ -17,11 +17,6 @@ import java.util.stream.Collectors;
  */
 final class Tally {
     static final int GROUPS = 16;
-    /**
-     * An application that brings so many producer IDs within half an hour most likely creates them
-     * in a loop. In 20 partitions, a day at this rate takes 400 MB of the broker's heap.
-     */
-    static final int FLOOD = 1_000;
 
     private static final int LISTED = 3;
     private static final int OWN_BYTES = 256;
@@ -33,10 +28,12 @@ final class Tally {
     private GroupCounts byFirstWord;
 
     private GroupCounts byAddress;
-    /** The producer IDs that came before those two began. */
+    /** The weight that came before those two began. */
     private long beforeWider;
 
-    private long producerIds;
+    private long total;
+    /** The part of the total whose clients are not known. */
+    private long unnamed;
 
     Tally(long startMs, LongAdder dropped) {
         this.startMs = startMs;
@@ -44,44 +41,53 @@ final class Tally {
         this.byPattern = new GroupCounts(GROUPS, dropped);
     }
 
-    /** @return the least that the member's group has brought */
-    long add(Member member, long nowMs) {
+    /**
+     * @param member null if the client is not known
+     * @return the least that the member's group has brought
+     */
+    long add(Member member, long weight, long nowMs) {
+        if (member == null) {
+            total += weight;
+            unnamed += weight;
+            return 0;
+        }
         if (byFirstWord == null && byPattern.wouldDrop(member.group())) {
             byFirstWord = new GroupCounts(GROUPS, dropped);
             byAddress = new GroupCounts(1, dropped);
-            beforeWider = producerIds;
+            beforeWider = total - unnamed;
         }
         if (byFirstWord != null) {
-            byFirstWord.add(member.in(member.group().byFirstWord()), nowMs);
-            byAddress.add(member.in(ClientGroup.ANY), nowMs);
+            byFirstWord.add(member.in(member.group().byFirstWord()), weight, nowMs);
+            byAddress.add(member.in(ClientGroup.ANY), weight, nowMs);
         }
-        producerIds++;
-        return byPattern.add(member, nowMs);
+        total += weight;
+        return byPattern.add(member, weight, nowMs);
     }
 
-    /** @return empty if nothing was counted */
-    String describe(long nowMs) {
-        if (producerIds == 0) {
+    /**
+     * @param flood a large group with this weight is named, however little it explains
+     * @return empty if nothing was counted
+     */
+    String causes(long flood) {
+        if (total == 0) {
             return "";
         }
-        String causes = causes(byPattern, 0);
+        String causes = causes(byPattern, unnamed, flood);
         if (causes.isEmpty() && byFirstWord != null) {
-            causes = causes(byFirstWord, beforeWider);
-            causes = causes.isEmpty() ? causes(byAddress, beforeWider) : causes;
+            causes = causes(byFirstWord, unnamed + beforeWider, flood);
+            causes = causes.isEmpty() ? causes(byAddress, unnamed + beforeWider, flood) : causes;
         }
-        long minutes = Math.max(1, (nowMs - startMs + 59_999) / 60_000);
-        return producerIds + " new producer IDs in " + minutes + " min: "
-                + (causes.isEmpty() ? "no client stands out" : causes);
+        return causes.isEmpty() ? "no client stands out" : causes;
     }
 
-    private String causes(GroupCounts counts, long missed) {
+    private String causes(GroupCounts counts, long missed, long flood) {
         List<Counter<ClientGroup, Members>> large = counts.heaviest().stream()
                 .limit(LISTED)
-                .filter(group -> Portion.exact(group.atLeast(), producerIds).isLarge())
+                .filter(group -> Portion.exact(group.atLeast(), total).isLarge())
                 .toList();
         long explained = large.stream().mapToLong(Counter::atLeast).sum();
-        boolean hasFlood = large.stream().anyMatch(group -> group.atLeast() >= FLOOD);
-        if (!hasFlood && !Portion.exact(explained, producerIds).explainsEnough()) {
+        boolean hasFlood = large.stream().anyMatch(group -> group.atLeast() >= flood);
+        if (!hasFlood && !Portion.exact(explained, total).explainsEnough()) {
             return "";
         }
         return large.stream()
@@ -90,22 +96,22 @@ final class Tally {
     }
 
     private String name(Counter<ClientGroup, Members> group, long missed, boolean isOneApplication) {
-        Portion share = new Portion(group.atLeast(), group.atMost() + missed, producerIds);
+        Portion share = new Portion(group.atLeast(), group.atMost() + missed, total);
         Members members = group.value();
-        String addresses = members.addresses().blame(producerIds, share.atMost() - share.atLeast(), isOneApplication);
+        String addresses = members.addresses().blame(total, share.atMost() - share.atLeast(), isOneApplication);
         return share + " from " + members.name(addresses);
     }
 
     /** The rate of all, or that of a flood that began later, if more. */
-    double perHour(long nowMs) {
+    double perHour(long flood, long nowMs) {
         return byPattern.heaviest().stream()
-                .filter(group -> group.atLeast() >= FLOOD)
-                .map(group -> perHour(group.atLeast(), nowMs - group.value().sinceMs()))
-                .reduce(perHour(producerIds, nowMs - startMs), Math::max);
+                .filter(group -> group.atLeast() >= flood)
+                .map(group -> rate(group.atLeast(), nowMs - group.value().sinceMs()))
+                .reduce(rate(total, nowMs - startMs), Math::max);
     }
 
-    private static double perHour(long producerIds, long withinMs) {
-        return producerIds * 3_600_000.0 / Math.max(withinMs, 1_000);
+    private static double rate(long weight, long withinMs) {
+        return weight * 3_600_000.0 / Math.max(withinMs, 1_000);
     }
 
     /** See {@link GroupCounts#only}. */
@@ -117,8 +123,8 @@ final class Tally {
         return startMs;
     }
 
-    long producerIds() {
-        return producerIds;
+    long total() {
+        return total;
     }
 
     long bytes() {

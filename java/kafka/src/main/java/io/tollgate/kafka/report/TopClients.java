@@ -1,14 +1,14 @@
 package io.tollgate.kafka.report;
 
 import io.tollgate.kafka.broker.Client;
-import io.tollgate.kafka.report.GroupCounts.Member;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The applications that bring most of a user's new producer IDs, as a text for the log and for JMX.
- * It shows an operator where to look. Requests of known producers never get here.
+ * It shows who uses a quota, and {@link ClientBytes} who fills the heap. Requests of known
+ * producers never get here.
  *
  * <p>Counts cover the current period of {@value #MINUTES} minutes and the one before. A producer ID
  * that is tried again is not counted again, unless {@value #REMEMBERED_IDS} others came in between.
@@ -26,28 +26,25 @@ public final class TopClients {
     private static final int REMEMBERED_IDS = 8_192;
     private static final long PERIOD_MS = MINUTES * 60_000L;
 
-    /** Two tallies that overlap, so that none ever has to be merged with another. */
-    private final class Periods {
-        private Tally current;
-        /** Since the start of the period before. It is the current one if there was none. */
-        private Tally both;
+    /**
+     * An application that brings so many producer IDs within half an hour most likely creates them
+     * in a loop. In 20 partitions, a day at this rate takes 400 MB of the broker's heap.
+     */
+    static final int FLOOD = 1_000;
 
+    /** The new producer IDs of one user, or of all. */
+    private final class NewIds {
+        private final Periods periods;
         private boolean hasFlood;
         /** Only for all users together. */
         private boolean isFloodReported;
 
-        Periods(long nowMs) {
-            current = new Tally(nowMs, dropped);
-            both = current;
+        NewIds(long nowMs) {
+            periods = new Periods(nowMs, dropped);
         }
 
-        /** Starts a new period if the current one is over. */
-        Periods advance(long nowMs) {
-            long periods = (nowMs - current.startMs()) / PERIOD_MS;
-            if (periods > 0) {
-                Tally last = current;
-                current = new Tally(nowMs, dropped);
-                both = periods == 1 ? last : current;
+        NewIds advance(long nowMs) {
+            if (periods.advance(PERIOD_MS, nowMs)) {
                 hasFlood = false;
                 isFloodReported = false;
             }
@@ -56,37 +53,27 @@ public final class TopClients {
 
         /** @return true once a period, if there is a flood */
         boolean add(Member member, long nowMs) {
-            long ofGroup = current.add(member, nowMs);
-            if (both != current) {
-                both.add(member, nowMs);
-            }
-            boolean groupFloods = ofGroup >= Tally.FLOOD
-                    && Portion.exact(ofGroup, both.producerIds()).isLarge();
+            long ofGroup = periods.add(member, 1, nowMs);
+            boolean groupFloods =
+                    ofGroup >= FLOOD && Portion.exact(ofGroup, count()).isLarge();
             // From here on, the counters' error could hide a flood.
-            boolean userFloods = current.producerIds() >= Tally.FLOOD * Tally.GROUPS;
+            boolean userFloods = periods.current().total() >= FLOOD * Tally.GROUPS;
             boolean isFirstFlood = (groupFloods || userFloods) && !hasFlood;
             hasFlood |= isFirstFlood;
             return isFirstFlood;
         }
 
-        long bytes() {
-            return current.bytes() + (both == current ? 0 : both.bytes());
+        long count() {
+            return periods.both().total();
         }
     }
 
-    private record Seen(Client client, Member member) {}
-
-    /**
-     * To find a client's group takes longer than all the counting, and a flood repeats its client.
-     */
-    private volatile Seen latest;
-
     private final LongAdder dropped = new LongAdder();
-    private final RecentUsers<Periods> users = new RecentUsers<>(MOST_BYTES, dropped);
+    private final RecentUsers<NewIds> users = new RecentUsers<>(MOST_BYTES, dropped);
     /** The latest last. */
     private final Set<Long> counted = new LinkedHashSet<>();
     /** Null before the first producer ID. */
-    private Periods allUsers;
+    private NewIds allUsers;
 
     /**
      * The client brought a producer ID that is new to the user's quota, admitted or not.
@@ -94,12 +81,7 @@ public final class TopClients {
      * @return true once a period for a user, if it floods
      */
     public boolean add(String user, long producerId, Client client, long nowMs) {
-        Seen seen = latest;
-        if (seen == null || !seen.client.equals(client)) {
-            seen = new Seen(client, Member.of(client));
-            latest = seen;
-        }
-        return add(user, producerId, seen.member, nowMs);
+        return add(user, producerId, Member.of(client), nowMs);
     }
 
     private synchronized boolean add(String user, long producerId, Member member, long nowMs) {
@@ -108,9 +90,9 @@ public final class TopClients {
         }
         allUsers = orNew(ALL_USERS, nowMs);
         allUsers.add(member, nowMs);
-        Periods periods = orNew(user, nowMs);
-        boolean isFirstFlood = periods.add(member, nowMs);
-        users.put(user, periods, periods.bytes());
+        NewIds ids = orNew(user, nowMs);
+        boolean isFirstFlood = ids.add(member, nowMs);
+        users.put(user, ids, ids.periods.bytes());
         return isFirstFlood;
     }
 
@@ -124,9 +106,9 @@ public final class TopClients {
         return isNew;
     }
 
-    private Periods orNew(String user, long nowMs) {
-        Periods periods = user == ALL_USERS ? allUsers : users.get(user);
-        return periods == null ? new Periods(nowMs) : periods.advance(nowMs);
+    private NewIds orNew(String user, long nowMs) {
+        NewIds ids = user == ALL_USERS ? allUsers : users.get(user);
+        return ids == null ? new NewIds(nowMs) : ids.advance(nowMs);
     }
 
     /**
@@ -135,27 +117,35 @@ public final class TopClients {
      * @param user a name, or {@link #ALL_USERS}
      */
     public synchronized String describe(String user, long nowMs) {
-        return orNew(user, nowMs).both.describe(nowMs);
+        String causes = orNew(user, nowMs).periods.both().causes(FLOOD);
+        return causes.isEmpty() ? "" : howMany(user, nowMs) + ": " + causes;
+    }
+
+    /** The beginning of {@link #describe}, which names no application. */
+    public synchronized String howMany(String user, long nowMs) {
+        Tally tally = orNew(user, nowMs).periods.both();
+        long minutes = Math.max(1, (nowMs - tally.startMs() + 59_999) / 60_000);
+        return tally.total() == 0 ? "" : tally.total() + " new producer IDs in " + minutes + " min";
     }
 
     /** @return true once a period, if all users together flood, and none of them does alone */
     synchronized boolean takeSpreadFlood(long nowMs) {
-        Periods all = orNew(ALL_USERS, nowMs);
+        NewIds all = orNew(ALL_USERS, nowMs);
         if (!all.hasFlood || all.isFloodReported) {
             return false;
         }
         all.isFloodReported = true;
-        return users.values().allMatch(user -> user.advance(nowMs).both.producerIds() < Tally.FLOOD);
+        return users.values().allMatch(user -> user.advance(nowMs).count() < FLOOD);
     }
 
     /** The user's new producer IDs per hour, or those of a flood that began later, if more. */
     synchronized double perHour(String user, long nowMs) {
-        return orNew(user, nowMs).current.perHour(nowMs);
+        return orNew(user, nowMs).periods.current().perHour(FLOOD, nowMs);
     }
 
     /** The client that brought all of the user's producer IDs; null if there are several. */
     synchronized Member onlyClient(String user, long nowMs) {
-        return orNew(user, nowMs).both.only();
+        return orNew(user, nowMs).periods.both().only();
     }
 
     /** How often a user, a group or an address has lost its counter. */
@@ -165,6 +155,6 @@ public final class TopClients {
 
     /** Forgets the users that have brought nothing for two periods. */
     public synchronized void sweep(long nowMs) {
-        users.removeIf((user, periods) -> periods.advance(nowMs).both.producerIds() == 0);
+        users.removeIf((user, ids) -> ids.advance(nowMs).count() == 0);
     }
 }

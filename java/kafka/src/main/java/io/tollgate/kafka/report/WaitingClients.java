@@ -1,7 +1,6 @@
 package io.tollgate.kafka.report;
 
 import io.tollgate.kafka.broker.Client;
-import io.tollgate.kafka.report.GroupCounts.Member;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
@@ -31,7 +30,7 @@ final class WaitingClients {
         if (refusals == null) {
             refusals = new GroupCounts(GROUPS, dropped);
         }
-        refusals.add(member, nowMs);
+        refusals.add(member, 1, nowMs);
         users.put(user, refusals, refusals.bytes());
     }
 

@@ -215,7 +215,10 @@ class RefusingTest extends Simulation {
     @Test
     void a_name_counts_with_the_bytes_that_java_takes_for_it() {
         HeapGuard guard = new HeapGuard(budget.planner, budget.coordinators, budget.refuser, null, 0);
-        guard.admitTransactionalId(new Applicant("leak", 1, true), "n".repeat(9_999) + "\u20ac", machine.nowMs);
+        guard.admitTransactionalId(
+                new Applicant("leak", Sender.of("leak", 1).client(), 1, true),
+                "n".repeat(9_999) + "\u20ac",
+                machine.nowMs);
         assertTrue(budget.usage.all() > 20_000);
     }
 

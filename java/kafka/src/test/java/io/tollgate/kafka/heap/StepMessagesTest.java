@@ -12,7 +12,12 @@ class StepMessagesTest {
 
     private void add(String user, int addresses, long bytesEach) {
         for (int address = 0; address < addresses; address++) {
-            ledger.charge(new Applicant(user, address, false), Amounts.NONE.plus(Kind.PACKED, bytesEach), PLAN, 0);
+            ledger.charge(
+                    new Applicant(user, null, address, false),
+                    null,
+                    Amounts.NONE.plus(Kind.PACKED, bytesEach),
+                    PLAN,
+                    0);
         }
     }
 

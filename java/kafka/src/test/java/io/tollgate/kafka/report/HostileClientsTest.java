@@ -1,5 +1,7 @@
 package io.tollgate.kafka.report;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,6 +10,7 @@ import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +52,25 @@ class HostileClientsTest {
         System.out.println(users + " users: " + taken + " bytes");
         assertTrue(taken < TopClients.MOST_BYTES + (2 << 20) + WaitingClients.MOST_BYTES, taken + " bytes");
         assertTrue(clients.dropped() > 0 && waiting.dropped() > 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30000, 1, 1", "1000, 40, 40", "12, 16, 3000"})
+    void so_does_the_memory_for_the_lines_about_the_heap(int users, int groups, int idsEach) throws Exception {
+        ClientBytes bytes = new ClientBytes();
+        RecentClients recent = new RecentClients();
+        List<RecentClients.Handle> handles = new ArrayList<>(users * idsEach);
+        long before = liveBytes();
+        for (int number = 0; number < users * idsEach; number++) {
+            Member client = Member.of(client(number, number % groups));
+            handles.add(recent.handleOf(client));
+            bytes.add("entries", "user-" + number / idsEach, client, 16, 1_000, 0);
+            bytes.add("sensors", "user-" + number / idsEach, client, 3_000, 1_000, 0);
+        }
+        long taken = liveBytes() - before;
+        assertTrue(taken < ClientBytes.MOST_BYTES + RecentClients.CLIENTS * 1_024, taken + " bytes");
+        assertNull(recent.use(handles.get(0)));
+        assertEquals("", bytes.describe("entries", "user-0", 0));
     }
 
     /** A pattern that reads all of such an ID, or reads it again from each place, takes minutes. */

@@ -1,0 +1,126 @@
+package io.tollgate.kafka.heap;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.heap.FakeRequests.Sender;
+import java.util.List;
+import java.util.function.LongConsumer;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+
+/** Whom the lines about the heap name, if a neighbour brings many producer IDs and little state. */
+class NamingTest extends Simulation {
+    private static final String PACKS = "Tollgate packs producers";
+    private static final String REFUSES = "Tollgate refuses new producers";
+    private static final Sender EXPORT = Sender.of("shared", 1).withClientId("export");
+    private static final Sender BILLING = Sender.of("shared", 2).withClientId("billing");
+
+    private final List<FakeLog> wide = topic("wide", 100);
+    private final List<FakeLog> narrow = topic("narrow", 1);
+
+    private void start(int producers, Sender sender, List<FakeLog> partitions) {
+        for (int i = 0; i < producers; i++) {
+            broker.produce(sender, newProducerId(), partitions);
+        }
+    }
+
+    /** As a Java producer does, which is known after its first request. */
+    private void writeOneByOne(Sender sender, long producerId) {
+        wide.forEach(log -> broker.produce(sender, producerId, List.of(log)));
+    }
+
+    /** Calls the clients once a second, until the log has such a line. */
+    private String until(String beginning, LongConsumer clients) {
+        for (int second = 0; lines(beginning).isEmpty(); second++) {
+            assertTrue(second < 3_600, "no line begins with " + beginning);
+            clients.accept(second);
+            broker.advance(SECOND);
+        }
+        return lines(beginning).get(0);
+    }
+
+    private static void assertHas(String pattern, String line) {
+        assertTrue(Pattern.compile(pattern).matcher(line).find(), line);
+    }
+
+    private static void assertNamesOnlyExport(String line) {
+        assertHas("\\d+ new producer IDs in \\d+ min: (9\\d|100) % from 0.0.0.1 client.id \"export", line);
+        assertFalse(line.contains("billing"), line);
+    }
+
+    @Test
+    void few_wide_producers_outweigh_many_narrow_ones() {
+        assertNamesOnlyExport(until(PACKS, second -> {
+            start(5, BILLING, narrow);
+            start(1, EXPORT, wide);
+        }));
+    }
+
+    @Test
+    void entries_count_that_a_producer_adds_once_it_is_known() {
+        assertNamesOnlyExport(until(PACKS, second -> {
+            long producerId = newProducerId();
+            broker.produce(EXPORT, producerId, wide.subList(0, 1));
+            start(5, BILLING, narrow);
+            writeOneByOne(EXPORT, producerId);
+        }));
+    }
+
+    /** A busy machine slows a flood, but not a service that restarts by the clock. */
+    @Test
+    void a_slow_flood_does_not_make_a_steady_neighbour_look_large() {
+        assertNamesOnlyExport(until(PACKS, second -> {
+            start(1, BILLING, narrow);
+            start(6, EXPORT, wide);
+        }));
+    }
+
+    @Test
+    void the_addresses_of_one_application_are_weighed_too() {
+        String line = until(PACKS, second -> {
+            start(5, BILLING.withClientId("export"), narrow);
+            start(1, EXPORT, wide);
+        });
+        assertHas("2 addresses \\(9\\d % from 0.0.0.1\\)", line);
+    }
+
+    @Test
+    void so_are_applications_with_a_user_for_each_pod() {
+        assertNamesOnlyExport(until(PACKS, second -> {
+            start(1, BILLING, narrow);
+            start(1, new Sender("pod-" + second, EXPORT.client()), wide.subList(0, 20));
+        }));
+    }
+
+    @Test
+    void open_transactions_count_for_their_client() {
+        assertNamesOnlyExport(until(REFUSES, second -> {
+            start(20, BILLING, narrow);
+            long producerId = newProducerId();
+            broker.init(EXPORT, producerId);
+            wide.forEach(log -> broker.begin(EXPORT, producerId, List.of(log)));
+        }));
+    }
+
+    @Test
+    void transactional_ids_count_for_as_long_as_kafka_keeps_them() {
+        while (broker.stateBytes() < 0.95 * BUDGET_BYTES) {
+            assertTrue(broker.init(EXPORT, newProducerId()));
+        }
+        idle(2 * DAY);
+        broker.init(BILLING, newProducerId());
+        assertNamesOnlyExport(until(PACKS, second -> start(1, BILLING, narrow)));
+    }
+
+    @Test
+    void sensors_count_for_the_client_that_numbers_its_ids() {
+        machine.sensors.bytesEach = 1_000;
+        assertNamesOnlyExport(until(REFUSES, second -> {
+            start(100, BILLING, narrow);
+            for (int i = 0; i < 50; i++) {
+                start(1, EXPORT.withClientId("export-" + second + "-" + i), narrow);
+            }
+        }));
+    }
+}
