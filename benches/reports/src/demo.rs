@@ -68,6 +68,9 @@ struct Client {
 struct Samples {
     java_version: String,
     processors: u32,
+    /// Whether all clients had to use 127.0.0.1.
+    #[serde(default)]
+    one_address: bool,
     load: Load,
     budget_entries: u64,
     stock: Run,
@@ -262,6 +265,8 @@ fn table(results: &Results, samples: &Samples) -> Table {
 
 fn method(samples: &Samples) -> Vec<String> {
     let Load { quick, heap_mb, .. } = samples.load;
+    let addresses =
+        if samples.one_address { "All have the address 127.0.0.1" } else { "Each has an address of its own" };
     let mut method = vec![
         format!(
             "Two Kafka brokers with {heap_mb} MB of heap ran one after the other, on {} processors with Java {}. The second one had \
@@ -273,7 +278,7 @@ fn method(samples: &Samples) -> Vec<String> {
              the entries that were used least recently. A look-up unpacks them, so nothing is lost.",
             thousands(samples.budget_entries)
         ),
-        "All clients are one user. Each has an address of its own, and the flood comes from 100 pods.".to_owned(),
+        format!("All clients are one user. {addresses}, and the flood comes from 100 pods."),
         "The well-behaved client has a few producers that live throughout. The restarting service starts an instance each second, \
          with a new producer that sends one message."
             .to_owned(),

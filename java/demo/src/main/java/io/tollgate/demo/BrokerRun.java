@@ -25,7 +25,7 @@ final class BrokerRun {
     private static final String INVOICES = "invoices";
     static final String WELL_BEHAVED = "well-behaved";
     private static final String ROGUE = "rogue";
-    static final String ROGUE_ADDRESS = "127.0.0.1";
+    private static final Network NETWORK = Network.ofThisMachine();
     private static final String PACKING_LINE = "Tollgate packs producers";
     /** Above every producer ID that the broker hands out in a run. */
     private static final long FIRST_RAW_PID = 1_000_000;
@@ -87,7 +87,7 @@ final class BrokerRun {
             throws IOException, InterruptedException, JMException {
         progress.say(title + ": starting Kafka with " + scenario.heapMb() + " MB of heap"
                 + (guarded ? ", the -javaagent line and no setting of Tollgate" : ""));
-        try (Relay relay = new Relay(BrokerRun::addressOf);
+        try (Relay relay = new Relay(NETWORK::ofClient);
                 BrokerProcess broker = relay.start(builder.heapMb(scenario.heapMb()))) {
             BrokerRun run = new BrokerRun(title, scenario, goal, broker, progress);
             try {
@@ -105,18 +105,6 @@ final class BrokerRun {
                 run.jvm.close();
             }
         }
-    }
-
-    /**
-     * All clients share one user. The rogue's real producers have one address, and the raw clients
-     * have those of their {@link Pods}.
-     */
-    private static String addressOf(String clientId) {
-        if (clientId.startsWith(Restarts.CLIENT_ID_PREFIX)) {
-            int number = Integer.parseInt(clientId.substring(Restarts.CLIENT_ID_PREFIX.length()));
-            return "127.0." + (1 + number / 250) + "." + (1 + number % 250);
-        }
-        return clientId.startsWith(WELL_BEHAVED) ? "127.0.0.2" : ROGUE_ADDRESS;
     }
 
     private RunResult load(boolean guarded) throws IOException, InterruptedException, JMException {
@@ -196,7 +184,7 @@ final class BrokerRun {
                 .mapToObj(i -> new RawFlood(
                         broker,
                         ROGUE,
-                        Pods.part(i - 1, RAW_CLIENTS),
+                        Pods.part(i - 1, RAW_CLIENTS, NETWORK),
                         EVENTS,
                         scenario.roguePartitions(),
                         i * FIRST_RAW_PID,

@@ -35,6 +35,7 @@ public final class DemoMain {
             Exit code: 0 if Tollgate did its work, also if this machine was too slow to fill the stock broker's heap
             within five minutes; 1 something failed (the output says what), 2 wrong usage, 130 interrupted.
             Everything listens on 127.0.0.1 only. However this process ends, its brokers end with it.
+            Clients use further addresses of 127.0.0.0/8 if this machine has them.
             """;
 
     private final Path directory;
@@ -79,12 +80,14 @@ public final class DemoMain {
 
     /** @return the exit code */
     private int run() throws IOException, InterruptedException {
+        Network network = Network.ofThisMachine();
+        System.out.println(network.description);
         RunResult stock = run(RunMain.STOCK, scenario.rawS(), scenario.stockGoal());
         RunResult guarded = run(RunMain.GUARDED, PATIENCE * scenario.rawS(), scenario.guardedGoal(stock));
-        Report.write(directory, BrokerBuilder.NEWEST, scenario, stock, guarded);
+        Report.write(directory, BrokerBuilder.NEWEST, scenario, network, stock, guarded);
         System.out.println(
                 "\n" + Report.table(stock, guarded) + Report.survival(scenario, stock) + Report.warning(guarded));
-        List<String> failures = Expectations.failures(scenario, stock, guarded);
+        List<String> failures = Expectations.failures(scenario, network, stock, guarded);
         failures.forEach(failure -> System.err.println("demo: " + failure));
         return failures.isEmpty() ? 0 : 1;
     }

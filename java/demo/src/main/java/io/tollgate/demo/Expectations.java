@@ -12,14 +12,10 @@ final class Expectations {
     /** How much the guarded heap may grow between two full collections, in budgets. */
     private static final double MOST_GROWTH = 2.5;
 
-    private static final Pattern NAMES_PODS_FIRST =
-            Pattern.compile("min: \\d+ % from " + Pods.COUNT + " addresses \\(such as " + Pattern.quote(Pods.NETWORK)
-                    + "[^)]*\\) client.id \"" + Pattern.quote(Pods.PATTERN));
-
     private Expectations() {}
 
     /** @return one sentence for each expectation that failed */
-    static List<String> failures(Scenario scenario, RunResult stock, RunResult guarded) {
+    static List<String> failures(Scenario scenario, Network network, RunResult stock, RunResult guarded) {
         List<String> failures = new ArrayList<>();
         if (stock.producerIds() <= scenario.mostUnpacked()) {
             failures.add(format(
@@ -30,6 +26,7 @@ final class Expectations {
             failures.add("the stock broker crashed, but not because it was out of memory");
         }
         checkHeap(scenario, guarded, failures);
+        checkWarning(network, guarded, failures);
         checkFlood(scenario, stock, guarded, failures);
         checkClients(guarded, failures);
         checkRestart(guarded, failures);
@@ -45,8 +42,16 @@ final class Expectations {
                     "the guarded broker's heap grew too much: %.0f MB before the load, %.0f MB after it",
                     guarded.heapAtStartMb(), guarded.heapAfterGcMb()));
         }
+    }
+
+    private static void checkWarning(Network network, RunResult guarded, List<String> failures) {
+        String addresses = network == Network.ONE_ADDRESS
+                ? Pattern.quote(Network.LOCALHOST)
+                : Pods.COUNT + " addresses \\(such as " + Pattern.quote(Network.OF_PODS) + "[^)]*\\)";
+        Pattern podsFirst =
+                Pattern.compile("min: \\d+ % from " + addresses + " client.id \"" + Pattern.quote(Pods.PATTERN));
         List<String> words = List.of(guarded.warning().split("[^\\w.]+|\\.(\\s|$)"));
-        if (!NAMES_PODS_FIRST.matcher(guarded.warning()).find() || !words.contains(BrokerRun.EVENTS)) {
+        if (!podsFirst.matcher(guarded.warning()).find() || !words.contains(BrokerRun.EVENTS)) {
             failures.add("the guarded broker's log does not name the flood's pods and topic: " + guarded.warning());
         }
         if (Stream.of(BrokerRun.WELL_BEHAVED, Restarts.CLIENT_ID_PREFIX).anyMatch(guarded.warning()::contains)) {

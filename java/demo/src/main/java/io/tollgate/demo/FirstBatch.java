@@ -27,7 +27,7 @@ final class FirstBatch {
     }
 
     private BatchSender.Stored send() throws IOException {
-        try (BatchSender sender = new BatchSender(broker, "", BrokerRun.ROGUE_ADDRESS)) {
+        try (BatchSender sender = new BatchSender(broker, "", Network.LOCALHOST)) {
             return sender.send(BrokerRun.EVENTS, PRODUCER_ID, 0);
         }
     }

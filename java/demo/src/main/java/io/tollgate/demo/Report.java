@@ -42,6 +42,7 @@ final class Report {
             String kafkaVersion,
             String javaVersion,
             int processors,
+            boolean oneAddress,
             Scenario load,
             long budgetEntries,
             Broker stock,
@@ -68,7 +69,8 @@ final class Report {
         return JSON.readValue(file.toFile(), RunResult.class);
     }
 
-    static void write(Path directory, String kafkaVersion, Scenario load, RunResult stock, RunResult guarded)
+    static void write(
+            Path directory, String kafkaVersion, Scenario load, Network network, RunResult stock, RunResult guarded)
             throws IOException {
         JSON.writeValue(
                 directory.resolve("report.json").toFile(),
@@ -98,6 +100,7 @@ final class Report {
                         kafkaVersion,
                         System.getProperty("java.version"),
                         Runtime.getRuntime().availableProcessors(),
+                        network == Network.ONE_ADDRESS,
                         load,
                         load.budgetEntries(),
                         broker(stock),

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 class ExpectationsTest {
     private static final Scenario FULL = Scenario.inFull();
     private static final Scenario SHORT = Scenario.inShort();
+    private static final Network MANY = Network.MANY_ADDRESSES;
     private static final RunResult FAILED = stock(Outcome.OUT_OF_MEMORY, 300_000, 125);
 
     /** A run of the guarded broker that meets all expectations, until a test changes it. */
@@ -74,18 +75,18 @@ class ExpectationsTest {
     private static void assertGuardedFails(String expected, Consumer<Run> change) {
         Run run = new Run();
         change.accept(run);
-        assertOneFailure(expected, Expectations.failures(FULL, FAILED, run.result()));
+        assertOneFailure(expected, Expectations.failures(FULL, MANY, FAILED, run.result()));
     }
 
     @Test
     void aFailedStockBrokerAndABoundedGuardedOneMeetAllExpectations() {
-        assertEquals(List.of(), Expectations.failures(FULL, FAILED, new Run().result()));
+        assertEquals(List.of(), Expectations.failures(FULL, MANY, FAILED, new Run().result()));
     }
 
     @Test
     void aStockBrokerThatSurvivesIsNoErrorButTheFullDemoSaysHowFarTheFloodCame() {
         RunResult survived = stock(Outcome.RUNNING, 300_000, 100);
-        assertEquals(List.of(), Expectations.failures(FULL, survived, new Run().result()));
+        assertEquals(List.of(), Expectations.failures(FULL, MANY, survived, new Run().result()));
         String text = Report.survival(FULL, survived);
         assertTrue(
                 text.contains("still answered after 50 s")
@@ -99,14 +100,14 @@ class ExpectationsTest {
     @Test
     void theStockBrokersCountMustClimbBeyondWhatFitsUnpacked() {
         RunResult calm = stock(Outcome.RUNNING, 190_650, 90);
-        assertOneFailure("did not climb beyond", Expectations.failures(SHORT, calm, new Run().result()));
-        assertOneFailure("did not climb beyond", Expectations.failures(FULL, calm, new Run().result()));
+        assertOneFailure("did not climb beyond", Expectations.failures(SHORT, MANY, calm, new Run().result()));
+        assertOneFailure("did not climb beyond", Expectations.failures(FULL, MANY, calm, new Run().result()));
     }
 
     @Test
     void aStockBrokerThatCrashesForAnotherReasonIsAnError() {
         assertOneFailure(
-                "crashed", Expectations.failures(FULL, stock(Outcome.CRASHED, 600_000, 150), new Run().result()));
+                "crashed", Expectations.failures(FULL, MANY, stock(Outcome.CRASHED, 600_000, 150), new Run().result()));
     }
 
     @Test
@@ -140,6 +141,16 @@ class ExpectationsTest {
         assertGuardedFails("does not name", run -> run.warning = run.warning.replace("checkout-*", "checkout-7d"));
         assertGuardedFails("blames", run -> run.warning += ", 2 % from 127.0.0.2 client.id \"well-behaved-*\"");
         assertGuardedFails("does not name", run -> run.warning = run.warning.replace("events", "orders"));
+    }
+
+    @Test
+    void withOneAddressItsLogMustStillNameThePods() {
+        Run run = new Run();
+        run.warning = run.warning.replace("100 addresses (such as 127.1.0.7)", "127.0.0.1");
+        assertEquals(List.of(), Expectations.failures(FULL, Network.ONE_ADDRESS, FAILED, run.result()));
+        assertOneFailure("does not name", Expectations.failures(FULL, MANY, FAILED, run.result()));
+        run.warning = run.warning.replace("checkout-*", "producer-*");
+        assertOneFailure("does not name", Expectations.failures(FULL, Network.ONE_ADDRESS, FAILED, run.result()));
     }
 
     @Test
