@@ -29,11 +29,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SharedUserIT {
     /** New producer IDs per hour. The neighbours need most of them. */
     private static final int RATE = Size.of(40, 100);
+
     private static final int NEIGHBOURS = RATE * 4 / 5;
     private static final String ROGUE = "127.0.0.2";
 
     private static String addressOf(String clientId) {
-        return clientId.startsWith("neighbour-") ? "127.0.1." + (1 + Integer.parseInt(clientId.substring(10)))
+        return clientId.startsWith("neighbour-")
+                ? "127.0.1." + (1 + Integer.parseInt(clientId.substring(10)))
                 : clientId.startsWith("producer-") ? ROGUE : "127.0.0.1";
     }
 
@@ -53,7 +55,8 @@ class SharedUserIT {
     @MethodSource("io.tollgate.it.agent.KafkaVersion#ends")
     void a_producer_loop_blocks_no_other_application_and_the_log_names_it(KafkaVersion version) throws Exception {
         try (Relay relay = new Relay(SharedUserIT::addressOf);
-                BrokerProcess broker = relay.start(version.guarded("shared").property(Guarded.RATE, Integer.toString(RATE)))) {
+                BrokerProcess broker =
+                        relay.start(version.guarded("shared").property(Guarded.RATE, Integer.toString(RATE)))) {
             broker.createTopic("shared", 1);
             ScheduledExecutorService starts = Executors.newScheduledThreadPool(NEIGHBOURS);
             try (RogueProducers rogue = new RogueProducers(broker, "", "shared", 10)) {
@@ -69,14 +72,18 @@ class SharedUserIT {
                 for (Future<Long> neighbour : neighbours) {
                     longestMs = Math.max(longestMs, neighbour.get());
                 }
-                System.out.println(version + ": the longest wait of a neighbour was " + longestMs + " ms; rogue: " + rogue.totals());
+                System.out.println(version + ": the longest wait of a neighbour was " + longestMs + " ms; rogue: "
+                        + rogue.totals());
                 assertTrue(longestMs <= 15_000, longestMs + " ms");
             } finally {
                 starts.shutdownNow();
             }
             String line = Guarded.throttles(broker).get(0);
-            assertTrue(line.matches(".* It tried \\d+ new producer IDs in \\d+ min: 100 % from " + ROGUE
-                    + " client.id \"producer-\\*\" \\(apache-kafka-java [\\d.]+\\)\\. .*"), line);
+            assertTrue(
+                    line.matches(".* It tried \\d+ new producer IDs in \\d+ min: 100 % from " + ROGUE
+                            + " client.id \"producer-\\*\" \\(apache-kafka-java [\\d.]+\\)"
+                            + " such as \"producer-\\d+\"\\. .*"),
+                    line);
             String clients = (String) broker.attribute(Guarded.TOTALS + ",user=ANONYMOUS", "Clients");
             assertTrue(clients.contains(" % from " + ROGUE + " client.id \"producer-*\" "), clients);
             assertEquals(0, Guarded.total(broker, "Faults"));

@@ -63,8 +63,11 @@ public record ClientGroup(String idPattern, String library) {
 
     /** @param id the pattern, or the ID that all of the group's clients have */
     String name(String addresses, String id) {
-        String escaped = AgentLog.oneLine(id.replace("\\", "\\\\").replace("\"", "\\\""));
-        return addresses + " client.id \"" + escaped + '"' + (library.isEmpty() ? "" : " (" + library + ")");
+        return addresses + " client.id " + quote(id) + (library.isEmpty() ? "" : " (" + library + ")");
+    }
+
+    static String quote(String id) {
+        return '"' + AgentLog.oneLine(id.replace("\\", "\\\\").replace("\"", "\\\"")) + '"';
     }
 
     private static String cut(String text) {

@@ -8,19 +8,21 @@ import java.util.concurrent.atomic.LongAdder;
 /** Counts the heaviest {@link ClientGroup}s, each with its addresses. Not thread-safe. */
 final class GroupCounts {
     /** A counter with its tables, but without the characters of its texts and its addresses. */
-    private static final int GROUP_BYTES = 512;
+    private static final int GROUP_BYTES = 640;
+    /** Counters for the whole IDs of a group. An ID with over a quarter of its weight has one. */
+    private static final int IDS = 4;
+    /** Such a counter with the longest ID. */
+    private static final int ID_BYTES = 128 + ClientGroup.TEXT * Character.BYTES;
 
     /** What is known of a group's clients since it got its counter. */
     static final class Members {
         private final ClientGroup group;
         private final long sinceMs;
         private final Addresses addresses = new Addresses();
-        /** The ID that all have, or else the pattern. */
-        private String id;
+        private final HeavyHitters<String, Void> ids = new HeavyHitters<>(IDS);
 
         private Members(Member first, long sinceMs) {
             this.group = first.group();
-            this.id = first.id();
             this.sinceMs = sinceMs;
         }
 
@@ -32,14 +34,29 @@ final class GroupCounts {
             return addresses;
         }
 
+        /** With the ID that all have, or else with the pattern and the heaviest ID. */
         String name(String ofAddresses) {
-            return group.name(ofAddresses, id);
+            String id = ids.heaviest().get(0).key();
+            String name = group.name(ofAddresses, ids.size() == 1 ? id : group.idPattern());
+            return hasExample() ? name + " such as " + ClientGroup.quote(id) : name;
+        }
+
+        /** The share of that example, if it is large. See {@link Addresses#blame}. */
+        String shareOfExample(long all, long missed) {
+            Counter<String, Void> id = ids.heaviest().get(0);
+            Portion share = new Portion(id.atLeast(), id.atMost() + missed, all);
+            return hasExample() && share.isLarge() ? " (" + share + ")" : "";
+        }
+
+        /** Among unrelated clients, none stands for the others. */
+        private boolean hasExample() {
+            // By identity, because an application whose IDs are UUIDs has the same pattern.
+            return ids.size() > 1 && group != ClientGroup.ANY;
         }
 
         private long bytes() {
-            int characters =
-                    id.length() + group.idPattern().length() + group.library().length();
-            return GROUP_BYTES + (long) characters * Character.BYTES + addresses.bytes();
+            long characters = group.idPattern().length() + group.library().length();
+            return GROUP_BYTES + characters * Character.BYTES + (long) ids.size() * ID_BYTES + addresses.bytes();
         }
     }
 
@@ -63,9 +80,7 @@ final class GroupCounts {
         }
         Counter<ClientGroup, Members> counter = groups.add(member.group(), weight, () -> new Members(member, nowMs));
         Members members = counter.value();
-        if (!members.id.equals(member.id())) {
-            members.id = members.group.idPattern();
-        }
+        members.ids.add(member.id(), weight, () -> null);
         if (members.addresses.add(member.address(), weight)) {
             dropped.increment();
         }

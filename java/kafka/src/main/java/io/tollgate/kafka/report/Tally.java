@@ -98,8 +98,9 @@ final class Tally {
     private String name(Counter<ClientGroup, Members> group, long missed, boolean isOneApplication) {
         Portion share = new Portion(group.atLeast(), group.atMost() + missed, total);
         Members members = group.value();
-        String addresses = members.addresses().blame(total, share.atMost() - share.atLeast(), isOneApplication);
-        return share + " from " + members.name(addresses);
+        long unseen = share.atMost() - share.atLeast();
+        String addresses = members.addresses().blame(total, unseen, isOneApplication);
+        return share + " from " + members.name(addresses) + members.shareOfExample(total, unseen);
     }
 
     /** The rate of all, or that of a flood that began later, if more. */

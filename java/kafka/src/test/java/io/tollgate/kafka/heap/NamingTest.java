@@ -94,6 +94,15 @@ class NamingTest extends Simulation {
     }
 
     @Test
+    void the_whole_id_in_the_line_is_the_one_with_most_bytes() {
+        String line = until(PACKS, second -> {
+            writeOneByOne(EXPORT.withClientId("tenant-4711"), newProducerId());
+            start(5, EXPORT.withClientId("tenant-12"), narrow);
+        });
+        assertHas("such as \"tenant-4711\" \\(9\\d %\\)", line);
+    }
+
+    @Test
     void open_transactions_count_for_their_client() {
         assertNamesOnlyExport(until(REFUSES, second -> {
             start(20, BILLING, narrow);

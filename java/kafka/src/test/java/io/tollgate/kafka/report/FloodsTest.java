@@ -102,7 +102,8 @@ class FloodsTest {
                     .replace("UUID", new UUID(random.nextLong(), random.nextLong()).toString());
             return client(1, id);
         });
-        assertEquals("100 % from 10.0.0.1 client.id \"" + pattern + "\"" + JAVA, said());
+        String group = "100 % from 10.0.0.1 client.id \"" + pattern + "\"" + JAVA;
+        assertTrue(said().matches(Pattern.quote(group) + " such as \"[^*\"]+\""), said());
     }
 
     @Test
@@ -111,10 +112,25 @@ class FloodsTest {
         bring(30, i -> client(1, "shop-billing-" + i));
         bring(20, i -> new Client(client(1, "").address(), "shop-billing-" + i, "librdkafka", "2.16.0"));
         assertEquals(
-                "50 % from 10.0.0.1 client.id \"shop-checkout-*\"" + JAVA
-                        + ", 30 % from 10.0.0.1 client.id \"shop-billing-*\"" + JAVA
-                        + ", 20 % from 10.0.0.1 client.id \"shop-billing-*\" (librdkafka 2.16.0)",
-                said());
+                "50 % from 10.0.0.1 client.id \"shop-checkout-*\"" + JAVA + " such as \"shop-checkout-N\""
+                        + ", 30 % from 10.0.0.1 client.id \"shop-billing-*\"" + JAVA + " such as \"shop-billing-N\""
+                        + ", 20 % from 10.0.0.1 client.id \"shop-billing-*\" (librdkafka 2.16.0)"
+                        + " such as \"shop-billing-N\"",
+                said().replaceAll("-\\d+\"", "-N\""));
+    }
+
+    @Test
+    void an_id_that_never_varies_is_shown_whole_among_others_of_its_pattern() {
+        bring(50, i -> client(1, "tenant-" + i));
+        bring(9_900, i -> client(1, "tenant-4711"));
+        bring(50, i -> client(1, "tenant-" + i));
+        assertEquals("100 % from 10.0.0.1 client.id \"tenant-*\"" + JAVA + " such as \"tenant-4711\" (99 %)", said());
+    }
+
+    @Test
+    void the_whole_id_is_escaped_and_cut_too() {
+        bring(3, i -> client(1, i % 2 + "\"\n" + "-".repeat(1_000)));
+        assertTrue(said().endsWith(" such as \"0\\\"\\n" + "-".repeat(76) + "…\" (67 %)"), said());
     }
 
     @Test

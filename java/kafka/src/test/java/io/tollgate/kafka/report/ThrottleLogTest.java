@@ -268,7 +268,9 @@ class ThrottleLogTest {
         }
         List<String> said = lines.soFar();
         for (String line : said.subList(1, 4)) {
-            assertTrue(line.contains("100 % from 127.0.0.1 client.id \"loop-*\". Waiting: "), line);
+            assertTrue(
+                    line.matches(".*100 % from 127.0.0.1 client.id \"loop-\\*\" such as \"loop-\\d+\"\\. Waiting: .*"),
+                    line);
             assertTrue(Stream.of("billing", "search", "mail").allMatch(line::contains), line);
         }
         assertFalse(said.get(5).contains("billing"), "it no longer waits");
@@ -292,7 +294,8 @@ class ThrottleLogTest {
             }
         }
         log.tick(MINUTE);
-        String pods = "about \\d{4,5} addresses \\(such as [^)]*\\) client.id \"checkout-\\*\" \\([^)]*\\)";
+        String pods = "about \\d{4,5} addresses \\(such as [^)]*\\) client.id \"checkout-\\*\" \\([^)]*\\)"
+                + " such as \"checkout-\\d+\"";
         String line = lines.soFar().get(ThrottleLog.LINES);
         assertTrue(
                 line.matches(

@@ -37,7 +37,8 @@ class TopClientsTest {
         bring(20, "10.0.0.8", "billing-2", 0);
         bring(10, "2001:db8::1", "audit", 0);
         assertEquals(
-                "100 new producer IDs in 5 min: 70 % from 10.0.0.7 client.id \"producer-*\" (apache-kafka-java 4.4.0),"
+                "100 new producer IDs in 5 min: 70 % from 10.0.0.7 client.id \"producer-*\" (apache-kafka-java 4.4.0)"
+                        + " such as \"producer-69\","
                         + " 20 % from 10.0.0.8 client.id \"billing-2\" (apache-kafka-java 4.4.0),"
                         + " 10 % from 2001:db8:0:0:0:0:0:1 client.id \"audit\" (apache-kafka-java 4.4.0)",
                 clients.describe("alice", 5 * MINUTE));
