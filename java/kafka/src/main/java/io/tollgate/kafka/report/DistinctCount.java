@@ -11,14 +11,19 @@ final class DistinctCount {
 
     private final byte[] registers = new byte[REGISTERS];
 
-    void add(byte[] value) {
+    /** @return true for some of the new values, and for none that came before */
+    boolean add(byte[] value) {
         long hash = 0;
         for (byte part : value) {
             hash = mix(hash + part);
         }
         int index = (int) (hash >>> (Long.SIZE - INDEX_BITS));
         int rank = Long.numberOfLeadingZeros(hash << INDEX_BITS) + 1;
-        registers[index] = (byte) Math.max(registers[index], rank);
+        boolean isHigher = rank > registers[index];
+        if (isHigher) {
+            registers[index] = (byte) rank;
+        }
+        return isHigher;
     }
 
     /** One step of SplitMix64. */

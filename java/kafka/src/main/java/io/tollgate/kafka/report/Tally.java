@@ -3,8 +3,10 @@ package io.tollgate.kafka.report;
 import io.tollgate.kafka.report.GroupCounts.Members;
 import io.tollgate.kafka.report.HeavyHitters.Counter;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Who has brought how much since a point in time, and whom to name for it. The weights are either
@@ -12,8 +14,8 @@ import java.util.stream.Collectors;
  *
  * <p>It has {@value #GROUPS} counters for groups, so a share is at most a sixteenth of the whole
  * too low. IDs may vary in a way that no pattern catches. So once the counters run out, it also
- * counts by the first word of the ID, and by address alone. It names the narrowest groups that
- * explain enough. Not thread-safe.
+ * counts by the first word of the ID, and by address alone. It names the patterns, unless the
+ * first words explain much more. Not thread-safe.
  */
 final class Tally {
     static final int GROUPS = 16;
@@ -24,11 +26,12 @@ final class Tally {
     private final long startMs;
     private final LongAdder dropped;
     private final GroupCounts byPattern;
-    /** These two are null while each pattern has a counter. */
+    /** These three are null while each pattern has a counter. */
     private GroupCounts byFirstWord;
 
     private GroupCounts byAddress;
-    /** The weight that came before those two began. */
+    private RandomIds randomIds;
+    /** The weight that came before those three began. */
     private long beforeWider;
 
     private long total;
@@ -43,7 +46,7 @@ final class Tally {
 
     /**
      * @param member null if the client is not known
-     * @return the least that the member's group has brought
+     * @return the least that the member's pattern or first word has brought
      */
     long add(Member member, long weight, long nowMs) {
         if (member == null) {
@@ -54,14 +57,22 @@ final class Tally {
         if (byFirstWord == null && byPattern.wouldDrop(member.group())) {
             byFirstWord = new GroupCounts(GROUPS, dropped);
             byAddress = new GroupCounts(1, dropped);
+            randomIds = new RandomIds();
             beforeWider = total - unnamed;
         }
-        if (byFirstWord != null) {
-            byFirstWord.add(member.in(member.group().byFirstWord()), weight, nowMs);
-            byAddress.add(member.in(ClientGroup.ANY), weight, nowMs);
-        }
         total += weight;
-        return byPattern.add(member, weight, nowMs);
+        long ofPattern = byPattern.add(member, weight, nowMs);
+        if (byFirstWord == null) {
+            return ofPattern;
+        }
+        randomIds.add(member);
+        byAddress.add(member.in(ClientGroup.ANY), weight, nowMs);
+        long ofFirstWord = byFirstWord.add(member.in(member.group().byFirstWord()), weight, nowMs);
+        return Math.max(ofPattern, ofFirstWord);
+    }
+
+    boolean hasRandomIds() {
+        return randomIds != null && randomIds.areMany();
     }
 
     /**
@@ -72,27 +83,42 @@ final class Tally {
         if (total == 0) {
             return "";
         }
-        String causes = causes(byPattern, unnamed, flood);
-        if (causes.isEmpty() && byFirstWord != null) {
-            causes = causes(byFirstWord, unnamed + beforeWider, flood);
-            causes = causes.isEmpty() ? causes(byAddress, unnamed + beforeWider, flood) : causes;
-        }
-        return causes.isEmpty() ? "no client stands out" : causes;
+        GroupCounts counts = mostTelling(flood);
+        long missed = counts == byPattern ? unnamed : unnamed + beforeWider;
+        String names = large(counts, flood).stream()
+                .map(group -> name(group, missed, counts != byAddress))
+                .collect(Collectors.joining(", "));
+        String causes = names.isEmpty() ? "no client stands out" : names;
+        long unexplained = counts == byAddress ? total : total - sum(large(counts, flood));
+        boolean mayHideFlood =
+                hasRandomIds() && Portion.exact(unexplained, total).explainsEnough();
+        return mayHideFlood ? causes + "; " + randomIds.describe() : causes;
     }
 
-    private String causes(GroupCounts counts, long missed, long flood) {
+    private GroupCounts mostTelling(long flood) {
+        if (byFirstWord == null) {
+            return byPattern;
+        }
+        long ofPatterns = sum(large(byPattern, flood));
+        long ofFirstWords = sum(large(byFirstWord, flood));
+        if (ofPatterns == 0) {
+            return ofFirstWords == 0 ? byAddress : byFirstWord;
+        }
+        return ofFirstWords > 2 * ofPatterns ? byFirstWord : byPattern;
+    }
+
+    /** The groups that may be named; none if they explain too little. */
+    private List<Counter<ClientGroup, Members>> large(GroupCounts counts, long flood) {
         List<Counter<ClientGroup, Members>> large = counts.heaviest().stream()
                 .limit(LISTED)
                 .filter(group -> Portion.exact(group.atLeast(), total).isLarge())
                 .toList();
-        long explained = large.stream().mapToLong(Counter::atLeast).sum();
         boolean hasFlood = large.stream().anyMatch(group -> group.atLeast() >= flood);
-        if (!hasFlood && !Portion.exact(explained, total).explainsEnough()) {
-            return "";
-        }
-        return large.stream()
-                .map(group -> name(group, missed, counts != byAddress))
-                .collect(Collectors.joining(", "));
+        return hasFlood || Portion.exact(sum(large), total).explainsEnough() ? large : List.of();
+    }
+
+    private static long sum(List<Counter<ClientGroup, Members>> groups) {
+        return groups.stream().mapToLong(Counter::atLeast).sum();
     }
 
     private String name(Counter<ClientGroup, Members> group, long missed, boolean isOneApplication) {
@@ -105,7 +131,9 @@ final class Tally {
 
     /** The rate of all, or that of a flood that began later, if more. */
     double perHour(long flood, long nowMs) {
-        return byPattern.heaviest().stream()
+        return Stream.of(byPattern, byFirstWord, byAddress)
+                .filter(Objects::nonNull)
+                .flatMap(counts -> counts.heaviest().stream())
                 .filter(group -> group.atLeast() >= flood)
                 .map(group -> rate(group.atLeast(), nowMs - group.value().sinceMs()))
                 .reduce(rate(total, nowMs - startMs), Math::max);
@@ -129,7 +157,8 @@ final class Tally {
     }
 
     long bytes() {
-        long wider = byFirstWord == null ? 0 : 2 * OWN_BYTES + byFirstWord.bytes() + byAddress.bytes();
+        long wider =
+                byFirstWord == null ? 0 : 2 * OWN_BYTES + RandomIds.BYTES + byFirstWord.bytes() + byAddress.bytes();
         return OWN_BYTES + byPattern.bytes() + wider;
     }
 }

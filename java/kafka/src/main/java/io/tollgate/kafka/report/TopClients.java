@@ -58,7 +58,8 @@ public final class TopClients {
                     ofGroup >= FLOOD && Portion.exact(ofGroup, count()).isLarge();
             // From here on, the counters' error could hide a flood.
             boolean userFloods = periods.current().total() >= FLOOD * Tally.GROUPS;
-            boolean isFirstFlood = (groupFloods || userFloods) && !hasFlood;
+            boolean isFirstFlood =
+                    (groupFloods || userFloods || periods.current().hasRandomIds()) && !hasFlood;
             hasFlood |= isFirstFlood;
             return isFirstFlood;
         }

@@ -142,10 +142,37 @@ class FloodsTest {
         assertEquals(1, warnings);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"checkout-", "shop.checkout_", "checkout", ""})
+    void ids_that_end_in_random_letters_get_the_early_warning(String beginning) {
+        bring(500, i -> client(BYSTANDER, "billing"));
+        bring(800, i -> client(1, beginning + randomWord()));
+        assertEquals(0, warnings);
+        bring(400, i -> client(1, beginning + randomWord()));
+        assertEquals(1, warnings);
+        assertTrue(said().matches(".* such as \"" + beginning + "[a-z]{12}\".*"), said());
+    }
+
+    @Test
+    void so_do_pods_that_each_keep_their_random_letters() {
+        String[] ids = IntStream.range(0, 100)
+                .mapToObj(i -> "checkout-" + randomWord())
+                .toArray(String[]::new);
+        bring(1_100, i -> client(i % 100, ids[i % 100]));
+        assertEquals(1, warnings);
+    }
+
+    @Test
+    void a_neighbour_with_a_plain_id_does_not_hide_a_larger_flood_with_random_letters() {
+        bring(900, i -> i % 3 == 0 ? client(BYSTANDER, "billing") : client(1, "checkout-" + randomWord()));
+        assertTrue(said().matches("at least 6\\d % from 10.0.0.1 client.id \"checkout\\*\".*"), said());
+    }
+
     @Test
     void random_ids_do_not_hide_an_address() {
         bring(20_000, i -> i % 50 == 0 ? client(BYSTANDER, "billing") : client(7, randomWord()));
-        assertEquals("100 % from 2 addresses (98 % from 10.0.0.7) client.id \"*\"", said());
+        String named = "100 % from 2 addresses (98 % from 10.0.0.7) client.id \"*\"";
+        assertTrue(said().matches(Pattern.quote(named) + "; many client IDs look random, such as \"\\w{12}\""), said());
         assertEquals(1, warnings);
     }
 
