@@ -30,7 +30,7 @@ record BrokerRestart(long producerIds, long stored, boolean retryRecognised) {
      * @param topics those of the well-behaved clients
      * @throws IOException if the broker does not start, or does not take the message
      */
-    static BrokerRestart of(BrokerProcess broker, List<String> topics, FirstBatch first)
+    static BrokerRestart of(BrokerProcess broker, List<String> topics, FirstBatch first, int floodedPartitions)
             throws IOException, InterruptedException, JMException {
         broker.restart();
         Properties settings = broker.clientSettings("");
@@ -46,7 +46,7 @@ record BrokerRestart(long producerIds, long stored, boolean retryRecognised) {
                     .sum();
             producer.send(new ProducerRecord<>(topics.get(0), new byte[100])).get();
             try (Admin admin = broker.admin()) {
-                Topics.awaitLeaders(admin, BrokerRun.EVENTS, 1);
+                Topics.awaitLeaders(admin, BrokerRun.EVENTS, floodedPartitions);
             }
             return new BrokerRestart(broker.producerIdCount() - 1, stored, first.isRetryRecognised());
         } catch (ExecutionException | KafkaException e) {

@@ -40,6 +40,8 @@ final class BrokerRun {
     private static final double FULL = 0.9;
     /** Several requests at a time fill the heap sooner, also when the broker hardly moves. */
     private static final int RAW_CLIENTS = 4;
+    /** If they gave up sooner, their requests would pile up in a slow broker. */
+    private static final int RAW_PATIENCE_MS = 10_000;
     /** How long to wait for acknowledgements after the last send; less if the broker has failed. */
     private static final Duration LAST_WAIT = Duration.ofSeconds(20);
 
@@ -47,7 +49,7 @@ final class BrokerRun {
 
     private final String title;
     private final Scenario scenario;
-    private final long goal;
+    private final Goal goal;
     private final BrokerProcess broker;
     private final Progress progress;
     private final List<Sample> samples = new ArrayList<>();
@@ -67,7 +69,7 @@ final class BrokerRun {
     private double rawSeconds;
     private long forgotten;
 
-    private BrokerRun(String title, Scenario scenario, long goal, BrokerProcess broker, Progress progress) {
+    private BrokerRun(String title, Scenario scenario, Goal goal, BrokerProcess broker, Progress progress) {
         this.title = title;
         this.scenario = scenario;
         this.goal = goal;
@@ -79,11 +81,9 @@ final class BrokerRun {
     /**
      * Starts the broker, runs the load and ends the broker. The builder decides if its data stay.
      * A guarded broker is also restarted.
-     *
-     * @param goal the flood ends when the broker has more producer IDs than this
      */
     static RunResult run(
-            String title, Scenario scenario, long goal, BrokerBuilder builder, boolean guarded, Progress progress)
+            String title, Scenario scenario, Goal goal, BrokerBuilder builder, boolean guarded, Progress progress)
             throws IOException, InterruptedException, JMException {
         progress.say(title + ": starting Kafka with " + scenario.heapMb() + " MB of heap"
                 + (guarded ? ", the -javaagent line and no setting of Tollgate" : ""));
@@ -94,7 +94,8 @@ final class BrokerRun {
                 RunResult result = run.load(guarded);
                 if (result.endedAtS() == null && guarded) {
                     progress.say("  " + title + ": restarting the broker on the data of the flood");
-                    result = result.with(BrokerRestart.of(broker, List.of(ORDERS, INVOICES), run.firstBatch));
+                    result = result.with(BrokerRestart.of(
+                            broker, List.of(ORDERS, INVOICES), run.firstBatch, scenario.roguePartitions()));
                 }
                 if (result.endedAtS() == null) {
                     // A regular shutdown, so that the broker writes its snapshots and checkpoints.
@@ -133,7 +134,7 @@ final class BrokerRun {
             restarts.close(patience);
         }
         double heapAtEnd = heapAtEnd();
-        sample("end");
+        sample("end", failedAt == null ? jvm.readLast() : null);
         boolean processRuns = broker.outcome() == Outcome.RUNNING;
         AfterFlood afterFlood = guarded && processRuns && failedAt == null
                 ? AfterFlood.of(broker, firstBatch)
@@ -185,6 +186,7 @@ final class BrokerRun {
                         broker,
                         ROGUE,
                         Pods.part(i - 1, RAW_CLIENTS, NETWORK),
+                        RAW_PATIENCE_MS,
                         EVENTS,
                         scenario.roguePartitions(),
                         i * FIRST_RAW_PID,
@@ -193,9 +195,12 @@ final class BrokerRun {
                 .toList();
         try {
             rogue = () -> describe(sum(clients));
-            phase("raw flood", scenario.rawS(), () -> failedAt != null || newest(Sample::producerIds, 0L) > goal);
+            BooleanSupplier isReached =
+                    () -> goal.isReached(newest(Sample::producerIds, 0L), now() - from >= scenario.rawS());
+            phase("raw flood", scenario.longestRawS(), () -> failedAt != null || isReached.getAsBoolean());
             rawSeconds = (failedAt == null ? now() : failedAt) - from;
         } finally {
+            clients.forEach(RawFlood::stop);
             clients.forEach(RawFlood::close);
         }
         return sum(clients);
@@ -227,7 +232,7 @@ final class BrokerRun {
                 do {
                     nextSample += SAMPLE_EVERY_MS * 1_000_000;
                 } while (nextSample <= System.nanoTime());
-                Sample sample = sample(name);
+                Sample sample = sample(name, failedAt == null ? jvm.read() : null);
                 lookForFailure(sample.acknowledged());
                 progress.show(new Progress.Status(
                         title,
@@ -246,8 +251,8 @@ final class BrokerRun {
         }
     }
 
-    private Sample sample(String phase) throws InterruptedException {
-        JvmSamples.Reading read = failedAt == null ? jvm.read() : null;
+    /** @param read null if the broker has not answered */
+    private Sample sample(String phase, JvmSamples.Reading read) {
         Double heap = read == null || Double.isNaN(read.heapAfterGcMb()) ? null : read.heapAfterGcMb();
         forgotten = read == null ? forgotten : read.forgotten();
         double p99 = wellBehaved.windowP99Ms();

@@ -92,12 +92,15 @@ public final class DemoMain {
         return failures.isEmpty() ? 0 : 1;
     }
 
-    private RunResult run(String broker, int rawS, long goal) throws IOException, InterruptedException {
+    private RunResult run(String broker, int rawS, Goal goal) throws IOException, InterruptedException {
         Path result = directory.resolve("run-" + broker + ".json");
         Files.deleteIfExists(result);
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx512m",
+                // On a busy machine, a full collection takes longer than JMX waits in the tests.
+                "-Dsun.rmi.transport.tcp.responseTimeout=60000",
+                "-Dsun.rmi.transport.tcp.handshakeTimeout=60000",
                 "-Dtollgate.clients.log=" + directory.resolve("clients-" + broker + ".log"),
                 "-cp",
                 System.getProperty("java.class.path"),
@@ -106,7 +109,8 @@ public final class DemoMain {
                 BrokerBuilder.NEWEST,
                 scenario.quick() ? "quick" : "full",
                 Integer.toString(rawS),
-                Long.toString(goal),
+                Long.toString(goal.needed()),
+                Long.toString(goal.wanted()),
                 result.toString()));
         if (live) {
             command.add("live");

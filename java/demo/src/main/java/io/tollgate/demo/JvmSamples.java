@@ -18,6 +18,7 @@ import javax.management.JMException;
  */
 final class JvmSamples implements AutoCloseable {
     private static final int PATIENCE_MS = 800;
+    private static final int LAST_PATIENCE_MS = 60_000;
 
     /**
      * @param producerIds producer-state entries in all partitions
@@ -43,11 +44,21 @@ final class JvmSamples implements AutoCloseable {
 
     /** @return null if the broker does not answer in time; the next call waits for that answer */
     Reading read() throws InterruptedException {
+        return read(PATIENCE_MS);
+    }
+
+    /** The results are checked against this reading, so an older answer will not do. */
+    Reading readLast() throws InterruptedException {
+        pending = null;
+        return read(LAST_PATIENCE_MS);
+    }
+
+    private Reading read(int patienceMs) throws InterruptedException {
         if (pending == null) {
             pending = thread.submit(this::ask);
         }
         try {
-            Reading reading = pending.get(PATIENCE_MS, TimeUnit.MILLISECONDS);
+            Reading reading = pending.get(patienceMs, TimeUnit.MILLISECONDS);
             pending = null;
             return reading;
         } catch (TimeoutException e) {

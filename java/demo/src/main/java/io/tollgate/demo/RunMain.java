@@ -9,8 +9,8 @@ import javax.management.JMException;
 
 /**
  * Runs the load on one broker, in a JVM of its own. {@link DemoMain} starts it with the arguments
- * {@code BROKER KAFKA full|quick RAW_SECONDS GOAL RESULT [live]}. The broker's data stay next to
- * RESULT, in {@code BROKER-data}.
+ * {@code BROKER KAFKA full|quick RAW_SECONDS NEEDED WANTED RESULT [live]}. The broker's data stay
+ * next to RESULT, in {@code BROKER-data}.
  */
 final class RunMain {
     static final String STOCK = "stock";
@@ -22,13 +22,13 @@ final class RunMain {
         String which = arguments[0];
         Scenario scenario = (arguments[2].equals("quick") ? Scenario.inShort() : Scenario.inFull())
                 .withRawS(Integer.parseInt(arguments[3]));
-        long goal = Long.parseLong(arguments[4]);
-        Progress progress = new Progress(System.out, arguments.length > 6);
+        Goal goal = new Goal(Long.parseLong(arguments[4]), Long.parseLong(arguments[5]));
+        Progress progress = new Progress(System.out, arguments.length > 7);
         Watch.endWithParent();
         Watch.sayWhenInterrupted("demo: interrupted; ending the broker");
         int code = 0;
         try {
-            Path resultFile = Path.of(arguments[5]);
+            Path resultFile = Path.of(arguments[6]);
             BrokerBuilder builder =
                     broker(which, arguments[1], scenario).keptData(resultFile.resolveSibling(which + "-data"));
             String title = which.equals(STOCK) ? "1 of 2, stock broker" : "2 of 2, with Tollgate";

@@ -13,7 +13,7 @@ package io.tollgate.demo;
  * @param calmS how long the well-behaved client runs alone at first
  * @param producersS how long the rogue creates a real producer per message
  * @param producersRate producers that it creates per second
- * @param rawS how long the rogue's raw clients run at most
+ * @param rawS how long the rogue's raw clients run at most, unless the {@link Goal} needs more
  * @param rawRate Produce requests per second of all raw clients
  * @param afterS how long the well-behaved client runs alone in the end
  */
@@ -35,6 +35,7 @@ public record Scenario(
     private static final int ENTRY_BYTES = 440;
 
     private static final int TIMES_THE_FATAL_FLOOD = 3;
+    private static final int TIMES_ON_A_SLOW_MACHINE = 5;
 
     static Scenario inFull() {
         return new Scenario(false, 128, 10, 100, 3, 100, 5, 10, 15, 20, 300, 1_000, 3);
@@ -62,9 +63,14 @@ public record Scenario(
                 afterS);
     }
 
+    /** After this time the raw clients stop, however few producer IDs the broker has. */
+    int longestRawS() {
+        return TIMES_ON_A_SLOW_MACHINE * rawS;
+    }
+
     /** The most restarts of the service, which restarts every second until the run ends. */
     int restarts() {
-        return producersS + rawS + afterS;
+        return producersS + longestRawS() + afterS;
     }
 
     /** The agent's default budget for producer state, MiB. */
@@ -81,13 +87,13 @@ public record Scenario(
         return budgetEntries() * 5 / 2;
     }
 
-    /** The stock broker's flood ends above so many entries, or when the broker fails. */
-    long stockGoal() {
-        return quick ? mostUnpacked() : Long.MAX_VALUE;
+    /** The stock broker's flood also ends when the broker fails. */
+    Goal stockGoal() {
+        return new Goal(mostUnpacked(), quick ? mostUnpacked() : Long.MAX_VALUE);
     }
 
-    /** The guarded broker's flood ends above so many entries. */
-    long guardedGoal(RunResult stock) {
-        return stock.producerIds() * (stock.endedAtS() == null ? 1 : TIMES_THE_FATAL_FLOOD);
+    Goal guardedGoal(RunResult stock) {
+        int times = stock.endedAtS() == null ? 1 : TIMES_THE_FATAL_FLOOD;
+        return new Goal(stock.producerIds(), times * stock.producerIds());
     }
 }

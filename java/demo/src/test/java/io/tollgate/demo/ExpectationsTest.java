@@ -1,6 +1,7 @@
 package io.tollgate.demo;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.broker.Outcome;
@@ -129,8 +130,16 @@ class ExpectationsTest {
 
     @Test
     void itGetsThreeTimesAFloodThatWasFatal() {
-        assertEquals(900_000, FULL.guardedGoal(FAILED));
-        assertEquals(300_000, FULL.guardedGoal(stock(Outcome.RUNNING, 300_000, 100)));
+        assertEquals(new Goal(300_000, 900_000), FULL.guardedGoal(FAILED));
+        assertEquals(new Goal(300_000, 300_000), FULL.guardedGoal(stock(Outcome.RUNNING, 300_000, 100)));
+    }
+
+    @Test
+    void onASlowMachineAFloodGoesOnUntilItMeetsTheExpectations() {
+        assertFalse(FULL.stockGoal().isReached(190_650, true));
+        assertTrue(FULL.stockGoal().isReached(190_651, true));
+        assertFalse(FULL.stockGoal().isReached(190_651, false));
+        assertFalse(FULL.guardedGoal(FAILED).isReached(299_999, true));
     }
 
     @Test

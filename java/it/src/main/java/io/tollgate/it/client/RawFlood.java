@@ -11,7 +11,7 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * The worst client: it sends Produce requests at a steady rate, each to all partitions of a topic
  * and with a new producer ID. Its pods take turns. If the broker mutes a pod's connection for
- * longer than {@value #PATIENCE_MS} ms, the client opens another one. Rate and number are limited.
+ * longer than its patience, the client opens another one. Rate and number are limited.
  */
 public final class RawFlood implements AutoCloseable {
     private static final int PATIENCE_MS = 1_000;
@@ -31,6 +31,7 @@ public final class RawFlood implements AutoCloseable {
 
     private final BrokerProcess broker;
     private final List<Pod> pods;
+    private final int patienceMs;
     private final String user;
     private final String topic;
     private final int partitions;
@@ -54,13 +55,14 @@ public final class RawFlood implements AutoCloseable {
             long firstPid,
             double perSecond,
             long most) {
-        this(broker, user, List.of(new Pod(null, "raw")), topic, partitions, firstPid, perSecond, most);
+        this(broker, user, List.of(new Pod(null, "raw")), PATIENCE_MS, topic, partitions, firstPid, perSecond, most);
     }
 
     public RawFlood(
             BrokerProcess broker,
             String user,
             List<Pod> pods,
+            int patienceMs,
             String topic,
             int partitions,
             long firstPid,
@@ -68,6 +70,7 @@ public final class RawFlood implements AutoCloseable {
             long most) {
         this.broker = broker;
         this.pods = pods;
+        this.patienceMs = patienceMs;
         this.user = user;
         this.topic = topic;
         this.partitions = partitions;
@@ -86,7 +89,7 @@ public final class RawFlood implements AutoCloseable {
             try {
                 if (open[turn] == null) {
                     open[turn] = new RawProducer(
-                            broker, user, PATIENCE_MS, pods.get(turn).address());
+                            broker, user, patienceMs, pods.get(turn).address());
                     open[turn].setClientId(pods.get(turn).clientId());
                     connections.increment();
                 }
@@ -118,10 +121,15 @@ public final class RawFlood implements AutoCloseable {
         return new Totals(sent.sum(), accepted.sum(), refused.sum(), connections.sum());
     }
 
-    @Override
-    public void close() {
+    /** Begins no further request. {@link #close} also waits for the last answer. */
+    public void stop() {
         ending = true;
         LockSupport.unpark(thread);
+    }
+
+    @Override
+    public void close() {
+        stop();
         try {
             thread.join();
         } catch (InterruptedException e) {
