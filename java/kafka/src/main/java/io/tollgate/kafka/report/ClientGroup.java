@@ -26,7 +26,6 @@ public record ClientGroup(String idPattern, String library) {
     private static final Pattern VARIABLE =
             Pattern.compile(String.join("|", UUID, CUT_UUID, CUT_WORD, POD, HEXADECIMAL, "\\d+"));
     private static final Pattern SEVERAL_STARS = Pattern.compile("\\*([-_.:]?\\*)+");
-    private static final Pattern AFTER_FIRST_WORD = Pattern.compile("(?s)\\P{L}.*|$");
     private static final Pattern NOT_OF_A_LIBRARY = Pattern.compile("[^-\\w.…]");
 
     static ClientGroup of(Client client) {
@@ -48,7 +47,11 @@ public record ClientGroup(String idPattern, String library) {
 
     /** The wider group of all IDs that begin with the same word. */
     ClientGroup byFirstWord() {
-        return new ClientGroup(AFTER_FIRST_WORD.matcher(idPattern).replaceFirst("*"), library);
+        int end = 0;
+        while (end < idPattern.length() && Character.isLetter(idPattern.codePointAt(end))) {
+            end = idPattern.offsetByCodePoints(end, 1);
+        }
+        return new ClientGroup(idPattern.substring(0, end) + "*", library);
     }
 
     /** A single client, as the log names it. */
