@@ -114,6 +114,10 @@ final class Broker {
         plan(crash);
         twins.guardedDisk.isLoading = true;
         for (Partition one : order) {
+            if (agent == null && Disk.isInSwap(one.guardedFolder)) {
+                // Kafka deletes the files of the swapped segments, and no agent saves its own.
+                twins.guardedDisk.harmed.add(one.guardedFolder);
+            }
             one.guarded = kafka.open(one.guardedFolder, this::nowMs, wasClean, one.checkpoint, expirationMs);
         }
         follow(crash);

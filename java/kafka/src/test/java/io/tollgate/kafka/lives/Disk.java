@@ -249,7 +249,7 @@ public final class Disk {
             failedCalls++;
             hasMetTrouble = true;
             // An error that only keeps a file from being written must cost nothing.
-            if (call == Call.SYNC || call == Call.READ || call == Call.RENAME && isInSwap(file)) {
+            if (call == Call.SYNC || call == Call.READ || call == Call.RENAME && isInSwap(file.getParent())) {
                 harmed.add(file.getParent());
             }
             throw new IOException("the test lets this " + call + " fail");
@@ -269,8 +269,8 @@ public final class Disk {
         return file.toString().endsWith(".tollgate");
     }
 
-    private static boolean isInSwap(Path file) throws IOException {
-        return !Partition.files(file.getParent(), one -> one.toString().endsWith(".log.swap"))
+    static boolean isInSwap(Path folder) throws IOException {
+        return !Partition.files(folder, one -> one.toString().endsWith(".log.swap"))
                 .isEmpty();
     }
 

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.lives;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -9,12 +10,14 @@ import java.util.Map;
  * differ between the twins: the very producer must have been forgotten, or have expired.
  */
 final class Histories {
+    private record Write(long timeMs, long offset) {}
+
     private static final class History {
         /** Of its batches. A time that overflows Kafka's rule counts as the end of time. */
         long newestMs = Long.MIN_VALUE;
 
         long oldestMs = Long.MAX_VALUE;
-        int batches;
+        final List<Write> writes = new ArrayList<>(1);
         /** Since its first write, a check for expired entries would have removed one of this time. */
         long expiredUpToMs = Long.MIN_VALUE;
         /** Its batches before this offset may be forgotten. An older snapshot may show that later. */
@@ -37,17 +40,17 @@ final class Histories {
     }
 
     void willWrite(List<RawBatch> batches, long offset) {
-        highestOffset = Math.max(
-                highestOffset,
-                offset + batches.stream().mapToLong(RawBatch::records).sum());
+        long next = offset;
         for (RawBatch batch : batches) {
             History one = byId.computeIfAbsent(batch.producerId(), id -> new History());
             one.oldestMs = Math.min(one.oldestMs, batch.timeMs());
             one.newestMs =
                     Math.max(one.newestMs, batch.timeMs() < Long.MIN_VALUE / 2 ? Long.MAX_VALUE : batch.timeMs());
             one.expiredUpToMs = Math.max(one.expiredUpToMs, expiredUpToMs);
-            one.batches++;
+            one.writes.add(new Write(batch.timeMs(), next));
+            next += batch.records();
         }
+        highestOffset = Math.max(highestOffset, next);
     }
 
     void forgotten(long producerId) {
@@ -69,6 +72,11 @@ final class Histories {
         Entry only = ofStock != null ? ofStock : ofGuarded;
         // Kafka's own check for expired entries may come at any time, and has the same effect.
         boolean hasExpired = one.expiredUpToMs - only.timeMs() >= 0;
+        // It expired by a later batch with an older time, which a truncation has cut off since.
+        hasExpired |= ofGuarded == null
+                && !only.batches().isEmpty()
+                && one.writes.stream()
+                        .anyMatch(write -> write.offset > only.lastOffset() && one.expiredUpToMs - write.timeMs >= 0);
         boolean isForgotten = ofGuarded == null && only.lastOffset() < one.forgottenBefore;
         return only.transactionOffset() < 0 && (hasExpired || isForgotten);
     }
@@ -83,7 +91,8 @@ final class Histories {
         return byId.values().stream()
                 .filter(one -> one.newestMs > expiredUpToMs)
                 .mapToLong(one -> ENTRY_BYTES
-                        + Math.min(one.batches, 5) * (areOdd && one.batches > 1 ? ODD_BATCH_BYTES : BATCH_BYTES))
+                        + Math.min(one.writes.size(), 5)
+                                * (areOdd && one.writes.size() > 1 ? ODD_BATCH_BYTES : BATCH_BYTES))
                 .sum();
     }
 }

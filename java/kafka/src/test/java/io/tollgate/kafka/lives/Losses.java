@@ -46,20 +46,25 @@ final class Losses {
 
     /** @param budgetBytes the least that the agent has had in this run */
     void find(Agent agent, List<String> lines, long budgetBytes) {
-        for (String line : lines) {
-            hasSaidForgetting |= line.startsWith("Tollgate forgets");
-            Matcher lost = LOST.matcher(line);
-            if (lost.matches()) {
-                long count = Long.parseLong(lost.group(3));
-                lostFile(named(lost.group(1)), Path.of(lost.group(2)), Long.parseLong(lost.group(4)), count);
-                counted += count;
-            }
-        }
-        Map<String, Set<Long>> removed = agent.takeRemoved();
-        long forHeap = agent.forgotten() - counted;
+        hasSaidForgetting |= lines.stream().anyMatch(line -> line.startsWith("Tollgate forgets"));
+        List<Matcher> lostFiles =
+                lines.stream().map(LOST::matcher).filter(Matcher::matches).toList();
+        long inFiles = lostFiles.stream()
+                .mapToLong(lost -> Long.parseLong(lost.group(3)))
+                .sum();
+        long forHeap = agent.forgotten() - counted - inFiles;
         counted = agent.forgotten();
+        // First, because a recovery may forget entries before it writes the snapshot that it loads.
+        Map<String, Set<Long>> removed = agent.takeRemoved();
         if (forHeap != 0) {
             forgottenForHeap(removed, forHeap, budgetBytes);
+        }
+        for (Matcher lost : lostFiles) {
+            lostFile(
+                    named(lost.group(1)),
+                    Path.of(lost.group(2)),
+                    Long.parseLong(lost.group(4)),
+                    Long.parseLong(lost.group(3)));
         }
     }
 
