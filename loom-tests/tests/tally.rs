@@ -107,3 +107,13 @@ fn a_tallied_key_against_a_sweep() {
         assert_eq!(model.0.totals(WINDOW).stats.admitted, 3 + u64::from(is_admitted));
     });
 }
+
+/// A logout may be stopped between its swap and the word of its key.
+#[test]
+fn a_key_whose_end_was_seen_is_not_known() {
+    explore(2, || {
+        let is_revived = |model: &Model| !model.0.contains(model.1, 3, 0) && model.track(3) == Known;
+        let answers = race(&model(Some(20)), [|model| model.0.forget(model.1, 3, 0), is_revived]);
+        assert_eq!(answers, [true, false]);
+    });
+}

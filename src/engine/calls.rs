@@ -110,6 +110,7 @@ impl Engine {
         let key = self.hashed(key);
         let has_table = Cell::new(false);
         let has_ended = self.registry.change(id, |old| {
+            old.catch_up(old.tallied());
             has_table.set(old.keys.has_table());
             if !old.keys.can_end(key, self.window(self.time.latest_ms())) {
                 return None;
@@ -119,7 +120,7 @@ impl Engine {
             Some(next)
         });
         // The quick test of a known key reads only the table's words.
-        if has_table.get() {
+        if has_ended && has_table.get() {
             self.registry.peek(id, |principal| principal.keys.settle());
         }
         has_ended

@@ -92,8 +92,7 @@ impl Engine {
                 outcomes[decided..].fill(Outcome::Stale);
                 break;
             };
-            // The limits count the tally's last key, so a search must find it, too.
-            principal.settle(tallied);
+            principal.catch_up(tallied);
             if let Some(refusal) = self.refuse_without_draft(call, principal, tallied, keys) {
                 outcomes[0] = refusal;
                 return;

@@ -156,6 +156,17 @@ impl Principal {
         self.tally.as_deref().map_or(Tallied::NONE, Tally::close)
     }
 
+    /// Writes what a slow call may have left unwritten. Do that before you answer from this value.
+    ///
+    /// The limits count the tally's last key, so a search must find it. A search of the table stops
+    /// at an empty word, so no key may be tallied beyond one. And the quick test reads only the
+    /// words, so it must see a key's end once another call has seen it.
+    #[inline(always)]
+    pub(super) fn catch_up(&self, tallied: Tallied) {
+        self.keys.settle_table();
+        self.settle(tallied);
+    }
+
     /// Writes the last key of the tally.
     #[inline(always)]
     pub(super) fn settle(&self, tallied: Tallied) {

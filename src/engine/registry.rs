@@ -154,6 +154,7 @@ impl Registry {
     pub(super) fn peek<T>(&self, id: PrincipalId, read: impl FnOnce(&Principal) -> T) -> Option<T> {
         let loaded = self.seat(id)?.slot.load();
         let principal = loaded.as_deref().filter(|principal| principal.id == id)?;
+        principal.catch_up(principal.tallied());
         Some(read(principal))
     }
 

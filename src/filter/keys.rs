@@ -72,6 +72,11 @@ impl Keys {
         if let Some(newest) = self.layers.first() {
             self.pending.settle(newest);
         }
+        self.settle_table();
+    }
+
+    #[inline]
+    pub(crate) fn settle_table(&self) {
         if let Some(table) = &self.table {
             table.settle();
         }
