@@ -117,3 +117,12 @@ fn a_key_whose_end_was_seen_is_not_known() {
         assert_eq!(answers, [true, false]);
     });
 }
+
+/// Before its logout a key is known, and afterwards its place is free.
+#[test]
+fn a_key_is_not_refused_beside_its_own_end() {
+    explore(2, || {
+        let passes = |model: &Model| matches!(model.track(3), Known | Admitted);
+        assert_eq!(race(&model(Some(3)), [passes, |model| model.0.forget(model.1, 3, 0)]), [true, true]);
+    });
+}

@@ -161,7 +161,18 @@ impl Engine {
             let has_no_place = keys.exact_destination(key, 0, window, overfill) == Some(Destination::Nowhere);
             (principal.has_key_limit() && has_no_place).then_some(Refusal::Memory)
         };
-        self.registry.with(id, reason).flatten()
+        let slot = self.registry.seat(id)?.slot;
+        let checked = |principal: &Principal| {
+            // A copy has no tally, which could take the key between the search and the limits.
+            let refusal = reason(&principal.with(principal.tallied()))?;
+            Some((refusal, slot.agrees_with_table(principal)))
+        };
+        loop {
+            let (refusal, holds) = self.registry.peek(id, checked).flatten()?;
+            if holds {
+                return Some(refusal);
+            }
+        }
     }
 
     /// Returns `true` if [`track`](Self::track) would answer Known, and `false` for a stale handle.

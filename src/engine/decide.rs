@@ -138,6 +138,9 @@ impl Engine {
         if principal.keys.find(key, call.window) != Found::Absent {
             return None;
         }
+        if !call.seat.slot.agrees_with_table(principal) {
+            return None;
+        }
         principal.shared.throttled.fetch_add(1, Relaxed);
         Some(Outcome::Throttled { retry_after_ms })
     }

@@ -230,13 +230,21 @@ impl<'a> Draft<'a> {
         let is_published = match self.next_tallied {
             Some(next) => self.replace_tally(next),
             // Asked first, because `take` copies the room of a whole value even if there is none.
-            None => self.next.is_none() || self.swap(loaded),
+            None if self.next.is_some() => self.swap(loaded),
+            None => self.holds_unchanged(),
         };
         if !is_published {
             return false;
         }
         self.count();
         true
+    }
+
+    /// An outcome that rests on one word was right when that was read. Others need the whole value.
+    #[inline(always)]
+    fn holds_unchanged(&self) -> bool {
+        let rests_on_one_word = self.is_for_one_key && self.throttled == 0;
+        rests_on_one_word || self.call.seat.slot.agrees_with_table(self.loaded)
     }
 
     #[inline(always)]

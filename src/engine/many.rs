@@ -75,6 +75,15 @@ impl Engine {
                 continue;
             };
             let known = principal.keys.count_recent(keys, self.config.seed(), call.window);
+            if known > 1 && !call.seat.slot.agrees_with_table(principal) {
+                // One of them may have ended before an earlier one came. Single calls cannot mix
+                // two values, and are wait-free for known keys, which a second try would not be.
+                drop(loaded);
+                for (&key, decision) in keys.iter().zip(decisions) {
+                    *decision = self.decide_one(call, call.seat.slot.load(), self.hashed(key)).decision();
+                }
+                continue;
+            }
             decisions[..known].fill(Decision::Known);
             call.count_known(known);
             if known < keys.len() {

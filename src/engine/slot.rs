@@ -5,7 +5,8 @@
 
 use super::principal::Principal;
 use crate::filter::Window;
-use crate::sync::{Arc, AtomicU32, AtomicU64, Guard, Ordering::Relaxed, Swap};
+use crate::sync::Ordering::{Acquire, Relaxed};
+use crate::sync::{fence, Arc, AtomicU32, AtomicU64, Guard, Swap};
 
 /// A value keeps its layers in memory while it is loaded. So drop it before you wait for memory.
 pub(super) type Loaded = Guard<Principal>;
@@ -38,6 +39,20 @@ impl Slot {
     #[inline]
     pub(super) fn load(&self) -> Loaded {
         self.principal.load()
+    }
+
+    /// Whether the words that the caller has read from the table belong to this value.
+    ///
+    /// A call that swaps nothing has to ask. Otherwise it could take the count from before a key's
+    /// end, and that key's word from after it.
+    #[inline]
+    pub(super) fn agrees_with_table(&self, principal: &Principal) -> bool {
+        if !principal.keys.has_table() {
+            return true;
+        }
+        // Words are written with release, after the swap that names them. So this load sees it.
+        fence(Acquire);
+        self.load().as_deref().is_some_and(|current| std::ptr::eq(current, principal))
     }
 
     #[inline]

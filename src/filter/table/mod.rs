@@ -6,7 +6,8 @@
 //!
 //! Only a swap or a tally changes a word. Each names the change (writes.rs), and counts the key in
 //! its period. So the counts are exact, and a copy of a page is whole if its swap succeeds.
-//! A call with an old value may read newer words. Then its swap fails, and it begins again.
+//! A call with an old value may read newer words. Then its swap fails, or the check before its
+//! refusal does, and it begins again.
 
 mod even;
 mod page;

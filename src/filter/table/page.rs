@@ -13,12 +13,14 @@
 //! **A word only grows.** Each write has a later stamp, or sets `ended`. So a write is a
 //! `fetch_max`, which any thread may repeat however late it is.
 //!
-//! Words are read and written relaxed, for the same reason as the bits of a layer (block.rs).
+//! Words are read relaxed, for the same reason as the bits of a layer (block.rs). They are written
+//! with release, so that a reader can tell if its value is older (`Slot::agrees_with_table`).
 
 use crate::filter::block::{Block, WORDS};
 use crate::filter::vector;
 use crate::memory::Reservation;
-use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
+use crate::sync::Ordering::{Relaxed, Release};
+use crate::sync::{Arc, AtomicU64};
 
 pub(super) const FINGERPRINT_BITS: u32 = 53;
 /// All fingerprints are below it.
@@ -275,7 +277,7 @@ impl Page {
     pub(super) fn write(&self, place: usize, word: u64) {
         let cell = self.cell(place);
         // Reads first: a word that is written already needs no exclusive cache line.
-        if cell.load(Relaxed) < word && cell.fetch_max(word, Relaxed) == EMPTY {
+        if cell.load(Relaxed) < word && cell.fetch_max(word, Release) == EMPTY {
             self.info.used.fetch_add(1, Relaxed);
         }
     }
