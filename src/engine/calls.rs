@@ -3,7 +3,7 @@
 use super::call::{Ask, Outcome};
 use super::{Engine, Principal, PrincipalId};
 use crate::decision::{Decision, Refusal, Touch};
-use crate::filter::{key_of, Destination, Found, Overfill};
+use crate::filter::{key_of, Destination, Found};
 use crate::quota::SourceCount;
 use std::cell::Cell;
 
@@ -157,8 +157,8 @@ impl Engine {
             }
             // A page knows that it has found no memory. For the first one, only the engine does.
             let lacks_first_page = !keys.has_table() && self.shortage.is_fresh(window.now_ms);
-            let overfill = if lacks_first_page { Overfill::Any } else { Overfill::None };
-            let has_no_place = keys.exact_destination(key, 0, window, overfill) == Some(Destination::Nowhere);
+            let has_no_place =
+                keys.exact_destination(key, 0, window, lacks_first_page) == Some(Destination::Nowhere);
             (principal.has_key_limit() && has_no_place).then_some(Refusal::Memory)
         };
         let slot = self.registry.seat(id)?.slot;

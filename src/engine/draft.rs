@@ -212,15 +212,18 @@ impl<'a> Draft<'a> {
         let principal = self.current();
         let window = self.call.window;
         let tallied = self.tallied().keys();
-        let overfill = attempt.growth.overfill;
+        let growth = &attempt.growth;
         if found == Found::OlderInTable {
             // Its page can always be rebuilt, whatever an earlier try for memory has given.
             return principal.keys.destination_in_table(key.hash, tallied, window).ok_or(Lack::Page(key));
         }
         if principal.has_key_limit() {
-            return principal.keys.exact_destination(key, tallied, window, overfill).ok_or(Lack::Page(key));
+            return principal
+                .keys
+                .exact_destination(key, tallied, window, growth.lacks_page)
+                .ok_or(Lack::Page(key));
         }
-        principal.keys.destination(key.key, tallied, window, overfill).ok_or(Lack::Layer)
+        principal.keys.destination(key.key, tallied, window, growth.overfill).ok_or(Lack::Layer)
     }
 
     /// Makes the outcomes hold, and counts them. `false` if another thread was faster.

@@ -22,10 +22,12 @@ const MANY_PAUSES: u32 = 110;
 /// An eviction also frees a sixteenth of the memory, so that the next one is not due at once.
 const EVICTION_HEADROOM_DIVISOR: u64 = 16;
 
-/// How far a call has come that needs another layer.
+/// How far a call has come that needs another layer or page.
 #[derive(Default)]
 pub(super) struct Growth {
     pub(super) overfill: Overfill,
+    /// Apart from `overfill`, because a key limit may come after the call has added a layer.
+    pub(super) lacks_page: bool,
     pauses: u32,
 }
 

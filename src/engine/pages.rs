@@ -2,7 +2,7 @@
 
 use super::growth::{Growth, Patience};
 use super::{Engine, Principal, PrincipalId};
-use crate::filter::{HashedKey, Overfill, Rebuild, Window};
+use crate::filter::{HashedKey, Rebuild, Window};
 use crate::memory::Reservation;
 use crate::sync::Arc;
 
@@ -23,7 +23,7 @@ impl Engine {
             None if plan.can_do_without_memory() => self.rebuild(id, &plan, &[]),
             None => {
                 plan.give_up(window);
-                growth.overfill = Overfill::Any;
+                growth.lacks_page = true;
             }
         }
     }

@@ -49,20 +49,21 @@ impl Keys {
         self.table.as_ref()?.spot_for(hash, tallied, window).map(Destination::Table)
     }
 
-    /// Where a key goes now under a key limit. `None` if it needs a page.
+    /// Where a key goes now under a key limit. `None` if it needs a page. `lacks_page` says that the
+    /// call has found no memory for one.
     pub(crate) fn exact_destination(
         &self,
         key: HashedKey,
         tallied: u64,
         window: Window,
-        overfill: Overfill,
+        lacks_page: bool,
     ) -> Option<Destination> {
         if let Some(in_table) = self.destination_in_table(key.hash, tallied, window) {
             return Some(in_table);
         }
         let has_given_up =
             self.table.as_ref().is_some_and(|table| table.has_given_up(key.hash, tallied, window));
-        let is_out_of_memory = has_given_up || overfill == Overfill::Any;
+        let is_out_of_memory = has_given_up || lacks_page;
         if (self.table.is_none() || is_out_of_memory) && self.small.has_room_for(key.key, window) {
             return Some(Destination::Set);
         }
