@@ -17,7 +17,7 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 TEST_COMPUTES := test-rust lint docs
 TEST_WAITS := test-java test-loom cli lib
 TEST_ALONE := test-compat test-library
-CI_COMPUTES := lint-scripts lint-benches lint-clients test-rust-long test-c-all tsan
+CI_COMPUTES := lint-scripts lint-benches lint-clients test-rust-long test-search test-c-all tsan
 CI_WAITS := test-cluster-ci test-java-rest test-generations test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
@@ -149,7 +149,11 @@ test-quick: test-rust
 test-loom:
 	scripts/loom 1
 
-# Runs over 260,000 schedules.
+# Compares 200,000 drawn races with a sequential model. See loom-tests/README.md.
+test-search:
+	scripts/loom search
+
+# Runs over 460,000 schedules.
 loom:
 	scripts/loom
 

@@ -1,6 +1,9 @@
 //! Runs the models; see README.md. Empty unless built with `--cfg tollgate_loom`.
 #![cfg(tollgate_loom)]
 
+#[cfg(tollgate_shuttle)]
+mod in_runs;
+
 use tollgate::{Config, ConfigBuilder, Quota};
 
 /// The window of the models, in their own milliseconds.
@@ -60,32 +63,51 @@ fn name() -> String {
 }
 
 /// Runs `scenario` under random schedules, and prints how many ran. Three quarters of them choose a
-/// thread at every step, the rest switch at a few random places (PCT). `TOLLGATE_SCHEDULES` is the
-/// percentage to run. A failure prints its schedule for `shuttle::replay`.
+/// thread at every step, the rest switch at a few random places (PCT).
 ///
 /// # Panics
 /// When the scenario does.
 #[cfg(tollgate_shuttle)]
 pub fn shuffle(schedules: usize, scenario: impl Fn() + Sync + Send + 'static) {
     use shuttle::scheduler::{PctScheduler, RandomScheduler};
-    use shuttle::{Config, Runner};
     use std::sync::Arc;
-    const SEED: u64 = 0x70_6c6c_6761_7465;
     const SWITCHES: usize = 4;
-    let per_cent: usize = std::env::var("TOLLGATE_SCHEDULES").map_or(100, |n| n.parse().expect("per cent"));
-    let schedules = (schedules * per_cent / 100).max(4);
-    let config = || {
-        let mut config = Config::new();
-        // The warning says that shuttle does not explore orderings. README.md says so too.
-        config.silence_warnings = true;
-        config.stack_size = 1 << 17;
-        config
-    };
+    let schedules = scaled(schedules);
     let scenario = Arc::new(scenario);
     let again = Arc::clone(&scenario);
     let few = schedules / 4;
-    let ran = Runner::new(RandomScheduler::new_from_seed(SEED, schedules - few), config())
-        .run(move || scenario())
-        + Runner::new(PctScheduler::new_from_seed(SEED, SWITCHES, few), config()).run(move || again());
+    let ran = run(RandomScheduler::new_from_seed(seed(), schedules - few), move || scenario())
+        + run(PctScheduler::new_from_seed(seed(), SWITCHES, few), move || again());
     println!("{ran} schedules of {}", name());
+}
+
+/// Like [`shuffle`], but each thread runs for a while before the next one.
+#[cfg(tollgate_shuttle)]
+pub fn shuffle_in_runs(schedules: usize, scenario: impl Fn() + Sync + Send + 'static) {
+    let ran = run(in_runs::InRuns::new(seed(), scaled(schedules)), scenario);
+    println!("{ran} schedules of {}", name());
+}
+
+/// A failure prints its schedule for `shuttle::replay`.
+#[cfg(tollgate_shuttle)]
+fn run(
+    scheduler: impl shuttle::scheduler::Scheduler + 'static,
+    scenario: impl Fn() + Sync + Send + 'static,
+) -> usize {
+    let mut config = shuttle::Config::new();
+    // The warning says that shuttle does not explore orderings. README.md says so too.
+    config.silence_warnings = true;
+    config.stack_size = 1 << 17;
+    shuttle::Runner::new(scheduler, config).run(scenario)
+}
+
+#[cfg(tollgate_shuttle)]
+fn seed() -> u64 {
+    std::env::var("TOLLGATE_SEED").map_or(0x70_6c6c_6761_7465, |seed| seed.parse().expect("a seed"))
+}
+
+#[cfg(tollgate_shuttle)]
+fn scaled(schedules: usize) -> usize {
+    let per_cent: usize = std::env::var("TOLLGATE_SCHEDULES").map_or(100, |n| n.parse().expect("per cent"));
+    (schedules * per_cent / 100).max(4)
 }

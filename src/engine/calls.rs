@@ -82,7 +82,8 @@ impl Engine {
     /// Records a key without charging it, because the host knows it already.
     ///
     /// Returns [`Decision::Known`] or [`Decision::Stale`]. The call only counts in
-    /// [`Stats::re_recorded`](crate::Stats::re_recorded), since it decides nothing.
+    /// [`Stats::re_recorded`](crate::Stats::re_recorded), since it decides nothing. Without a key
+    /// limit, a call of `track` that is already under way may still be charged for the key.
     pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
         self.ask(id, key, Ask::Record, now_ms, Outcome::decision)
     }

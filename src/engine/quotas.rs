@@ -63,7 +63,8 @@ impl Engine {
     ///
     /// # Errors
     /// Returns an error if `max_principals` names have a quota or a key limit already, or if there
-    /// is no memory for one more.
+    /// is no memory for one more. Threads that set the first limit of one name at once count as one
+    /// name each, until their calls return.
     pub fn set_quota(&self, name: &str, quota: Option<Quota>, now_ms: u64) -> Result<(), ConfigError> {
         self.change_own_limits(name, now_ms, |own| OwnLimits { quota: Some(quota), ..own })
     }
