@@ -3,8 +3,8 @@
 
 use shuttle::scheduler::{RandomScheduler, Schedule, Scheduler, Task, TaskId};
 
-/// Each schedule takes one of these as the mean number of steps between two switches.
-const MEAN_RUNS: [u64; 4] = [4, 12, 30, 60];
+/// Each run takes one of these as its mean number of steps.
+const MEAN_RUNS: [u64; 4] = [4, 20, 50, 300];
 
 pub struct InRuns {
     /// Chooses the next thread, and gives the scenario its numbers.
@@ -26,7 +26,6 @@ impl InRuns {
 
 impl Scheduler for InRuns {
     fn new_execution(&mut self) -> Option<Schedule> {
-        self.mean_run = MEAN_RUNS[self.dice.next_u64() as usize % MEAN_RUNS.len()];
         self.inner.new_execution()
     }
 
@@ -40,6 +39,7 @@ impl Scheduler for InRuns {
         if can_go_on && !self.dice.next_u64().is_multiple_of(self.mean_run) {
             return current;
         }
+        self.mean_run = MEAN_RUNS[self.dice.next_u64() as usize % MEAN_RUNS.len()];
         self.inner.next_task(runnable, current, is_yielding)
     }
 

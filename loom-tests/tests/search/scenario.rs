@@ -60,10 +60,10 @@ impl Scenario {
         let must_collide = below(4) > 0;
         let mut keys = (0..).filter(|&key| !must_collide || collides(key, seed));
         // Just below where the exact set, a layer, a bucket or a page is full.
-        let old = one_of(&[2, 4, 6, 8, 8, 15]) - below(3);
+        let old = one_of(&[2, 4, 6, 8, 8, 8, 15]) - one_of(&[0, 1, 1, 2]);
         let old_keys: Vec<_> = keys.by_ref().take(old).collect();
-        let mut hot_keys: Vec<_> = keys.take(1 + below(3)).collect();
-        hot_keys.extend((0..below(3).min(old)).map(|_| one_of(&old_keys)));
+        let mut hot_keys: Vec<_> = keys.take(one_of(&[1, 2, 2, 3])).collect();
+        hot_keys.extend((0..one_of(&[0, 0, 1, 2]).min(old)).map(|_| one_of(&old_keys)));
         let tokens = (1 + old as u32).next_multiple_of(PERIODS);
         let quota = one_of(&[None, None, Some(tokens)]);
         let mut scenario = Self { store, seed, limit: None, quota, old_keys, hot_keys };
@@ -74,7 +74,7 @@ impl Scenario {
     fn any_limit(&self) -> Option<u64> {
         let tight = (self.old_keys.len() + below(3)) as u64;
         match self.store {
-            Store::Table => Some(one_of(&[tight, tight, ROOMY_LIMIT])),
+            Store::Table => Some(one_of(&[tight, ROOMY_LIMIT])),
             Store::Layers => None,
             Store::Both => one_of(&[None, Some(ROOMY_LIMIT)]),
         }
@@ -87,13 +87,28 @@ impl Scenario {
             let at = one_of(&[calls.len(), below(calls.len() + 1)]);
             calls.insert(at, Call::Plain(Step::PassPeriod));
         }
-        calls.extend((0..below(3)).map(|_| self.any_call()));
+        calls.extend((0..one_of(&[0, 0, 1, 2])).map(|_| self.any_call()));
+        calls.extend(one_of(&[None, Some(Call::SetSameQuota)]));
         calls
     }
 
     pub fn racers(&self) -> Vec<Vec<Call>> {
-        let calls_of_one = || (0..=below(4)).map(|_| self.any_call()).collect();
-        (0..one_of(&[2, 3, 3, 4])).map(|_| calls_of_one()).collect()
+        let are_sessions = below(2) == 0;
+        let calls_of = |racer: usize| {
+            if are_sessions {
+                return self.session(self.hot_keys[racer % self.hot_keys.len()]);
+            }
+            (0..=below(4)).map(|_| self.any_call()).collect()
+        };
+        (0..one_of(&[2, 3, 3, 4])).map(calls_of).collect()
+    }
+
+    /// A racer brings a key, and then goes on with that one.
+    fn session(&self, key: u64) -> Vec<Call> {
+        let mut calls = vec![Call::Plain(Step::Track(key))];
+        calls.extend(one_of(&[None, Some(Call::Plain(Step::Contains(key)))]));
+        calls.extend((0..below(3)).map(|_| self.call_for(key)));
+        calls
     }
 
     /// Shows what the race has left: each key, the counts, and when the racers' keys expire.
@@ -118,7 +133,10 @@ impl Scenario {
     }
 
     fn any_call(&self) -> Call {
-        let key = one_of(&self.hot_keys);
+        self.call_for(one_of(&self.hot_keys))
+    }
+
+    fn call_for(&self, key: u64) -> Call {
         match below(22) {
             0 => Call::Plain(Step::Touch(key)),
             1 if self.store == Store::Table => Call::Plain(Step::Remember(key)),
