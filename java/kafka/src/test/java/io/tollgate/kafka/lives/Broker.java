@@ -129,6 +129,7 @@ final class Broker {
         }
         twins.saw("loaded packed", agent == null ? 0 : agent.packedEntries());
         end(partitions, crash);
+        partitions.forEach(Partition::loaded);
         wasSafeToRemove = false;
     }
 
@@ -172,8 +173,8 @@ final class Broker {
     }
 
     /**
-     * If the twins may answer a producer differently, their logs would part. So another leader takes
-     * that batch, and both fetch it.
+     * If the twins may answer a producer differently, their logs would part. So another leader
+     * takes that batch, and both fetch it.
      *
      * @return the answer of both
      */

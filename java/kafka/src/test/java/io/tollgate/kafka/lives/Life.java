@@ -468,7 +468,12 @@ final class Life {
 
     private void truncate(Partition partition, long offset, Crash crash) throws Exception {
         broker.story.add("  to " + offset);
+        if (!partition.canBeTruncated()) {
+            twins.saw("truncation left out", 1);
+            return;
+        }
         broker.step(partition, log -> log.truncateTo(offset), crash);
+        partition.loaded();
     }
 
     private void retention(Partition partition, long offset, Crash crash) throws Exception {
