@@ -49,8 +49,8 @@ impl Keys {
         self.table.as_ref()?.spot_for(hash, tallied, window).map(Destination::Table)
     }
 
-    /// Where a key goes now under a key limit. `None` if it needs a page. `lacks_page` says that the
-    /// call has found no memory for one.
+    /// Where a key goes now under a key limit. `None` if it needs a page. `lacks_page` says that
+    /// the call has found no memory for one.
     pub(crate) fn exact_destination(
         &self,
         key: HashedKey,

@@ -92,7 +92,7 @@ public final class PackedData {
             }
             Thread.sleep(100);
         }
-        // The stop puts these few producers into the latest snapshot. After a real flood, it stays split.
+        // The stop makes this small snapshot whole. After a real flood, it stays split.
         Path latest = Collections.max(Brokers.files(data, topic, ".snapshot"));
         byte[] split = Files.readAllBytes(latest);
         Brokers.stop(broker);

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * in a recovery, Kafka 4 deletes that segment and all later ones.
  *
  * <p>Kafka's <i>headroom</i> is a further snapshot of each log, and one for each segment that a
- * running recovery has yet to read. Log directories may share a disk, so the logs and the unfinished
- * files of all directories count against each.
+ * running recovery has yet to read. Log directories may share a disk, so the logs and the
+ * unfinished files of all directories count against each.
  */
 final class DiskSpace {
     /** Even the smallest file takes so much of a disk. */
@@ -55,14 +55,14 @@ final class DiskSpace {
     }
 
     /**
-     * A claim for a file that replaces others. A small one may use the headroom for a moment, because
-     * otherwise a nearly full disk would never get the room of those others back.
+     * A claim for a file that replaces others. A small one may use the headroom for a moment,
+     * because otherwise a nearly full disk would never get the room of those others back.
      */
     Closeable borrow(Path directory, long bytes) throws IOException {
         return bytes <= jvm.freeBytes(directory) / LOAN_DIVISOR ? () -> {} : claim(directory, bytes);
     }
 
-    /** If not, the disk has room for a file of each log at once: their entries fit into the heap. */
+    /** If not, all logs can write a file at once, because their entries fit into the heap. */
     boolean isShort(Path directory) {
         return jvm.freeBytes(directory) - headroom() < jvm.heapBytes();
     }

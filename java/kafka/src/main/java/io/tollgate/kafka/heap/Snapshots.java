@@ -170,8 +170,8 @@ public final class Snapshots {
     }
 
     /**
-     * On a broker that packs, a recovery's snapshots may be larger than those that it has deleted. If
-     * the disk has no room for that, it is better to forget entries than to lose the segments.
+     * On a broker that packs, a recovery's snapshots may be larger than those that it has deleted.
+     * If the disk has no room for that, it is better to forget entries than to lose the segments.
      */
     private long grantInLoad(TrackedLog log) {
         long granted = grant(log.state(), true);

@@ -81,8 +81,8 @@ public final class PackedFolder {
     }
 
     /**
-     * For a log that is being loaded: how many snapshots Kafka may still write, and at least one. It
-     * counts only once, because each segment of a recovery gets a new object of this class.
+     * For a log that is being loaded: how many snapshots Kafka may still write, and at least one.
+     * It counts only once, because each segment of a recovery gets a new object of this class.
      */
     public int segmentsToRecover() {
         if (segmentsToRecover == 0) {

@@ -176,8 +176,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Unlike {@link #size}, it answers as Kafka's own map would. If a truncation finds the map empty,
-     * Kafka does not replay the log, and misses a transaction whose marker it has just cut off.
+     * Unlike {@link #size}, it answers as Kafka's own map would. If a truncation finds the map
+     * empty, Kafka does not replay the log, and misses a transaction whose marker it has cut off.
      */
     @Override
     public synchronized boolean isEmpty() {

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.LongAdder;
  * The applications that add most bytes of each kind of state, for the lines about the heap. The
  * number of producer IDs does not tell: one producer writes to one partition, another to hundreds.
  *
- * <p>Counts cover the current period and the one before. Bounded: {@value #MOST_BYTES} bytes for all
- * users and kinds. Not thread-safe.
+ * <p>Counts cover the current period and the one before. Bounded: {@value #MOST_BYTES} bytes for
+ * all users and kinds. Not thread-safe.
  */
 public final class ClientBytes {
     static final int MOST_BYTES = 6 << 20;

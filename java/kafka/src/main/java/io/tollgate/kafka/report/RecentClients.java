@@ -6,8 +6,8 @@ import java.util.Map;
 /**
  * Lets many producers refer to their clients, without the memory for a name each.
  *
- * <p>Bounded: the {@value #CLIENTS} clients that were used last, with less than 1 kB each. Each call
- * takes one lock.
+ * <p>Bounded: the {@value #CLIENTS} clients that were used last, with less than 1 kB each. Each
+ * call takes one lock.
  */
 public final class RecentClients {
     public static final int CLIENTS = 4_096;

@@ -18,9 +18,9 @@ final class Histories {
 
         long oldestMs = Long.MAX_VALUE;
         final List<Write> writes = new ArrayList<>(1);
-        /** Since its first write, a check for expired entries would have removed one of this time. */
+        /** Since its first write, Kafka's check would have removed one of this time. */
         long expiredUpToMs = Long.MIN_VALUE;
-        /** Its batches before this offset may be forgotten. An older snapshot may show that later. */
+        /** Its batches before this offset may be forgotten. Older snapshots may show that. */
         long forgottenBefore = -1;
     }
 
