@@ -9,20 +9,34 @@ impl Engine {
     pub fn sweep(&self, now_ms: u64) -> Swept {
         let window = self.window(self.time.advance(now_ms));
         let mut swept = Swept::default();
-        for slot in self.registry.slots() {
-            if let Some(principal) = slot.load().as_deref() {
-                if principal.keys.has_expired_parts(window) {
-                    swept.layers += drop_expired(slot, window);
-                }
-                self.shrink_pages(principal, window);
-            }
-            if let Some(idle) = slot.retire(window) {
-                self.registry.free(&idle);
-                self.keep_counts_of_dropped(&idle, window);
-                swept.principals += 1;
-            }
+        let mut next = Some(0);
+        while let Some(cursor) = next {
+            next = self.sweep_at(cursor, window, &mut swept);
         }
         swept
+    }
+
+    /// One step of a sweep, within one slot. A round begins with the cursor 0. Returns the next
+    /// cursor, or `None` at the end of the round.
+    #[allow(dead_code, reason = "for types that clean up within their calls")]
+    pub(crate) fn sweep_step(&self, cursor: u64, now_ms: u64) -> Option<u64> {
+        self.sweep_at(cursor, self.window(self.time.advance(now_ms)), &mut Swept::default())
+    }
+
+    fn sweep_at(&self, cursor: u64, window: Window, swept: &mut Swept) -> Option<u64> {
+        let slot = self.registry.seat_at(cursor as usize)?.slot;
+        if let Some(principal) = slot.load().as_deref() {
+            if principal.keys.has_expired_parts(window) {
+                swept.layers += drop_expired(slot, window);
+            }
+            self.shrink_pages(principal, window);
+        }
+        if let Some(idle) = slot.retire(window) {
+            self.registry.free(&idle);
+            self.keep_counts_of_dropped(&idle, window);
+            swept.principals += 1;
+        }
+        Some(cursor + 1)
     }
 }
 
