@@ -5,6 +5,7 @@
 
 use crate::error::{within, ConfigError, Double};
 use crate::quota::{Limiter, LimiterConfig, Quota};
+use std::fmt;
 
 pub const MIN_WINDOW_MS: u64 = 1_000;
 pub const MAX_WINDOW_MS: u64 = 30 * 24 * 3_600_000;
@@ -36,6 +37,8 @@ pub(crate) const BYTES_PER_ENGINE: u64 = 1 << 10;
 #[derive(Clone, Debug)]
 pub struct Config {
     window_ms: u64,
+    /// What [`with_extra_period`](Self::with_extra_period) has added to the window.
+    extra_ms: u64,
     layers: u32,
     false_positive_rate: f64,
     default_quota: Option<Quota>,
@@ -45,7 +48,17 @@ pub struct Config {
     max_principals: u32,
     max_memory_bytes: u64,
     monotonic_clock: bool,
-    seed: u64,
+    seed: Seed,
+}
+
+/// Settings get logged, and whoever knows the seed can choose keys that collide.
+#[derive(Clone, Copy)]
+struct Seed(u64);
+
+impl fmt::Debug for Seed {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("<hidden>")
+    }
 }
 
 impl Config {
@@ -99,7 +112,7 @@ impl Config {
     }
 
     pub(crate) fn limiter_config(&self) -> LimiterConfig {
-        LimiterConfig { limiter: self.limiter, window_ms: self.window_ms }
+        LimiterConfig { limiter: self.limiter, window_ms: self.window_ms - self.extra_ms }
     }
 
     /// Returns the longest retry time that a caller is told, in milliseconds.
@@ -126,12 +139,20 @@ impl Config {
         self.monotonic_clock
     }
 
+    /// Makes the window the shortest time for which a key is known, instead of the longest. A
+    /// quota's burst stays a share of the window that was set.
+    pub(crate) fn with_extra_period(self) -> Self {
+        let layers = u64::from(self.layers);
+        let window_ms = self.window_ms.div_ceil(layers - 1) * layers;
+        Self { window_ms, extra_ms: window_ms - self.window_ms, ..self }
+    }
+
     pub(crate) fn with_seed(self, seed: u64) -> Self {
-        Self { seed, ..self }
+        Self { seed: Seed(seed), ..self }
     }
 
     pub(crate) fn seed(&self) -> u64 {
-        self.seed
+        self.seed.0
     }
 }
 
@@ -150,13 +171,14 @@ impl Config {
 pub struct ConfigBuilder {
     /// All settings but the seed, not checked yet.
     config: Config,
-    seed: Option<u64>,
+    seed: Option<Seed>,
 }
 
 impl Default for ConfigBuilder {
     fn default() -> Self {
         let config = Config {
             window_ms: 3_600_000,
+            extra_ms: 0,
             layers: 4,
             false_positive_rate: 0.001,
             default_quota: None,
@@ -166,7 +188,7 @@ impl Default for ConfigBuilder {
             max_principals: 10_000,
             max_memory_bytes: 64 << 20,
             monotonic_clock: false,
-            seed: 0,
+            seed: Seed(0),
         };
         Self { config, seed: None }
     }
@@ -257,7 +279,7 @@ impl ConfigBuilder {
     /// Take it from a source of randomness: whoever knows it can choose IDs that collide.
     #[must_use]
     pub fn seed(mut self, seed: u64) -> Self {
-        self.seed = Some(seed);
+        self.seed = Some(Seed(seed));
         self
     }
 
@@ -282,7 +304,7 @@ impl ConfigBuilder {
         let affordable = (memory / 4 / BYTES_PER_PRINCIPAL_SLOT).min(u64::from(MAX_PRINCIPALS));
         let under = format!(" (under max_memory_bytes = {memory})");
         within("max_principals", u64::from(config.max_principals), 1, affordable, &under)?;
-        let Some(seed) = seed else {
+        let Some(Seed(seed)) = seed else {
             return Err(ConfigError {
                 field: "seed",
                 value: "unset".to_owned(),
@@ -309,6 +331,15 @@ mod tests {
             (3_600_000, 4, 0.001)
         );
         assert_eq!(config.layer_period_ms(), 900_000);
+    }
+
+    #[test]
+    fn debug_output_does_not_depend_on_the_seed() {
+        let shown = |seed| {
+            let builder = Config::builder().seed(seed);
+            format!("{builder:?} {:?}", builder.clone().build().unwrap())
+        };
+        assert_eq!(shown(1), shown(2));
     }
 
     #[test]

@@ -84,6 +84,7 @@ mod engine;
 mod filter;
 mod quota;
 pub mod rate;
+mod simple;
 
 #[cfg(not(tollgate_loom))]
 pub mod ffi;
@@ -99,5 +100,8 @@ pub use error::ConfigError;
 pub use filter::FilterSize;
 pub use quota::{Limiter, Quota, SourceCount};
 pub use rate::DispatchEstimator;
+pub use simple::{
+    AsKey, Key, KeyLimiter, KeyLimiterBuilder, LayeredBloomFilter, LayeredBloomFilterBuilder, Reason, Refused,
+};
 pub use snapshot::{Restored, SnapshotError};
 pub use stats::{Stats, Swept, Totals};

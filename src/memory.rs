@@ -17,6 +17,8 @@ struct Counts {
     used: AtomicU64,
     /// The part of `used` that is evicted, and comes free when its last reader is done.
     leaving: AtomicU64,
+    /// Keys that were forgotten early to stay within the limit.
+    lost_keys: AtomicU64,
 }
 
 impl Budget {
@@ -30,6 +32,14 @@ impl Budget {
 
     pub(crate) fn leaving(&self) -> u64 {
         self.counts.leaving.load(Relaxed)
+    }
+
+    pub(crate) fn lost_keys(&self) -> u64 {
+        self.counts.lost_keys.load(Relaxed)
+    }
+
+    pub(crate) fn count_lost(&self, keys: u64) {
+        self.counts.lost_keys.fetch_add(keys, Relaxed);
     }
 
     /// Whether `bytes` fit once all readers of evicted layers are done.

@@ -131,6 +131,16 @@ impl Writer {
     }
 }
 
+/// Prepares a snapshot for a restore under a clock that is `ms` behind the one that took it.
+pub(crate) fn add_to_lead(snapshot: &mut [u8], ms: i64) {
+    /// After the version, the seed and the time.
+    const LEAD_AT: usize = MAGIC.len() + size_of::<u32>() + 2 * size_of::<u64>();
+    let (content, checksum) = snapshot.split_last_chunk_mut().expect("a snapshot has a checksum");
+    let lead = content[LEAD_AT..].first_chunk_mut().expect("a snapshot has a lead");
+    *lead = u64::from_le_bytes(*lead).wrapping_add_signed(ms).to_le_bytes();
+    *checksum = xxh3_64(content).to_le_bytes();
+}
+
 /// The error for a system that does not give the memory for something.
 pub(crate) fn out_of_memory(what: &str, bytes: u64) -> io::Error {
     let why = format!("not enough memory for {what}: it needs up to {bytes} bytes");

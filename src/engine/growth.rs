@@ -47,7 +47,7 @@ enum Eviction {
 }
 
 /// What came of a try to add a layer.
-enum LayerTry {
+pub(super) enum LayerTry {
     Added,
     NoMemory,
     /// Another thread has added it, or dropped the principal.
@@ -86,14 +86,23 @@ impl Engine {
         };
         // A full layer of this period will do for a while, so only the first one is waited for.
         let patience = if shape.growth == 0 { Patience::Long } else { Patience::Brief };
-        let Some(memory) = self.reserve(Layer::bytes_for(shape), patience) else { return LayerTry::NoMemory };
-        let layer = Layer::new(start_ms, shape, memory);
+        let Some(memory) = self.reserve(Layer::bytes_for(shape), patience) else {
+            if shape.growth == 0 {
+                // The key goes into the layer of an earlier period, or into none.
+                self.budget.count_lost(1);
+            }
+            return LayerTry::NoMemory;
+        };
+        self.publish_layer(id, &Layer::new(start_ms, shape, memory), window)
+    }
+
+    pub(super) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> LayerTry {
         let is_added = self.registry.change(id, |old| {
-            if !old.keys.is_next(&layer, window) {
+            if !old.keys.is_next(layer, window) {
                 return None;
             }
             let mut next = old.successor();
-            next.keys.add_layer(&layer, window);
+            next.keys.add_layer(layer, window);
             Some(next)
         });
         if is_added {
@@ -213,6 +222,10 @@ impl Engine {
         if let Some(oldest) = before.keys.layers.last() {
             oldest.info.memory.leave();
             self.evicted_layers.fetch_add(1, Relaxed);
+            if window.is_live(oldest.start_ms) {
+                // A false positive is in no count, so even a layer that seems empty may hold a key.
+                self.budget.count_lost(before.keys.in_oldest_layer().max(1));
+            }
         }
     }
 }

@@ -42,6 +42,18 @@ impl Keys {
         needed
     }
 
+    /// Whether the exact set is full of live keys, and no layer is live.
+    pub(crate) fn needs_first_layer(&self, window: Window) -> bool {
+        self.small.len() == SMALL_CAPACITY
+            && self.live_layers(window).is_empty()
+            && self.small.entries().all(|(_, recorded_ms)| window.is_live(recorded_ms))
+    }
+
+    /// The keys of the oldest layer that have not moved to a newer one.
+    pub(crate) fn in_oldest_layer(&self) -> u64 {
+        self.counts_of_layers().next().map_or(0, |(_, counts)| counts.recorded.saturating_sub(counts.moved))
+    }
+
     /// Whether a layer is still the next one. Another thread may have added one since it was made.
     pub(crate) fn is_next(&self, layer: &Layer, window: Window) -> bool {
         let next = match self.recent_layer(window) {

@@ -89,6 +89,8 @@ pub(crate) struct Sizing {
     most_at_start: u64,
     /// Blocks that a layer may get beyond those that its rate needs.
     most_spare: u64,
+    /// The keys with which a period starts if there is no quota.
+    least_without_quota: u64,
 }
 
 impl Sizing {
@@ -104,7 +106,21 @@ impl Sizing {
         });
         let most_blocks = (most_bytes / BLOCK_BYTES).max(1);
         let most_at_start = ((most_blocks as f64 * START_PART * loads[0]) as u64).max(1);
-        Self { loads, most_blocks, most_at_start, most_spare: 0 }
+        Self { loads, most_blocks, most_at_start, most_spare: 0, least_without_quota: 1 }
+    }
+
+    /// Starts each period with one layer for its part of `keys`, which come in `layers - 1` periods.
+    pub(crate) fn expect(&mut self, keys: u64, layers: u32) {
+        let part = keys.div_ceil(u64::from(layers) - 1);
+        // Keys never come quite evenly.
+        self.least_without_quota = part + part / 32;
+        let blocks = (self.least_without_quota as f64 / self.loads[0]).ceil() as u64;
+        self.most_blocks = self.most_blocks.max(blocks);
+    }
+
+    /// The keys that a period's first layer holds in so many bytes, at least 1.
+    pub(crate) fn capacity_of(&self, bytes: u64) -> u64 {
+        (((bytes / BLOCK_BYTES) as f64 * self.loads[0]) as u64).max(1)
     }
 
     /// The sizing for principals that have a quota.
@@ -129,8 +145,9 @@ impl Sizing {
     /// principal that does use it grows.
     pub(crate) fn start_capacity(&self, rate_per_hour: Option<f64>, window_ms: u64, layers: u32) -> u64 {
         let hours = window_ms as f64 / 3_600_000.0;
-        rate_per_hour
-            .map_or(1, |rate| ((rate * hours / f64::from(layers)).ceil() as u64).clamp(1, self.most_at_start))
+        rate_per_hour.map_or(self.least_without_quota, |rate| {
+            ((rate * hours / f64::from(layers)).ceil() as u64).clamp(1, self.most_at_start)
+        })
     }
 
     /// The first capacity of a new period: `start`, doubled until it holds `needed`. With these

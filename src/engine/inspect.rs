@@ -1,0 +1,36 @@
+//! What the types in src/simple read from their engine, beside its public calls.
+
+use super::{Engine, Principal, PrincipalId};
+use crate::decision::Refusal;
+
+impl Engine {
+    /// The engine's own time when the host's clock shows `now_ms`.
+    #[inline]
+    pub(crate) fn time_at(&self, now_ms: u64) -> u64 {
+        self.time.at(now_ms)
+    }
+
+    /// Like [`intern`](Self::intern), but creates no principal.
+    pub(crate) fn find(&self, name: &str) -> Option<PrincipalId> {
+        self.registry.find(name)
+    }
+
+    /// The limit that would refuse a new key, and the whole wait in milliseconds.
+    pub(crate) fn reached_limit(&self, id: PrincipalId, now_ms: u64) -> Option<(Refusal, u64)> {
+        let window = self.window(self.time.at(now_ms));
+        let reached = |principal: &Principal| {
+            let limit = principal.refusal(None, window)?;
+            Some((limit, principal.wait_ms(None, 0, window)))
+        };
+        self.registry.peek(id, reached).flatten()
+    }
+
+    pub(crate) fn memory_bytes(&self) -> u64 {
+        self.budget.used()
+    }
+
+    /// About how many keys of Bloom filters were forgotten early, for lack of memory.
+    pub(crate) fn lost_keys(&self) -> u64 {
+        self.budget.lost_keys()
+    }
+}

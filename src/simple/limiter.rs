@@ -1,0 +1,187 @@
+//! A limiter with one call: an engine with a principal for each tenant.
+
+use super::{clock::Clock, sweeper::Sweeper, tenant::NameBuffer};
+use super::{AsKey, Key, KeyLimiterBuilder, Reason, Refused};
+use crate::sync::{AtomicU64, Ordering::Relaxed};
+use crate::{snapshot, Decision, Engine, PrincipalId, Refusal, Restored};
+use std::path::Path;
+use std::{fmt, io};
+
+/// A call that finds no room takes up to so many further steps of a sweep that is due.
+const MOST_STEPS_FOR_ROOM: u32 = 32;
+
+/// Limits each tenant's active keys, its new keys per hour, or both. Any number of threads may
+/// share it.
+///
+/// An active key always passes. It stays active for at least the window after it last passed, and
+/// at most a third longer. The limiter keeps a fingerprint of each key, so its counts are exact.
+/// Tenants never share a limit: one that finds no room is refused.
+///
+/// # Examples
+/// ```
+/// use tollgate::{KeyLimiter, Reason};
+///
+/// let devices = KeyLimiter::builder().key_limit(1).build()?;
+/// assert!(devices.check("alice", "phone").is_ok());
+/// assert_eq!(devices.check("alice", "laptop").unwrap_err().reason(), Reason::KeyLimit);
+/// assert!(devices.check("alice", "phone").is_ok());
+/// # Ok::<(), tollgate::ConfigError>(())
+/// ```
+pub struct KeyLimiter {
+    engine: Engine,
+    clock: Clock,
+    sweeper: Sweeper,
+    restored: Restored,
+    /// Relaxed, because it is only a count.
+    refused_for_room: AtomicU64,
+}
+
+impl KeyLimiter {
+    /// Returns a builder. Give it a key limit, a quota or both.
+    #[must_use]
+    pub fn builder() -> KeyLimiterBuilder {
+        KeyLimiterBuilder::default()
+    }
+
+    pub(super) fn new(engine: Engine, clock: Clock, restored: Restored) -> Self {
+        Self { engine, clock, sweeper: Sweeper::default(), restored, refused_for_room: AtomicU64::new(0) }
+    }
+
+    /// Lets a key pass if it is active, or if its tenant may have another one. Then it is active.
+    ///
+    /// # Errors
+    /// Returns why a new key is refused, and when to try again.
+    #[inline]
+    pub fn check(&self, tenant: impl AsKey, key: impl AsKey) -> Result<(), Refused> {
+        self.check_at(tenant.as_key(), key.as_key(), self.clock.now_ms())
+    }
+
+    #[inline]
+    pub(crate) fn check_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> Result<(), Refused> {
+        let mut buffer = NameBuffer::default();
+        let name = buffer.name_of(tenant, self.engine.config().seed());
+        self.decide(name, key.number(&self.engine), now_ms)
+    }
+
+    fn decide(&self, name: &str, key: u64, now_ms: u64) -> Result<(), Refused> {
+        self.sweeper.step_if_due(&self.engine, now_ms);
+        let mut steps = 0;
+        loop {
+            let Err(refused) = self.ask_engine(name, key, now_ms) else { return Ok(()) };
+            if matches!(refused.reason, Reason::Quota | Reason::KeyLimit) {
+                return Err(refused);
+            }
+            if steps == MOST_STEPS_FOR_ROOM || !self.sweeper.step_if_due(&self.engine, now_ms) {
+                self.refused_for_room.fetch_add(1, Relaxed);
+                return Err(refused);
+            }
+            steps += 1;
+        }
+    }
+
+    /// Lock-free: it begins again only if another call has dropped the tenant, or made room in it.
+    #[inline]
+    fn ask_engine(&self, name: &str, key: u64, now_ms: u64) -> Result<(), Refused> {
+        let engine = &self.engine;
+        let without_room = |reason| Refused { reason, retry_after_ms: engine.config().layer_period_ms() };
+        loop {
+            let tenant = engine.intern(name, now_ms);
+            if tenant == PrincipalId::OVERFLOW {
+                return Err(without_room(Reason::TooManyTenants));
+            }
+            let refused_for_memory = engine.refused_for_memory();
+            match engine.track(tenant, key, now_ms) {
+                Decision::Known | Decision::Admitted => return Ok(()),
+                Decision::Stale => continue,
+                Decision::Throttled { .. } => {}
+            }
+            if let Some((limit, retry_after_ms)) = engine.reached_limit(tenant, now_ms) {
+                let reason = if limit == Refusal::Quota { Reason::Quota } else { Reason::KeyLimit };
+                return Err(Refused { reason, retry_after_ms });
+            }
+            if engine.refused_for_memory() != refused_for_memory {
+                return Err(without_room(Reason::Memory));
+            }
+        }
+    }
+
+    /// Ends a key, such as a session at its logout. Returns `false` if it was not active.
+    ///
+    /// Its place under the key limit is free at once. The quota gets nothing back.
+    pub fn forget(&self, tenant: impl AsKey, key: impl AsKey) -> bool {
+        self.forget_at(tenant.as_key(), key.as_key(), self.clock.now_ms())
+    }
+
+    pub(crate) fn forget_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> bool {
+        self.sweeper.step_if_due(&self.engine, now_ms);
+        let mut buffer = NameBuffer::default();
+        let name = buffer.name_of(tenant, self.engine.config().seed());
+        let Some(tenant) = self.engine.find(name) else { return false };
+        self.engine.forget(tenant, key.number(&self.engine), now_ms)
+    }
+
+    /// Returns the active keys and what is left of each quota, for [`KeyLimiterBuilder::restore`].
+    ///
+    /// Calls may go on meanwhile. Keep the bytes secret, because they hold the seed of the hash.
+    ///
+    /// # Errors
+    /// Returns `OutOfMemory` if the system has no memory for the bytes.
+    pub fn snapshot(&self) -> io::Result<Vec<u8>> {
+        self.snapshot_at(self.clock.now_ms())
+    }
+
+    pub(crate) fn snapshot_at(&self, now_ms: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = self.engine.try_snapshot(now_ms)?;
+        snapshot::add_to_lead(&mut bytes, self.clock.drift_ms());
+        Ok(bytes)
+    }
+
+    /// Writes a [`snapshot`](Self::snapshot) for [`KeyLimiterBuilder::restore_file`]. After a crash,
+    /// the file holds either the old snapshot or the new one.
+    ///
+    /// # Errors
+    /// Returns the error of the file system, or `OutOfMemory`.
+    pub fn save(&self, path: impl AsRef<Path>) -> io::Result<()> {
+        self.save_at(path.as_ref(), self.clock.now_ms())
+    }
+
+    pub(crate) fn save_at(&self, path: &Path, now_ms: u64) -> io::Result<()> {
+        snapshot::write_file(path, &self.snapshot_at(now_ms)?)
+    }
+
+    /// Returns what the restore has kept and left out. All counts are 0 if there was no restore.
+    #[must_use]
+    pub fn restored(&self) -> Restored {
+        self.restored
+    }
+
+    /// Counts the tenants, including idle ones that are not dropped yet. The time that this takes
+    /// grows with `max_tenants`.
+    #[must_use]
+    pub fn tenants(&self) -> u64 {
+        let mut count = 0;
+        self.engine.for_each_principal(|_, _| count += 1);
+        count
+    }
+
+    /// Returns the bytes that count against `max_memory_bytes` now.
+    #[must_use]
+    pub fn memory_bytes(&self) -> u64 {
+        self.engine.memory_bytes()
+    }
+
+    /// Returns how many calls were refused with [`Reason::TooManyTenants`] or [`Reason::Memory`].
+    #[must_use]
+    pub fn refused_for_room(&self) -> u64 {
+        self.refused_for_room.load(Relaxed)
+    }
+}
+
+impl fmt::Debug for KeyLimiter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("KeyLimiter")
+            .field("memory_bytes", &self.memory_bytes())
+            .field("refused_for_room", &self.refused_for_room())
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,56 @@
+//! Why a limiter has refused a key, and for how long.
+
+use std::fmt;
+use std::time::Duration;
+
+/// Why [`KeyLimiter::check`](super::KeyLimiter::check) has refused a new key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Reason {
+    /// The tenant has spent its quota of new keys.
+    Quota = 1,
+    /// The tenant has as many active keys as it may have.
+    KeyLimit = 2,
+    /// The tenant is within its limits, but the memory is full. Raise `max_memory_bytes`.
+    Memory = 3,
+    /// The tenant is new, and there is no room for it. Raise `max_tenants` and `max_memory_bytes`.
+    TooManyTenants = 4,
+}
+
+/// The error of [`KeyLimiter::check`](super::KeyLimiter::check). The key was neither charged nor
+/// remembered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Refused {
+    pub(super) reason: Reason,
+    pub(super) retry_after_ms: u64,
+}
+
+impl Refused {
+    /// Returns why the key was refused. If both limits refuse it, this is the one that lasts longer.
+    #[must_use]
+    pub fn reason(&self) -> Reason {
+        self.reason
+    }
+
+    /// Returns the time until the key would pass, if its tenant makes no other call until then.
+    ///
+    /// It is at least a millisecond. Nobody knows when there will be room again, so for
+    /// [`Reason::Memory`] and [`Reason::TooManyTenants`] it is a third of the window.
+    #[must_use]
+    pub fn retry_after(&self) -> Duration {
+        Duration::from_millis(self.retry_after_ms)
+    }
+}
+
+impl fmt::Display for Refused {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let cause = match self.reason {
+            Reason::Quota => "the tenant's quota of new keys is spent",
+            Reason::KeyLimit => "the tenant has reached its key limit",
+            Reason::Memory => "the limiter's memory is full",
+            Reason::TooManyTenants => "the limiter has no room for another tenant",
+        };
+        write!(f, "{cause}; retry after {:?}", self.retry_after())
+    }
+}
+
+impl std::error::Error for Refused {}
