@@ -74,6 +74,27 @@
       </resource>
     </resources>
     <plugins>
+      <!-- The tests use the class path, as do the JVMs that they start. PackagingTest tries
+           the module. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <useModulePath>false</useModulePath>
+        </configuration>
+      </plugin>
       <!-- Lets cargo build the library, and adds it where the loader looks for it. This
            runs after `compile`, so that code can be compiled without the library. -->
       <plugin>

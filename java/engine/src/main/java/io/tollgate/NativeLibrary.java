@@ -60,6 +60,7 @@ final class NativeLibrary {
 
     /** @param spare see {@link NativeLoader#load} */
     static synchronized void load(Path explicit, List<Path> spare) {
+        ensureNotRelocated();
         Path file = explicit != null ? explicit : fromProperty();
         if (wrongVersion != null) {
             throw new TollgateNativeException(wrongVersion);
@@ -81,6 +82,17 @@ final class NativeLibrary {
             if (spare.stream().noneMatch(NativeLibrary::loadsIn)) {
                 throw failure;
             }
+        }
+    }
+
+    private static void ensureNotRelocated() {
+        // In two parts, because the tools that relocate a package also replace its name in strings.
+        String expected = String.join(".", "io", "tollgate");
+        String actual = NativeLibrary.class.getPackageName();
+        if (!actual.equals(expected)) {
+            throw new TollgateNativeException("the package " + expected + " was relocated (shaded) to " + actual
+                    + ", but the native library only works under the original name: exclude " + expected
+                    + " from the relocation");
         }
     }
 

@@ -262,7 +262,7 @@ class NativeLibraryTest {
         return command;
     }
 
-    private static List<String> run(List<String> command) throws Exception {
+    static List<String> run(List<String> command) throws Exception {
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

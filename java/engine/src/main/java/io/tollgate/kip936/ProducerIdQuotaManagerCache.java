@@ -70,6 +70,7 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
      * @return true if the ID was seen within the window; false if it is new. After an internal
      *     error in the native side it is true, so that nobody is refused
      */
+    @SuppressWarnings("exports") // see module-info.java
     public boolean track(KafkaPrincipal principal, int producerIdRate, long pid) {
         long now = clock.getAsLong();
         sweepIfDue(now);
@@ -85,7 +86,8 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
     }
 
     private int intern(KafkaPrincipal principal, long now) {
-        int handle = engine.intern(principal.toString(), now);
+        // This module could not call a method of KafkaPrincipal if Kafka is on the class path.
+        int handle = engine.intern(String.valueOf(principal), now);
         // So the map has no more entries than the engine has principals.
         if (handle != Tollgate.OVERFLOW) {
             handles.put(principal, handle);

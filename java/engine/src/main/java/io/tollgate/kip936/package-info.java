@@ -1,5 +1,5 @@
 /**
  * The class that KIP-936 names, on top of Tollgate's engine. A broker written for the KIP can use
- * it unchanged. It needs kafka-clients on the class path for {@code KafkaPrincipal}.
+ * it unchanged. It needs kafka-clients for {@code KafkaPrincipal}.
  */
 package io.tollgate.kip936;
