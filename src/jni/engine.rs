@@ -1,6 +1,6 @@
 //! The native methods of `io.tollgate.NativeEngine` for the engine, its principals and single keys.
 
-use super::boundary::{behind_or_defect, cold, count, free, hot, time, Untouched, FAULT, STALE};
+use super::boundary::{amount, behind_or_defect, cold, count, free, hot, time, Untouched, FAULT, STALE};
 use super::closable::{give_engine, if_open, open, Closable};
 use crate::decision::KIND_FAULT;
 use crate::{Config, Engine, PrincipalId};
@@ -72,6 +72,24 @@ extern "system" fn Java_io_tollgate_NativeEngine_track(
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
     unsafe { packed(handle, |engine| engine.track(principal(id), pid as u64, time(now_ms)).pack()) }
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_trackExpecting(
+    _: Untouched,
+    _: Untouched,
+    handle: jlong,
+    id: jint,
+    pid: jlong,
+    per_window: jlong,
+    now_ms: jlong,
+) -> jlong {
+    // SAFETY: 0 or live; see src/jni/boundary.rs.
+    unsafe {
+        packed(handle, |engine| {
+            engine.track_expecting(principal(id), pid as u64, amount(per_window), time(now_ms)).pack()
+        })
+    }
 }
 
 #[unsafe(no_mangle)]

@@ -77,6 +77,8 @@ final class NativeEngine {
 
     static native long track(long handle, int principal, long pid, long nowMs);
 
+    static native long trackExpecting(long handle, int principal, long pid, long perWindow, long nowMs);
+
     static native long trackFrom(long handle, int principal, long source, long pid, long nowMs);
 
     static native long touch(long handle, int principal, long pid, long nowMs);

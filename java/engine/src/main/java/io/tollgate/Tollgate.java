@@ -154,6 +154,19 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
+     * Like {@link #track}, but sizes the principal's first layer for so many IDs per window.
+     * ProducerIdQuotaManagerCache finds this method by its name.
+     */
+    long trackExpecting(int principal, long pid, long perWindow, long nowMs) {
+        ensureOpen();
+        try {
+            return unlessClosed(NativeEngine.trackExpecting(handle, principal, pid, perWindow, nowMs));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
      * Does the same as {@link #track} for an ID that comes from a given source. A source is any
      * number that tells a principal's clients apart, such as a hash of their address.
      *

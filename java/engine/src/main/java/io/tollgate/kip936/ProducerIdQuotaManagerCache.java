@@ -3,6 +3,10 @@ package io.tollgate.kip936;
 import io.tollgate.Decision;
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
+import io.tollgate.TollgateStats;
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -15,8 +19,9 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * the engine behind it has no quota, and never throttles. It differs from the KIP's description in
  * three ways:
  * <ul>
- *   <li>It does not use {@code producerIdRate}, because the engine sizes its filters by the IDs
- *       that come.
+ *   <li>{@code producerIdRate} sizes only a principal's first layer, up to 64 KiB. That layer
+ *       appears once the principal has 64 IDs, and later ones follow the IDs that come. So a huge
+ *       rate reserves no huge filter, and a rate that is too low loses no ID.
  *   <li>{@code falsePositiveRate} is the rate of all layers together. In the KIP it is that of one
  *       layer.
  *   <li>The number of principals and the memory are bounded, by the defaults in
@@ -28,6 +33,8 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * layers and idle principals.
  */
 public final class ProducerIdQuotaManagerCache implements AutoCloseable {
+    private static final MethodHandle TRACK_EXPECTING = findTrackExpecting();
+
     private final Tollgate engine;
     private final LongSupplier clock;
     private final long layerPeriodMs;
@@ -66,7 +73,8 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
     /**
      * Tracks one use of an ID.
      *
-     * @param producerIdRate not used, see above
+     * @param producerIdRate the principal's quota, in new IDs per window. It sizes the filter of a
+     *     new principal, and limits nothing. Below 1 it counts as 1
      * @return true if the ID was seen within the window; false if it is new. After an internal
      *     error in the native side it is true, so that nobody is refused
      */
@@ -75,14 +83,40 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
         long now = clock.getAsLong();
         sweepIfDue(now);
         Integer handle = handles.get(principal);
-        long decision = engine.track(handle != null ? handle : intern(principal, now), pid, now);
+        long decision = track(handle != null ? handle : intern(principal, now), producerIdRate, pid, now);
         // A handle is stale if its principal was idle for a window. A new handle can only be stale
         // if a sweep runs at the same time, so one more try is nearly always enough. The bound is
         // for defects.
         for (int tries = 0; Decision.isStale(decision) && tries < 3; tries++) {
-            decision = engine.track(intern(principal, now), pid, now);
+            decision = track(intern(principal, now), producerIdRate, pid, now);
         }
         return !Decision.isAdmitted(decision);
+    }
+
+    private long track(int handle, long perWindow, long pid, long now) {
+        try {
+            return (long) TRACK_EXPECTING.invokeExact(engine, handle, pid, perWindow, now);
+        } catch (RuntimeException | Error unchecked) {
+            throw unchecked;
+        } catch (Throwable undeclared) {
+            throw new AssertionError(undeclared);
+        }
+    }
+
+    // The method is not API, and Java cannot show it to just one other package.
+    private static MethodHandle findTrackExpecting() {
+        MethodType type = MethodType.methodType(long.class, int.class, long.class, long.class, long.class);
+        try {
+            return MethodHandles.privateLookupIn(Tollgate.class, MethodHandles.lookup())
+                    .findVirtual(Tollgate.class, "trackExpecting", type);
+        } catch (ReflectiveOperationException missing) {
+            throw new LinkageError("Tollgate's classes must all come from one unchanged jar", missing);
+        }
+    }
+
+    /** For tests. The principal must be live. */
+    TollgateStats stats(KafkaPrincipal principal) {
+        return engine.stats(handles.get(principal), clock.getAsLong());
     }
 
     private int intern(KafkaPrincipal principal, long now) {

@@ -12,7 +12,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
-
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;
 
@@ -34,8 +33,33 @@ class ProducerIdQuotaManagerCacheTest {
             assertTrue(cache.track(ALICE, 100, 1));
             assertFalse(cache.track(BOB, 100, 1), "another principal");
             assertFalse(cache.track(ALICE, 100, 2));
-            assertTrue(cache.track(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, "alice"), 100, 2), "an equal principal");
+            assertTrue(
+                    cache.track(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, "alice"), 100, 2), "an equal principal");
             assertFalse(cache.track(new KafkaPrincipal("Group", "alice"), 100, 2), "another type of principal");
+        }
+    }
+
+    @Test
+    void the_rate_sizes_a_new_principal() {
+        try (ProducerIdQuotaManagerCache cache = cache()) {
+            for (long pid = 0; pid < 9_000; pid++) {
+                cache.track(ALICE, 40_000, pid);
+                cache.track(BOB, -1, pid);
+            }
+            assertEquals(1, cache.stats(ALICE).layers(), "a period's IDs fit into one layer");
+            assertTrue(cache.stats(BOB).layers() > 1, "without a rate the filter grows in steps");
+        }
+    }
+
+    @Test
+    void a_huge_rate_reserves_no_huge_filter() {
+        try (ProducerIdQuotaManagerCache cache = cache()) {
+            cache.track(BOB, Integer.MAX_VALUE, 1);
+            for (long pid = 0; pid < 1_000; pid++) {
+                cache.track(ALICE, Integer.MAX_VALUE, pid);
+            }
+            assertTrue(cache.stats(BOB).bytes() < 4 << 10, cache.stats(BOB)::toString);
+            assertTrue(cache.stats(ALICE).bytes() < 68 << 10, cache.stats(ALICE)::toString);
         }
     }
 
@@ -119,12 +143,18 @@ class ProducerIdQuotaManagerCacheTest {
 
     @Test
     void bad_arguments_are_refused_with_the_engines_words() {
-        assertEquals("layers = 2: must be 3 to 64", assertThrows(IllegalArgumentException.class,
-                () -> new ProducerIdQuotaManagerCache(0.001, HOUR, 2)).getMessage());
-        assertEquals("layers = 0: must be 3 to 64", assertThrows(IllegalArgumentException.class,
-                () -> new ProducerIdQuotaManagerCache(0.001, HOUR, 0)).getMessage());
-        assertEquals("window_ms = 0: must be 1000 to 2592000000 (milliseconds)", assertThrows(IllegalArgumentException.class,
-                () -> new ProducerIdQuotaManagerCache(0.001, 0, 4)).getMessage());
+        assertEquals(
+                "layers = 2: must be 3 to 64",
+                assertThrows(IllegalArgumentException.class, () -> new ProducerIdQuotaManagerCache(0.001, HOUR, 2))
+                        .getMessage());
+        assertEquals(
+                "layers = 0: must be 3 to 64",
+                assertThrows(IllegalArgumentException.class, () -> new ProducerIdQuotaManagerCache(0.001, HOUR, 0))
+                        .getMessage());
+        assertEquals(
+                "window_ms = 0: must be 1000 to 2592000000 (milliseconds)",
+                assertThrows(IllegalArgumentException.class, () -> new ProducerIdQuotaManagerCache(0.001, 0, 4))
+                        .getMessage());
     }
 
     @Test
