@@ -35,9 +35,9 @@ pub(super) enum Refused {
     Argument(String),
     /// A limit of the engine: IllegalStateException.
     Full(String),
-    /// The engine was closed a moment ago: IllegalStateException.
-    Closed,
-    /// The system or the heap has no room for a snapshot: OutOfMemoryError.
+    /// An object of this class was closed a moment ago: IllegalStateException.
+    Closed(&'static str),
+    /// The system or the heap has no room for a snapshot or a key: OutOfMemoryError.
     Memory(String),
     /// A file or a snapshot that cannot be used: IOException.
     Io(String),
@@ -48,7 +48,7 @@ pub(super) enum Refused {
 impl fmt::Display for Refused {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Closed => f.write_str("this Tollgate is closed"),
+            Self::Closed(class) => write!(f, "this {class} is closed"),
             Self::Argument(text)
             | Self::Full(text)
             | Self::Memory(text)
@@ -82,7 +82,7 @@ impl Throw {
         }
         let name = match refused {
             Refused::Argument(_) => jni_str!("java/lang/IllegalArgumentException"),
-            Refused::Full(_) | Refused::Closed => jni_str!("java/lang/IllegalStateException"),
+            Refused::Full(_) | Refused::Closed(_) => jni_str!("java/lang/IllegalStateException"),
             Refused::Memory(_) => jni_str!("java/lang/OutOfMemoryError"),
             Refused::Io(_) => jni_str!("java/io/IOException"),
             Refused::Defect(_) => jni_str!("io/tollgate/TollgateNativeException"),

@@ -1,7 +1,7 @@
-//! An engine that Java can close while other threads are in a call.
+//! An engine, filter or limiter that Java can close while other threads are in a call.
 //!
-//! The handle leads to a cell, which lives until the Cleaner frees it. Each call loads the engine
-//! from there, and `close` empties the cell. So the engine's memory goes with the last call that is
+//! The handle leads to a cell, which lives until the Cleaner frees it. Each call loads the object
+//! from there, and `close` empties the cell. So the object's memory goes with the last call that is
 //! under way, and that call ends as usual.
 
 use super::boundary::{behind_or_defect, give, hot, Refused};
@@ -10,16 +10,16 @@ use crate::Engine;
 use jni::sys::jlong;
 use std::ops::Deref;
 
-pub(super) type Closable = Swap<Engine>;
+pub(super) type Closable<T = Engine> = Swap<T>;
 
-/// Keeps an engine alive for one call.
-pub(super) struct Open(Guard<Engine>);
+/// Keeps an object alive for one call.
+pub(super) struct Open<T>(Guard<T>);
 
-impl Deref for Open {
-    type Target = Engine;
+impl<T> Deref for Open<T> {
+    type Target = T;
 
-    fn deref(&self) -> &Engine {
-        self.0.as_deref().expect("`open` has checked it")
+    fn deref(&self) -> &T {
+        self.0.as_deref().expect("`open_as` has checked it")
     }
 }
 
@@ -31,11 +31,21 @@ pub(super) fn give_engine(engine: Engine) -> jlong {
 ///
 /// # Safety
 /// `handle` is 0, or came from [`give_engine`] and was not freed.
-pub(super) unsafe fn open(handle: jlong) -> Result<Open, Refused> {
+pub(super) unsafe fn open(handle: jlong) -> Result<Open<Engine>, Refused> {
     // SAFETY: this function's own contract.
-    let loaded = unsafe { behind_or_defect::<Closable>(handle) }?.load();
+    unsafe { open_as(handle, "Tollgate") }
+}
+
+/// Like [`open`], for an object of the Java class `class`.
+///
+/// # Safety
+/// `handle` is 0, or came from [`give`] with a `Closable<T>` and was not freed.
+#[inline(always)]
+pub(super) unsafe fn open_as<T: Send + Sync>(handle: jlong, class: &'static str) -> Result<Open<T>, Refused> {
+    // SAFETY: this function's own contract.
+    let loaded = unsafe { behind_or_defect::<Closable<T>>(handle) }?.load();
     if loaded.is_none() {
-        return Err(Refused::Closed);
+        return Err(Refused::Closed(class));
     }
     Ok(Open(loaded))
 }

@@ -1,6 +1,6 @@
 //! The JNI interface: one thin function for each native method of `io.tollgate`.
 //!
-//! No panic reaches the JVM. Calls that decide about one key take and return primitives and never
+//! No panic reaches the JVM. The engine's calls about one key take and return primitives and never
 //! touch the JNI environment. After an internal error, or with a null handle, each returns a fixed
 //! value: a packed Fault, false, NaN or 0. Calls with many keys write a packed Fault for each. The
 //! other calls throw: an IllegalArgumentException with the engine's own words for a refused
@@ -17,6 +17,7 @@ mod engine;
 mod gcra;
 mod many;
 mod quota;
+mod simple;
 mod snapshot;
 mod stats;
 mod token_bucket;

@@ -7,6 +7,7 @@ use crate::{Config, Engine};
 use jni::objects::{JByteArray, JClass, JLongArray, JString};
 use jni::sys::{jint, jlong};
 use jni::{Env, EnvUnowned};
+use std::io;
 use std::path::Path;
 
 #[unsafe(no_mangle)]
@@ -19,19 +20,23 @@ extern "system" fn Java_io_tollgate_NativeEngine_snapshot<'frame>(
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let snapshot =
-            engine.try_snapshot(time(now_ms)).map_err(|failed| Refused::Memory(failed.to_string()))?;
-        if jint::try_from(snapshot.len()).is_err() {
-            return Err(Refused::Full(
-                "the snapshot is too large for an array: use writeSnapshot".to_owned(),
-            ));
-        }
-        env.byte_array_from_slice(&snapshot).map_err(|_| {
-            let bytes = snapshot.len();
-            Refused::Memory(format!(
-                "the heap has no room for a snapshot of {bytes} bytes: use writeSnapshot"
-            ))
-        })
+        to_array(env, engine.try_snapshot(time(now_ms)), "writeSnapshot")
+    })
+}
+
+/// Copies a snapshot into the heap. If it does not fit, the error advises `file_method`.
+pub(super) fn to_array<'frame>(
+    env: &mut Env<'frame>,
+    snapshot: io::Result<Vec<u8>>,
+    file_method: &str,
+) -> Result<JByteArray<'frame>, Refused> {
+    let snapshot = snapshot.map_err(|failed| Refused::Memory(failed.to_string()))?;
+    let bytes = snapshot.len();
+    if jint::try_from(bytes).is_err() {
+        return Err(Refused::Full(format!("the snapshot is too large for an array: use {file_method}")));
+    }
+    env.byte_array_from_slice(&snapshot).map_err(|_| {
+        Refused::Memory(format!("the heap has no room for a snapshot of {bytes} bytes: use {file_method}"))
     })
 }
 
@@ -54,7 +59,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_writeSnapshot<'frame>(
 }
 
 /// Like `convert_byte_array`, which ends the process if the system has no memory.
-fn copy_of(env: &Env<'_>, array: &JByteArray<'_>) -> Result<Vec<u8>, Refused> {
+pub(super) fn copy_of(env: &Env<'_>, array: &JByteArray<'_>) -> Result<Vec<u8>, Refused> {
     const CHUNK: usize = 4096;
     let length = array.len(env)?;
     let mut bytes = Vec::new();

@@ -1,6 +1,7 @@
 package io.tollgate;
 
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.stream.Stream;
 
 /**
@@ -48,6 +49,14 @@ final class LoadProbe {
             case "DispatchEstimator":
                 try (DispatchEstimator estimator = DispatchEstimator.create(true)) {
                     return estimator.isPrecise();
+                }
+            case "LayeredBloomFilter":
+                try (LayeredBloomFilter filter = LayeredBloomFilter.create(1, Duration.ofHours(1), 0.001)) {
+                    return filter.insert(1);
+                }
+            case "KeyLimiter":
+                try (KeyLimiter limiter = KeyLimiter.builder().keyLimit(1).build()) {
+                    return limiter.check(1, 1).isAllowed();
                 }
             default:
                 TollgateConfig.Builder builder = TollgateConfig.builder();

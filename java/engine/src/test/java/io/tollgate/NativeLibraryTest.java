@@ -35,7 +35,8 @@ class NativeLibraryTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"WindowedRate", "TokenBucket", "Gcra", "DispatchEstimator"})
+    @ValueSource(
+            strings = {"WindowedRate", "TokenBucket", "Gcra", "DispatchEstimator", "LayeredBloomFilter", "KeyLimiter"})
     void each_class_loads_it_alone_and_an_engine_after_it(String first) throws Exception {
         Path library = copyOfLibrary("mine.so");
         assertEquals(

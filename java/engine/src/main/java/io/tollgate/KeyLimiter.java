@@ -1,0 +1,459 @@
+package io.tollgate;
+
+import java.io.IOException;
+import java.lang.ref.Reference;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Objects;
+
+/**
+ * Limits each tenant's active keys, its new keys per hour, or both. Any number of threads may share
+ * it.
+ *
+ * <pre>{@code
+ * try (var devices = KeyLimiter.builder().keyLimit(1).build()) {
+ *     devices.check("alice", "phone").isAllowed(); // true
+ *     devices.check("alice", "laptop").reason();   // KEY_LIMIT
+ *     devices.check("alice", "phone").isAllowed(); // true: it is active
+ * }
+ * }</pre>
+ *
+ * <p>An active key always passes. It stays active for at least the window after it last passed, and
+ * at most a third longer. Tenants never share a limit: one that finds no room is refused.
+ *
+ * <p>Tenants and keys are strings, bytes or integers. A string and its UTF-8 bytes are the same.
+ * The integer 7 and the string "7" are not.
+ *
+ * <p>After {@link #close} calls throw {@link IllegalStateException}, and calls under way end as
+ * usual. The native memory is freed with the last of them, or without {@code close} once this
+ * object is unreachable. A call throws {@link TollgateNativeException} after an internal error.
+ */
+public final class KeyLimiter extends NativeObject {
+    private final InstantSource clock;
+
+    private KeyLimiter(long handle, InstantSource clock) {
+        super(handle, KeyLimiter::free);
+        this.clock = clock;
+    }
+
+    /** Returns a builder. Give it a key limit, a quota or both. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /**
+     * Lets a key pass if it is active, or if its tenant may have another one. Then it is active. A
+     * refused key is neither charged nor remembered.
+     */
+    public Result check(String tenant, String key) {
+        return check(KeyBytes.of(tenant), KeyBytes.of(key));
+    }
+
+    /** See {@link #check(String, String)}. */
+    public Result check(String tenant, byte[] key) {
+        return check(KeyBytes.of(tenant), key);
+    }
+
+    /** See {@link #check(String, String)}. */
+    public Result check(String tenant, long key) {
+        return check(KeyBytes.of(tenant), key);
+    }
+
+    /** See {@link #check(String, String)}. */
+    public Result check(byte[] tenant, String key) {
+        return check(tenant, KeyBytes.of(key));
+    }
+
+    /** See {@link #check(String, String)}. */
+    public Result check(byte[] tenant, byte[] key) {
+        return check(tenant, tenant.length, key, key.length);
+    }
+
+    /** See {@link #check(String, String)}. */
+    public Result check(byte[] tenant, long key) {
+        return check(tenant, tenant.length, null, key);
+    }
+
+    /** See {@link #check(String, String)}. */
+    public Result check(long tenant, String key) {
+        return check(tenant, KeyBytes.of(key));
+    }
+
+    /** See {@link #check(String, String)}. */
+    public Result check(long tenant, byte[] key) {
+        return check(null, tenant, key, key.length);
+    }
+
+    /** See {@link #check(String, String)}. */
+    public Result check(long tenant, long key) {
+        return check(null, tenant, null, key);
+    }
+
+    private Result check(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
+        ensureOpen();
+        try {
+            return Result.of(check(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock)));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Ends a key, such as a session at its logout. Its place under the key limit is free at once.
+     * The quota gets nothing back.
+     *
+     * @return false if the key was not active
+     */
+    public boolean forget(String tenant, String key) {
+        return forget(KeyBytes.of(tenant), KeyBytes.of(key));
+    }
+
+    /** See {@link #forget(String, String)}. */
+    public boolean forget(String tenant, byte[] key) {
+        return forget(KeyBytes.of(tenant), key);
+    }
+
+    /** See {@link #forget(String, String)}. */
+    public boolean forget(String tenant, long key) {
+        return forget(KeyBytes.of(tenant), key);
+    }
+
+    /** See {@link #forget(String, String)}. */
+    public boolean forget(byte[] tenant, String key) {
+        return forget(tenant, KeyBytes.of(key));
+    }
+
+    /** See {@link #forget(String, String)}. */
+    public boolean forget(byte[] tenant, byte[] key) {
+        return forget(tenant, tenant.length, key, key.length);
+    }
+
+    /** See {@link #forget(String, String)}. */
+    public boolean forget(byte[] tenant, long key) {
+        return forget(tenant, tenant.length, null, key);
+    }
+
+    /** See {@link #forget(String, String)}. */
+    public boolean forget(long tenant, String key) {
+        return forget(tenant, KeyBytes.of(key));
+    }
+
+    /** See {@link #forget(String, String)}. */
+    public boolean forget(long tenant, byte[] key) {
+        return forget(null, tenant, key, key.length);
+    }
+
+    /** See {@link #forget(String, String)}. */
+    public boolean forget(long tenant, long key) {
+        return forget(null, tenant, null, key);
+    }
+
+    private boolean forget(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
+        ensureOpen();
+        try {
+            return forget(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns the active keys and what is left of each quota, for {@link Builder#restore} in any
+     * language. Calls may go on meanwhile. The bytes hold the hash seed, so keep them secret.
+     *
+     * @throws OutOfMemoryError if the system or the heap has no room for the bytes. The limiter
+     *     stays usable
+     */
+    public byte[] snapshot() {
+        ensureOpen();
+        try {
+            return snapshot(handle, ClockReading.of(clock));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Writes a {@link #snapshot} for {@link Builder#restoreFile}, into a file that only its owner
+     * can read. After a crash, the file holds either the old snapshot or the new one.
+     *
+     * @throws IOException names the file and says why
+     */
+    public void save(Path file) throws IOException {
+        ensureOpen();
+        try {
+            save(handle, file.toFile().getPath(), ClockReading.of(clock));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Counts the tenants, including idle ones that are not dropped yet. The time that this takes
+     * grows with {@link Builder#maxTenants}.
+     */
+    public long tenants() {
+        ensureOpen();
+        try {
+            return tenants(handle);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /** Returns how many tenants found no room in the restore that created this limiter, or 0. */
+    public long tenantsLeftOut() {
+        ensureOpen();
+        try {
+            return tenantsLeftOut(handle);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /** Returns the bytes that count against {@link Builder#maxMemoryBytes} now. */
+    public long memoryBytes() {
+        ensureOpen();
+        try {
+            return memoryBytes(handle);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns how many calls were refused with {@link Reason#TOO_MANY_TENANTS} or {@link
+     * Reason#MEMORY}.
+     */
+    public long refusedForRoom() {
+        ensureOpen();
+        try {
+            return refusedForRoom(handle);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /** Frees the native memory as soon as no call is under way. Closing twice does nothing. */
+    @Override
+    public void close() {
+        super.close();
+        try {
+            close(handle);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /** Why a new key was refused. */
+    public enum Reason {
+        // In the order of the native library's numbers.
+
+        /** The key was not refused. */
+        NONE,
+        /** The tenant has spent its quota of new keys. */
+        QUOTA,
+        /** The tenant has as many active keys as it may have. */
+        KEY_LIMIT,
+        /** The tenant is within its limits, but {@link Builder#maxMemoryBytes} is reached. */
+        MEMORY,
+        /** The tenant is new and finds no room. Raise {@link Builder#maxTenants} and the memory. */
+        TOO_MANY_TENANTS
+    }
+
+    /**
+     * The answer of {@link KeyLimiter#check(String, String)}.
+     *
+     * @param reason why the key was refused. If both limits refuse it, the one that lasts longer
+     * @param retryAfter the time until the key would pass, if its tenant makes no other call until
+     *     then. It is zero for an allowed key, and a third of the window if the limiter has no room
+     */
+    public record Result(Reason reason, Duration retryAfter) {
+        private static final int REASON_BITS = 8;
+        private static final Reason[] REASONS = Reason.values();
+        private static final Result ALLOWED = new Result(Reason.NONE, Duration.ZERO);
+
+        private static Result of(long packed) {
+            if (packed == 0) {
+                return ALLOWED;
+            }
+            Reason reason = REASONS[(int) packed & ((1 << REASON_BITS) - 1)];
+            return new Result(reason, Duration.ofMillis(packed >>> REASON_BITS));
+        }
+
+        /** Returns whether the key may pass. */
+        public boolean isAllowed() {
+            return reason == Reason.NONE;
+        }
+    }
+
+    /** The settings of a limiter. They are checked when it is created. Not thread-safe. */
+    public static final class Builder {
+        // `mod given` in src/jni/simple/limiter.rs has the same bits.
+        private static final int KEY_LIMIT = 1;
+        private static final int QUOTA = 1 << 1;
+        private static final int WINDOW = 1 << 2;
+        private static final int MAX_TENANTS = 1 << 3;
+        private static final int MAX_MEMORY_BYTES = 1 << 4;
+
+        private int given;
+        private long keyLimit;
+        private double perHour;
+        private double burst;
+        private Duration window = Duration.ZERO;
+        private int maxTenants;
+        private long maxMemoryBytes;
+        private InstantSource clock;
+
+        private Builder() {}
+
+        /** Sets how many active keys each tenant may have. */
+        public Builder keyLimit(long keys) {
+            keyLimit = keys;
+            given |= KEY_LIMIT;
+            return this;
+        }
+
+        /**
+         * Sets how many new keys each tenant may bring.
+         *
+         * @param perHour new keys per hour, above 0
+         * @param burst from 0 (spaced evenly) to 1 (a window's worth at once)
+         */
+        public Builder quota(double perHour, double burst) {
+            this.perHour = perHour;
+            this.burst = burst;
+            given |= QUOTA;
+            return this;
+        }
+
+        /**
+         * Sets how long an unused key stays active at least: a second to 30 days. Default: an hour.
+         */
+        public Builder window(Duration window) {
+            this.window = Objects.requireNonNull(window, "window");
+            given |= WINDOW;
+            return this;
+        }
+
+        /**
+         * Sets how many tenants there may be at a time, up to a million. Default: 100,000, or as
+         * many as the memory limit allows, which is one for each 4 KiB.
+         */
+        public Builder maxTenants(int tenants) {
+            maxTenants = tenants;
+            given |= MAX_TENANTS;
+            return this;
+        }
+
+        /**
+         * Sets the limit up to which the memory grows, outside the heap. Default: 512 MiB, or 4 KiB
+         * for each of {@link #maxTenants} if that is more.
+         */
+        public Builder maxMemoryBytes(long bytes) {
+            maxMemoryBytes = bytes;
+            given |= MAX_MEMORY_BYTES;
+            return this;
+        }
+
+        /**
+         * Replaces the system's monotonic clock, in a test for example. If the clock goes back, the
+         * limiter's time stands still until it has caught up. A time before 1970 counts as 1970.
+         */
+        public Builder clock(InstantSource clock) {
+            this.clock = Objects.requireNonNull(clock, "clock");
+            return this;
+        }
+
+        /**
+         * Creates an empty limiter. Loads the native library on the first use.
+         *
+         * @throws IllegalArgumentException names the setting, its value and its range. Also if there
+         *     is no key limit and no quota
+         * @throws TollgateNativeException if the native library cannot be used
+         */
+        public KeyLimiter build() {
+            return create(null, null);
+        }
+
+        /**
+         * Like {@link #build}, but the limiter knows what a {@link KeyLimiter#snapshot} holds.
+         *
+         * <p>The time since the snapshot counts, so keys expire and quotas refill while a program
+         * is down. That time is measured by the system's date, or else by the replaced clock.
+         *
+         * @throws IOException if the bytes are cut, damaged or no snapshot, or if the system has no
+         *     memory for the limiter
+         */
+        public KeyLimiter restore(byte[] snapshot) throws IOException {
+            return create(Objects.requireNonNull(snapshot, "snapshot"), null);
+        }
+
+        /**
+         * Like {@link #restore}, from a file that {@link KeyLimiter#save} wrote. If there is no
+         * such file, the limiter is empty.
+         *
+         * @throws IOException names the file and says why. A damaged file stays as it is
+         */
+        public KeyLimiter restoreFile(Path file) throws IOException {
+            return create(null, file.toFile().getPath());
+        }
+
+        /** With a snapshot or a path, the library may throw an IOException. */
+        private KeyLimiter create(byte[] snapshot, String path) {
+            NativeLibrary.load(null);
+            long handle = make(
+                    given,
+                    keyLimit,
+                    perHour,
+                    burst,
+                    window.getSeconds(),
+                    window.getNano(),
+                    maxTenants,
+                    maxMemoryBytes,
+                    snapshot,
+                    path,
+                    ClockReading.of(clock));
+            return new KeyLimiter(handle, clock);
+        }
+    }
+
+    // Implemented in src/jni/simple. A tenant or a key is null and an integer, or an array and its
+    // length.
+
+    private static native long make(
+            int given,
+            long keyLimit,
+            double perHour,
+            double burst,
+            long windowSeconds,
+            int windowNanos,
+            int maxTenants,
+            long maxMemoryBytes,
+            byte[] snapshot,
+            String path,
+            long nowMs);
+
+    private static native void free(long handle);
+
+    private static native void close(long handle);
+
+    private static native long check(
+            long handle, byte[] tenantBytes, long tenant, byte[] keyBytes, long key, long nowMs);
+
+    private static native boolean forget(
+            long handle, byte[] tenantBytes, long tenant, byte[] keyBytes, long key, long nowMs);
+
+    private static native byte[] snapshot(long handle, long nowMs);
+
+    private static native void save(long handle, String path, long nowMs) throws IOException;
+
+    private static native long tenants(long handle);
+
+    private static native long tenantsLeftOut(long handle);
+
+    private static native long memoryBytes(long handle);
+
+    private static native long refusedForRoom(long handle);
+}

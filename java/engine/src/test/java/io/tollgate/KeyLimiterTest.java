@@ -1,0 +1,167 @@
+package io.tollgate;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.KeyLimiter.Reason;
+import io.tollgate.KeyLimiter.Result;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+
+class KeyLimiterTest {
+    private static final Result ALLOWED = new Result(Reason.NONE, Duration.ZERO);
+
+    private Instant now = Instant.parse("2030-01-01T00:07:00Z");
+
+    private KeyLimiter.Builder builder() {
+        return KeyLimiter.builder().clock(() -> now);
+    }
+
+    @Test
+    void at_the_key_limit_only_active_keys_pass() {
+        try (var devices = KeyLimiter.builder().keyLimit(1).build()) {
+            assertTrue(devices.check("alice", "phone").isAllowed());
+            assertFalse(devices.check("alice", "laptop").isAllowed());
+            assertEquals(ALLOWED, devices.check("alice", "phone"));
+            assertEquals(ALLOWED, devices.check("bob", "laptop"));
+            assertFalse(devices.forget("alice", "laptop"));
+            assertTrue(devices.forget("alice", "phone"));
+            assertEquals(ALLOWED, devices.check("alice", "laptop"));
+        }
+    }
+
+    @Test
+    void all_overloads_agree_on_tenants_and_keys() {
+        byte[] tenant = "zo\u00eb".getBytes(UTF_8);
+        byte[] key = "key".getBytes(UTF_8);
+        try (var limiter = builder().keyLimit(1).build()) {
+            assertTrue(limiter.check("zo\u00eb", "key").isAllowed() && limiter.forget(tenant, key));
+            assertTrue(limiter.check("zo\u00eb", key).isAllowed() && limiter.forget(tenant, "key"));
+            assertTrue(limiter.check("zo\u00eb", 3).isAllowed() && limiter.forget(tenant, 3));
+            assertTrue(limiter.check(tenant, "key").isAllowed() && limiter.forget("zo\u00eb", key));
+            assertTrue(limiter.check(tenant, key).isAllowed() && limiter.forget("zo\u00eb", "key"));
+            assertTrue(limiter.check(tenant, 3).isAllowed() && limiter.forget("zo\u00eb", 3));
+            assertTrue(limiter.check(4, "key").isAllowed() && limiter.forget(4, key));
+            assertTrue(limiter.check(4, key).isAllowed() && limiter.forget(4, "key"));
+            assertTrue(limiter.check(4, 3).isAllowed() && limiter.forget(4, 3));
+            assertEquals(2, limiter.tenants());
+            assertThrows(NullPointerException.class, () -> limiter.check((byte[]) null, 1));
+            assertThrows(NullPointerException.class, () -> limiter.check(1, (String) null));
+        }
+    }
+
+    @Test
+    void a_refused_key_passes_after_its_retry_time() {
+        try (var limiter = builder().keyLimit(1).window(Duration.ofDays(30)).build()) {
+            limiter.check("alice", 1);
+            Duration wait = limiter.check("alice", 2).retryAfter();
+            assertTrue(wait.toDays() >= 30 && wait.toDays() <= 40, wait::toString);
+            now = now.plus(wait).minusMillis(1);
+            assertEquals(new Result(Reason.KEY_LIMIT, Duration.ofMillis(1)), limiter.check("alice", 2));
+            now = now.plusMillis(1);
+            assertEquals(ALLOWED, limiter.check("alice", 2));
+        }
+    }
+
+    @Test
+    void a_quota_spaces_new_keys() {
+        try (var limiter = builder().quota(60, 0).build()) {
+            assertEquals(ALLOWED, limiter.check("alice", 1));
+            assertEquals(new Result(Reason.QUOTA, Duration.ofMinutes(1)), limiter.check("alice", 2));
+            now = now.plusSeconds(60);
+            assertEquals(ALLOWED, limiter.check("alice", 2));
+        }
+    }
+
+    @Test
+    void by_default_30_000_tenants_get_their_first_key_in() {
+        try (var limiter = builder().keyLimit(1).build()) {
+            for (int user = 0; user < 30_000; user++) {
+                assertEquals(ALLOWED, limiter.check("user-" + user, user));
+            }
+            assertEquals(30_000, limiter.tenants());
+        }
+    }
+
+    @Test
+    void a_lack_of_room_has_its_own_reasons_and_is_counted() {
+        try (var limiter = builder()
+                .keyLimit(Long.MAX_VALUE)
+                .maxTenants(1)
+                .maxMemoryBytes(1 << 20)
+                .build()) {
+            Result result = limiter.check("alice", 0);
+            assertEquals(Reason.TOO_MANY_TENANTS, limiter.check("bob", 0).reason());
+            for (long key = 1; key < 1_000_000 && result.isAllowed(); key++) {
+                result = limiter.check("alice", key);
+            }
+            assertEquals(Reason.MEMORY, result.reason());
+            assertEquals(2, limiter.refusedForRoom());
+            assertTrue(limiter.memoryBytes() > 1 << 18 && limiter.memoryBytes() <= 1 << 20);
+        }
+    }
+
+    @Test
+    void a_restore_counts_the_time_between_and_the_tenants_left_out() throws Exception {
+        byte[] snapshot;
+        try (var limiter = builder().keyLimit(1).build()) {
+            limiter.check("alice", "phone");
+            limiter.check("bob", "phone");
+            snapshot = limiter.snapshot();
+        }
+        try (var limiter = builder().keyLimit(1).maxTenants(1).restore(snapshot)) {
+            assertEquals(1, limiter.tenantsLeftOut());
+        }
+        now = now.plusSeconds(3_000);
+        try (var limiter = builder().keyLimit(1).restore(snapshot)) {
+            assertEquals(Reason.KEY_LIMIT, limiter.check("alice", "laptop").reason());
+            now = now.plusSeconds(2_000);
+            assertEquals(ALLOWED, limiter.check("alice", "laptop"));
+        }
+        assertThrows(IOException.class, () -> builder().keyLimit(1).restore(new byte[0]));
+    }
+
+    @Test
+    void a_missing_file_is_an_empty_limiter_and_a_damaged_one_an_error(@TempDir Path directory) throws Exception {
+        Path file = directory.resolve("devices");
+        KeyLimiter.Builder builder = KeyLimiter.builder().keyLimit(1);
+        try (var limiter = builder.restoreFile(file)) {
+            assertEquals(ALLOWED, limiter.check("alice", "phone"));
+            limiter.save(file);
+            assertThrows(IOException.class, () -> limiter.save(file.resolve("below")));
+        }
+        try (var limiter = builder.restoreFile(file)) {
+            assertEquals(Reason.KEY_LIMIT, limiter.check("alice", "laptop").reason());
+            assertEquals(ALLOWED, limiter.check("alice", "phone"));
+        }
+        Files.writeString(file, "damaged");
+        String message =
+                assertThrows(IOException.class, () -> builder.restoreFile(file)).getMessage();
+        assertTrue(message.startsWith(file + ": "), message);
+    }
+
+    @Test
+    void a_bad_setting_is_named_with_its_value_and_range() {
+        assertBad("key_limit = unset: must be", builder()::build);
+        assertBad("key_limit = unset: must be", () -> builder().restore(new byte[0]));
+        assertBad("key_limit = -1: must be", builder().keyLimit(-1)::build);
+        assertBad("burst = 2: must be", builder().quota(1, 2)::build);
+        assertBad("window = 0ns: must be", builder().keyLimit(1).window(Duration.ZERO)::build);
+        assertBad("max_tenants = -1: must be", builder().keyLimit(1).maxTenants(-1)::build);
+        assertBad("max_memory_bytes = -1: must be", builder().keyLimit(1).maxMemoryBytes(-1)::build);
+    }
+
+    private static void assertBad(String start, Executable create) {
+        String message = assertThrows(IllegalArgumentException.class, create).getMessage();
+        assertTrue(message.startsWith(start), message);
+    }
+}

@@ -1,0 +1,124 @@
+//! The native methods of `io.tollgate.LayeredBloomFilter`.
+
+use super::{key::KeyBuffer, replaced_time, window};
+use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, Untouched};
+use crate::jni::closable::{open_as, Closable};
+use crate::LayeredBloomFilter;
+use jni::objects::{JByteArray, JClass};
+use jni::sys::{jboolean, jdouble, jint, jlong};
+use jni::EnvUnowned;
+use std::time::Duration;
+
+const CLASS: &str = "LayeredBloomFilter";
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_make<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    expected_keys: jlong,
+    window_seconds: jlong,
+    window_nanos: jint,
+    false_positive_rate: jdouble,
+    has_max_memory: jboolean,
+    max_memory_bytes: jlong,
+    now_ms: jlong,
+) -> jlong {
+    cold(&mut env, |_| {
+        let window = window(window_seconds, window_nanos);
+        let mut builder = LayeredBloomFilter::builder(amount(expected_keys), window, false_positive_rate);
+        if has_max_memory {
+            builder = builder.max_memory_bytes(amount(max_memory_bytes));
+        }
+        if let Some(now_ms) = replaced_time(now_ms) {
+            builder = builder.clock(move || Duration::from_millis(now_ms));
+        }
+        let numbers = [
+            ("expected_keys", expected_keys),
+            ("window", window_seconds),
+            ("max_memory_bytes", max_memory_bytes),
+        ];
+        let filter = builder.build().map_err(|error| as_given(error, &numbers))?;
+        Ok(give(Closable::new(Some(filter))))
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_free(_: Untouched, _: Untouched, handle: jlong) {
+    // SAFETY: 0, or from `make`, and the Cleaner that calls this runs once, when no call can be
+    // under way.
+    unsafe { free::<Closable<LayeredBloomFilter>>(handle) };
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_close(_: Untouched, _: Untouched, handle: jlong) {
+    // SAFETY: 0 or live; see src/jni/boundary.rs.
+    unsafe { hot(handle, (), |cell: &Closable<LayeredBloomFilter>| cell.store(None)) };
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_insert<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    key_bytes: JByteArray<'frame>,
+    key: jlong,
+    now_ms: jlong,
+) -> jboolean {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
+        let mut key_buffer = KeyBuffer::new();
+        let key = key_buffer.read(env, &key_bytes, key)?;
+        Ok(match replaced_time(now_ms) {
+            Some(now_ms) => filter.insert_at(key, now_ms),
+            None => filter.insert(key),
+        })
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_contains<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    key_bytes: JByteArray<'frame>,
+    key: jlong,
+    now_ms: jlong,
+) -> jboolean {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
+        let mut key_buffer = KeyBuffer::new();
+        let key = key_buffer.read(env, &key_bytes, key)?;
+        Ok(match replaced_time(now_ms) {
+            Some(now_ms) => filter.contains_at(key, now_ms),
+            None => filter.contains(key),
+        })
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_memoryBytes<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+) -> jlong {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
+        Ok(count(filter.memory_bytes()))
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_lostKeys<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+) -> jlong {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
+        Ok(count(filter.lost_keys()))
+    })
+}

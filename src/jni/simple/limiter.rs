@@ -1,0 +1,250 @@
+//! The native methods of `io.tollgate.KeyLimiter`.
+
+use super::{key::KeyBuffer, replaced_time, window};
+use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, Refused, Untouched};
+use crate::jni::closable::{open_as, Closable};
+use crate::jni::quota::key_limit;
+use crate::jni::snapshot::{copy_of, to_array};
+use crate::{ConfigError, KeyLimiter, Quota};
+use jni::objects::{JByteArray, JClass, JString};
+use jni::sys::{jboolean, jdouble, jint, jlong};
+use jni::EnvUnowned;
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+const CLASS: &str = "KeyLimiter";
+/// `KeyLimiter.Result.REASON_BITS`.
+const REASON_BITS: u32 = 8;
+
+/// The bits of `KeyLimiter.Builder` that say which settings were given.
+mod given {
+    pub const KEY_LIMIT: i32 = 1;
+    pub const QUOTA: i32 = 1 << 1;
+    pub const WINDOW: i32 = 1 << 2;
+    pub const MAX_TENANTS: i32 = 1 << 3;
+    pub const MAX_MEMORY_BYTES: i32 = 1 << 4;
+}
+
+/// The reason's number in the low bits, and the milliseconds to wait above them.
+fn pack(refused: crate::Refused) -> jlong {
+    let longest_ms = u128::from(u64::MAX >> REASON_BITS);
+    let wait_ms = refused.retry_after().as_millis().min(longest_ms) as u64;
+    (wait_ms << REASON_BITS | refused.reason() as u64) as jlong
+}
+
+/// Restores from `snapshot` or from `path`. If both are null, the limiter is empty.
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_make<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    given: jint,
+    keys: jlong,
+    per_hour: jdouble,
+    burst: jdouble,
+    window_seconds: jlong,
+    window_nanos: jint,
+    max_tenants: jint,
+    max_memory_bytes: jlong,
+    snapshot: JByteArray<'frame>,
+    path: JString<'frame>,
+    now_ms: jlong,
+) -> jlong {
+    cold(&mut env, |env| {
+        let is_given = |bit| given & bit != 0;
+        let mut builder = KeyLimiter::builder();
+        if is_given(given::KEY_LIMIT) {
+            builder = builder.key_limit(key_limit(keys)?.unwrap_or(u64::MAX));
+        }
+        if is_given(given::QUOTA) {
+            builder = builder.quota(Quota::per_hour(per_hour, burst)?);
+        }
+        if is_given(given::WINDOW) {
+            builder = builder.window(window(window_seconds, window_nanos));
+        }
+        if is_given(given::MAX_TENANTS) {
+            builder = builder.max_tenants(u32::try_from(max_tenants).unwrap_or(0));
+        }
+        if is_given(given::MAX_MEMORY_BYTES) {
+            builder = builder.max_memory_bytes(amount(max_memory_bytes));
+        }
+        if let Some(now_ms) = replaced_time(now_ms) {
+            builder = builder.clock(move || Duration::from_millis(now_ms));
+        }
+
+        let numbers = [
+            ("window", window_seconds),
+            ("max_tenants", max_tenants.into()),
+            ("max_memory_bytes", max_memory_bytes),
+        ];
+        let bad_setting = |error| Refused::from(as_given(error, &numbers));
+        let not_restored = |prefix: &str, failed: io::Error| match failed.downcast::<ConfigError>() {
+            Ok(error) => bad_setting(error),
+            Err(failed) => Refused::Io(format!("{prefix}{failed}")),
+        };
+        let limiter = if !snapshot.is_null() {
+            builder.restore(&copy_of(env, &snapshot)?).map_err(|failed| not_restored("", failed))?
+        } else if !path.is_null() {
+            let path = path.try_to_string(env)?;
+            builder.restore_file(&path).map_err(|failed| not_restored(&format!("{path}: "), failed))?
+        } else {
+            builder.build().map_err(bad_setting)?
+        };
+        Ok(give(Closable::new(Some(limiter))))
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_free(_: Untouched, _: Untouched, handle: jlong) {
+    // SAFETY: 0, or from `make`, and the Cleaner that calls this runs once, when no call can be
+    // under way.
+    unsafe { free::<Closable<KeyLimiter>>(handle) };
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_close(_: Untouched, _: Untouched, handle: jlong) {
+    // SAFETY: 0 or live; see src/jni/boundary.rs.
+    unsafe { hot(handle, (), |cell: &Closable<KeyLimiter>| cell.store(None)) };
+}
+
+/// Returns 0 if the key may pass, and otherwise the result of [`pack`].
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_check<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    tenant_bytes: JByteArray<'frame>,
+    tenant: jlong,
+    key_bytes: JByteArray<'frame>,
+    key: jlong,
+    now_ms: jlong,
+) -> jlong {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let mut tenant_buffer = KeyBuffer::new();
+        let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
+        let mut key_buffer = KeyBuffer::new();
+        let key = key_buffer.read(env, &key_bytes, key)?;
+        let answer = match replaced_time(now_ms) {
+            Some(now_ms) => limiter.check_at(tenant, key, now_ms),
+            None => limiter.check(tenant, key),
+        };
+        Ok(answer.err().map_or(0, pack))
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_forget<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    tenant_bytes: JByteArray<'frame>,
+    tenant: jlong,
+    key_bytes: JByteArray<'frame>,
+    key: jlong,
+    now_ms: jlong,
+) -> jboolean {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let mut tenant_buffer = KeyBuffer::new();
+        let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
+        let mut key_buffer = KeyBuffer::new();
+        let key = key_buffer.read(env, &key_bytes, key)?;
+        Ok(match replaced_time(now_ms) {
+            Some(now_ms) => limiter.forget_at(tenant, key, now_ms),
+            None => limiter.forget(tenant, key),
+        })
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_snapshot<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    now_ms: jlong,
+) -> JByteArray<'frame> {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let snapshot = match replaced_time(now_ms) {
+            Some(now_ms) => limiter.snapshot_at(now_ms),
+            None => limiter.snapshot(),
+        };
+        to_array(env, snapshot, "save")
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_save<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    path: JString<'frame>,
+    now_ms: jlong,
+) {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let path = path.try_to_string(env)?;
+        let saved = match replaced_time(now_ms) {
+            Some(now_ms) => limiter.save_at(Path::new(&path), now_ms),
+            None => limiter.save(Path::new(&path)),
+        };
+        saved.map_err(|failed| Refused::Io(format!("{path}: {failed}")))
+    });
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_tenants<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+) -> jlong {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        Ok(count(limiter.tenants()))
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_tenantsLeftOut<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+) -> jlong {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        Ok(count(limiter.restored().principals_left_out))
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_memoryBytes<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+) -> jlong {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        Ok(count(limiter.memory_bytes()))
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_refusedForRoom<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+) -> jlong {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        Ok(count(limiter.refused_for_room()))
+    })
+}
