@@ -7,6 +7,9 @@ import java.lang.ref.Reference;
  * gets the time until the next token. Every method can be called by any number of threads at once,
  * takes no lock, and allocates nothing. {@link TokenBucket} takes amounts, and can go below zero.
  *
+ * <p>A bucket keeps its rate only if its capacity covers a step of the caller's clock. With a
+ * capacity of 1 and steps of 4 ms, as few as 250 charges may pass per second.
+ *
  * <p>Times are milliseconds from any origin. A time before the first one counts as the first one,
  * and a negative one as 0. Closing works as in {@link Tollgate}.
  */

@@ -1,12 +1,19 @@
 /**
  * Tollgate for the JVM: limits how many new keys each owner may bring, and lets known ones pass.
  *
+ * <p>Begin with {@link io.tollgate.KeyLimiter}, which does that in one call, or with {@link
+ * io.tollgate.LayeredBloomFilter}, a Bloom filter whose keys expire. Both read the clock and clean
+ * up by themselves. The rest of this page is about the engine below them, {@link
+ * io.tollgate.Tollgate}.
+ *
  * <p>Priorities, in this order:
  * <ol>
  *   <li>A call never harms its host: it does not crash, and memory is bounded.
  *   <li>A key that was let through stays known for a window, less at most one layer period.
  *   <li>A call is fast. The Java side allocates nothing, takes no lock, and writes nothing shared.
- *       The engine may allocate when it records a key, and then wait for memory.
+ *       The engine may allocate when it records a key, and then wait for memory. Some changes, such
+ *       as {@code forget}, take longer with each thread that has used an engine. What counts is the
+ *       most threads that ever ran at once, even if they have ended.
  * </ol>
  *
  * <p>Vocabulary:
@@ -19,7 +26,8 @@
  *   <dt>window</dt><dd>how long an ID stays known at most after its last use. It is cut into
  *   layers; a layer period is the window divided by the number of layers.</dd>
  *   <dt>quota</dt><dd>new IDs per hour, with a burst from 0 (spaced evenly) to 1 (a window's worth
- *   at once).</dd>
+ *   at once). Without a burst, a quota keeps its rate only with a fine clock: in steps of 4 ms, as
+ *   few as 250 IDs may pass per second.</dd>
  *   <dt>key limit</dt><dd>how many IDs a principal may have at a time.</dd>
  *   <dt>decision</dt><dd>the answer of a call, packed into one {@code long}, which
  *   {@link io.tollgate.Decision} reads.</dd>
@@ -39,6 +47,7 @@
  * <p>The engine is native code, from this jar or from a given file; see
  * {@link io.tollgate.TollgateConfig}. The library stays mapped (0.8 MB) until the threads that
  * called it have ended. So a program that loads this jar in one class loader after another, from
- * threads that live on, adds a mapping each time.
+ * threads that live on, adds a mapping each time. The library finds its classes by their names, so
+ * a shaded jar must not relocate this package.
  */
 package io.tollgate;

@@ -137,4 +137,15 @@ class TollgateConfigTest {
             assertEquals(false, gate.contains(alice, 1, 60_001), "forgotten after a window");
         }
     }
+
+    @Test
+    void no_text_shows_the_seed() {
+        long seed = 0x1234_5678_9abc_def0L;
+        TollgateConfig.Builder builder = TollgateConfig.builder().seed(seed);
+        try (Tollgate gate = Tollgate.create(builder.build())) {
+            String texts = builder + " " + builder.build() + " " + gate + " " + gate.totals(0);
+            assertEquals(-1, texts.indexOf(Long.toString(seed)), texts);
+            assertEquals(-1, texts.indexOf(Long.toHexString(seed)), texts);
+        }
+    }
 }
