@@ -19,6 +19,7 @@ use jni::{jni_str, Env, EnvUnowned};
 use std::any::Any;
 use std::ffi::c_void;
 use std::fmt;
+use std::panic::{catch_unwind, resume_unwind, AssertUnwindSafe};
 
 /// A JNI environment or class that a method is given and does not use.
 pub(super) type Untouched = *mut c_void;
@@ -133,6 +134,19 @@ pub(super) fn cold<'frame, T: Default>(
     call: impl FnOnce(&mut Env<'frame>) -> Result<T, Refused>,
 ) -> T {
     env.with_env(call).resolve::<Throw>()
+}
+
+/// Like [`cold`], but sets up an [`Env`] only to throw. That takes longer than a look-up.
+#[inline(always)]
+pub(super) fn warm<T: Default>(
+    env: &mut EnvUnowned<'_>,
+    call: impl FnOnce(&EnvUnowned<'_>) -> Result<T, Refused>,
+) -> T {
+    match catch_unwind(AssertUnwindSafe(|| call(env))) {
+        Ok(Ok(answer)) => answer,
+        Ok(Err(refused)) => cold(env, |_| Err(refused)),
+        Err(panic) => cold(env, |_| resume_unwind(panic)),
+    }
 }
 
 /// Gives an object to Java as a handle, until [`free`].

@@ -1,7 +1,7 @@
 //! The native methods of `io.tollgate.LayeredBloomFilter`.
 
 use super::{key::KeyBuffer, replaced_time, window};
-use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, Untouched};
+use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Untouched};
 use crate::jni::closable::{open_as, Closable};
 use crate::LayeredBloomFilter;
 use jni::objects::{JByteArray, JClass};
@@ -64,7 +64,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_insert<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jboolean {
-    cold(&mut env, |env| {
+    warm(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let mut key_buffer = KeyBuffer::new();
@@ -85,7 +85,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_contains<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jboolean {
-    cold(&mut env, |env| {
+    warm(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let mut key_buffer = KeyBuffer::new();

@@ -7,7 +7,7 @@ use crate::jni::boundary::Refused;
 use crate::Key;
 use jni::objects::JByteArray;
 use jni::sys::{jint, jlong};
-use jni::Env;
+use jni::EnvUnowned;
 
 /// Longer keys go to the heap.
 const STACK_BYTES: usize = 128;
@@ -27,7 +27,7 @@ impl KeyBuffer {
     #[inline(always)]
     pub(super) fn read(
         &mut self,
-        env: &Env<'_>,
+        env: &EnvUnowned<'_>,
         array: &JByteArray<'_>,
         number: jlong,
     ) -> Result<Key<'_>, Refused> {
@@ -36,9 +36,9 @@ impl KeyBuffer {
         }
         let length = number as usize;
         let bytes = if length <= STACK_BYTES { &mut self.stack[..length] } else { self.on_heap(length)? };
-        let env = env.get_raw();
-        // `get_region` also asks the JVM for an exception, and each question costs as much as the
-        // copy. None can be thrown here, because the length is the array's own.
+        let env = env.as_raw();
+        // `get_region` would need an `Env`, and ask the JVM for an exception. None can be thrown
+        // here, because the length is the array's own.
         // SAFETY: `env` is this thread's, `array` is a live byte array, and the JVM writes at most
         // `length` bytes.
         unsafe {

@@ -1,7 +1,7 @@
 //! The native methods of `io.tollgate.KeyLimiter`.
 
 use super::{key::KeyBuffer, replaced_time, window};
-use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, Refused, Untouched};
+use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Refused, Untouched};
 use crate::jni::closable::{open_as, Closable};
 use crate::jni::quota::key_limit;
 use crate::jni::snapshot::{copy_of, to_array};
@@ -119,7 +119,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_check<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jlong {
-    cold(&mut env, |env| {
+    warm(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut tenant_buffer = KeyBuffer::new();
@@ -145,7 +145,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_forget<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jboolean {
-    cold(&mut env, |env| {
+    warm(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut tenant_buffer = KeyBuffer::new();
