@@ -39,6 +39,12 @@
       <artifactId>caffeine</artifactId>
       <version>3.3.1</version>
     </dependency>
+    <!-- The usual token bucket. Apache-2.0. -->
+    <dependency>
+      <groupId>com.bucket4j</groupId>
+      <artifactId>bucket4j_jdk17-core</artifactId>
+      <version>8.21.0</version>
+    </dependency>
     <!-- LayeredBloomFilter, which KIP-936 names. -->
     <dependency>
       <groupId>org.apache.commons</groupId>
