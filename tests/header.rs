@@ -5,8 +5,14 @@ use std::fs;
 use std::path::PathBuf;
 
 /// In the order of the header: what a reader needs first comes first.
-const SOURCES: [&str; 13] = [
+const SOURCES: [&str; 19] = [
     "status.rs",
+    "key.rs",
+    "clock.rs",
+    "bloom_filter.rs",
+    "limiter_config.rs",
+    "limiter.rs",
+    "limiter_snapshot.rs",
     "config.rs",
     "size.rs",
     "engine.rs",

@@ -1,6 +1,7 @@
 //! Catches panics, and turns pointers of the caller into Rust references. Nothing else in src/ffi
 //! does either.
 
+use std::ffi::CStr;
 use std::mem::{self, MaybeUninit};
 use std::os::raw::c_char;
 use std::panic::{catch_unwind, AssertUnwindSafe};
@@ -106,6 +107,18 @@ pub(crate) unsafe fn text<'a>(text: *const c_char, length: usize) -> Result<&'a 
     // SAFETY: this function's own contract.
     let bytes = unsafe { readable(text.cast(), length) }?;
     str::from_utf8(bytes).map_err(|_| Unreadable::NotUtf8)
+}
+
+/// The bytes of a caller's string, up to its terminator. NULL is the empty string.
+///
+/// # Safety
+/// `text` is NULL, or a terminated string that nobody writes during `'a`.
+pub(crate) unsafe fn terminated<'a>(text: *const c_char) -> &'a [u8] {
+    if text.is_null() {
+        return &[];
+    }
+    // SAFETY: not NULL, so terminated by this function's contract.
+    unsafe { CStr::from_ptr(text) }.to_bytes()
 }
 
 /// A caller's array of `length` values. NULL with length 0 is empty.

@@ -15,13 +15,19 @@
     reason = "the rules for callers are the same for all functions and stand at the head of the header"
 )]
 
+mod bloom_filter;
 pub(crate) mod boundary;
+mod clock;
 mod config;
 mod dispatch;
 mod engine;
 mod gcra;
 #[cfg(feature = "inject-panics")]
 mod inject;
+mod key;
+mod limiter;
+mod limiter_config;
+mod limiter_snapshot;
 mod many;
 mod principals;
 mod quota;
@@ -36,7 +42,8 @@ mod windowed;
 #[doc(hidden)]
 pub mod exported {
     pub use super::{
-        config::*, dispatch::*, engine::*, gcra::*, many::*, principals::*, quota::*, size::*, snapshot::*,
+        bloom_filter::*, clock::*, config::*, dispatch::*, engine::*, gcra::*, key::*, limiter::*,
+        limiter_config::*, limiter_snapshot::*, many::*, principals::*, quota::*, size::*, snapshot::*,
         stats::*, status::*, token_bucket::*, windowed::*,
     };
 }

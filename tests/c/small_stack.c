@@ -201,6 +201,79 @@ static void an_engine(tollgate_limiter limiter) {
     tollgate_config_free(config);
 }
 
+static uint64_t read_clock(void *now) {
+    return *(uint64_t *)now;
+}
+
+/* The filter grows until it loses keys, and then a call cleans up. */
+static void a_bloom_filter(void) {
+    tollgate_bloom_filter *filter = NULL;
+    uint64_t now = 0;
+    SUCCEEDS(tollgate_bloom_filter_new(1000, MINUTE, 0.001, &filter, text, sizeof text));
+    CHECK(tollgate_bloom_filter_insert(filter, tollgate_text("order")));
+    tollgate_bloom_filter_free(filter);
+    SUCCEEDS(tollgate_bloom_filter_new_with(1000, MINUTE, 1e-6, 1 << 20, read_clock, &now, &filter, text, sizeof text));
+    for (uint64_t key = 0; key < 300000; key++) {
+        tollgate_bloom_filter_insert(filter, tollgate_integer(key));
+    }
+    CHECK(tollgate_bloom_filter_lost_keys(filter) > 0);
+    const uint64_t full = tollgate_bloom_filter_memory_bytes(filter);
+    now = 3 * MINUTE;
+    CHECK(!tollgate_bloom_filter_contains(filter, tollgate_integer(299999)));
+    CHECK(tollgate_bloom_filter_memory_bytes(filter) < full);
+    tollgate_bloom_filter_free(filter);
+}
+
+static void limiter_restarts(const tollgate_key_limiter_config *config, const tollgate_key_limiter *limiter) {
+    const char *path = getenv("TOLLGATE_SMOKE_FILE");
+    tollgate_key_limiter *again = NULL;
+    tollgate_restored restored;
+    size_t length;
+    CHECK(path != NULL);
+    tollgate_snapshot *snapshot = tollgate_key_limiter_snapshot_new(limiter);
+    const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
+    SUCCEEDS(tollgate_key_limiter_restore(config, bytes, length, &again, text, sizeof text));
+    tollgate_key_limiter_free(again);
+    tollgate_snapshot_free(snapshot);
+
+    SUCCEEDS(tollgate_key_limiter_save(limiter, path, strlen(path), text, sizeof text));
+    SUCCEEDS(tollgate_key_limiter_restore_file(config, path, strlen(path), &again, text, sizeof text));
+    SUCCEEDS(tollgate_key_limiter_read_restored(again, &restored));
+    CHECK(restored.principals == 1);
+    tollgate_key_limiter_free(again);
+    CHECK(remove(path) == 0);
+    SUCCEEDS(tollgate_key_limiter_restore_file(config, path, strlen(path), &again, text, sizeof text));
+    tollgate_key_limiter_free(again);
+}
+
+/* One tenant fills the memory. Later, another tenant's call cleans up. */
+static void a_key_limiter(void) {
+    const tollgate_key tenant = tollgate_bytes(keys, 100);
+    tollgate_key_limiter *limiter = NULL;
+    uint64_t now = 0;
+    tollgate_key_limiter_config *config = tollgate_key_limiter_config_new();
+    SUCCEEDS(tollgate_key_limiter_config_set_key_limit(config, 1000000));
+    SUCCEEDS(tollgate_key_limiter_config_set_quota(config, 1e9, 1.0, text, sizeof text));
+    SUCCEEDS(tollgate_key_limiter_config_set_window_ms(config, MINUTE));
+    SUCCEEDS(tollgate_key_limiter_config_set_max_tenants(config, 1));
+    SUCCEEDS(tollgate_key_limiter_config_set_max_memory_bytes(config, 1 << 20));
+    SUCCEEDS(tollgate_key_limiter_config_set_clock(config, read_clock, &now));
+    SUCCEEDS(tollgate_key_limiter_new(config, &limiter, text, sizeof text));
+    tollgate_verdict verdict = {0};
+    for (uint64_t key = 0; verdict.reason == TOLLGATE_VERDICT_REASON_ACTIVE; key++) {
+        verdict = tollgate_key_limiter_check(limiter, tenant, tollgate_integer(key));
+    }
+    CHECK(!verdict.allowed && verdict.reason == TOLLGATE_VERDICT_REASON_MEMORY);
+    CHECK(tollgate_key_limiter_refused_for_room(limiter) == 1);
+    CHECK(tollgate_key_limiter_forget(limiter, tenant, tollgate_integer(100)));
+    limiter_restarts(config, limiter);
+    now = 3 * MINUTE;
+    CHECK(tollgate_key_limiter_check(limiter, tollgate_text("bob"), tollgate_text("phone")).allowed);
+    CHECK(tollgate_key_limiter_tenants(limiter) == 1 && tollgate_key_limiter_memory_bytes(limiter) < 1 << 19);
+    tollgate_key_limiter_free(limiter);
+    tollgate_key_limiter_config_free(config);
+}
+
 static void a_rate(tollgate_policy policy) {
     tollgate_windowed_rate *rate = NULL;
     SUCCEEDS(tollgate_windowed_rate_new(policy, 1000, 1000, &rate, text, sizeof text));
@@ -247,6 +320,8 @@ static void *call_everything(void *unused) {
     CHECK(strcmp(tollgate_status_text(TOLLGATE_STATUS_OK), "ok") == 0);
     an_engine(TOLLGATE_LIMITER_TOKEN_BUCKET);
     an_engine(TOLLGATE_LIMITER_WINDOWED);
+    a_bloom_filter();
+    a_key_limiter();
     a_rate(TOLLGATE_POLICY_GRID);
     a_rate(TOLLGATE_POLICY_OVERLAP);
     a_rate(TOLLGATE_POLICY_SLIDING);

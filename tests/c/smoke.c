@@ -714,6 +714,66 @@ static int waits(void) {
     return 0;
 }
 
+static int a_bloom_filter(void) {
+    char error[160];
+    tollgate_bloom_filter *filter = NULL;
+    CHECK(tollgate_bloom_filter_new(0, HOUR, 0.001, &filter, error, sizeof error) == TOLLGATE_STATUS_OUT_OF_RANGE);
+    CHECK(filter == NULL && strcmp(error, "expected_keys = 0: must be 1 to 10000000000") == 0);
+    CHECK(tollgate_bloom_filter_new(100, HOUR, 0.001, NULL, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_bloom_filter_new(100, HOUR, 1e-6, &filter, NULL, 0) == TOLLGATE_STATUS_OK);
+
+    CHECK(tollgate_bloom_filter_insert(filter, tollgate_text("7")));
+    CHECK(!tollgate_bloom_filter_insert(filter, tollgate_bytes("78", 1)));
+    CHECK(tollgate_bloom_filter_insert(filter, tollgate_integer(7)));
+    /* NULL is the empty string, and never an integer. */
+    CHECK(tollgate_bloom_filter_insert(filter, tollgate_bytes(NULL, 0)));
+    CHECK(tollgate_bloom_filter_contains(filter, tollgate_text("")));
+    CHECK(tollgate_bloom_filter_contains(filter, tollgate_text(NULL)));
+    CHECK(!tollgate_bloom_filter_contains(filter, tollgate_integer(0)));
+    CHECK(tollgate_bloom_filter_insert(filter, tollgate_bytes(NULL, 7)));
+    CHECK(!tollgate_bloom_filter_contains(filter, tollgate_bytes(NULL, 7)));
+    CHECK(!tollgate_bloom_filter_contains(filter, tollgate_bytes("7", SIZE_MAX)));
+    tollgate_bloom_filter_free(filter);
+    tollgate_bloom_filter_free(NULL);
+    return 0;
+}
+
+/* tests/cpp/simple.cpp has the limits, the clock and the files. */
+static int a_key_limiter(void) {
+    const tollgate_key alice = tollgate_text("alice"), invalid = tollgate_bytes(NULL, 1);
+    const tollgate_status null = TOLLGATE_STATUS_NULL_POINTER;
+    tollgate_key_limiter *limiter = NULL;
+    tollgate_key_limiter_config *config = tollgate_key_limiter_config_new();
+    CHECK(tollgate_key_limiter_new(config, &limiter, NULL, 0) == TOLLGATE_STATUS_OUT_OF_RANGE);
+    CHECK(tollgate_key_limiter_config_set_key_limit(config, 1) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_key_limiter_config_set_max_tenants(config, 10) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_key_limiter_config_set_key_limit(NULL, 1) == null);
+    CHECK(tollgate_key_limiter_config_set_clock(config, NULL, NULL) == null);
+    CHECK(tollgate_key_limiter_new(NULL, &limiter, NULL, 0) == null);
+    CHECK(tollgate_key_limiter_new(config, NULL, NULL, 0) == null);
+    CHECK(tollgate_key_limiter_restore(NULL, NULL, 0, &limiter, NULL, 0) == null);
+    CHECK(tollgate_key_limiter_restore(config, NULL, 1, &limiter, NULL, 0) == null);
+    CHECK(tollgate_key_limiter_restore(config, NULL, 0, NULL, NULL, 0) == null);
+    CHECK(tollgate_key_limiter_restore_file(config, NULL, 1, &limiter, NULL, 0) == null);
+    CHECK(limiter == NULL);
+    CHECK(tollgate_key_limiter_new(config, &limiter, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_key_limiter_config_free(config);
+
+    tollgate_verdict verdict = tollgate_key_limiter_check(limiter, alice, tollgate_integer(1));
+    CHECK(verdict.allowed && verdict.reason == TOLLGATE_VERDICT_REASON_ACTIVE && verdict.retry_after_ms == 0);
+    verdict = tollgate_key_limiter_check(limiter, alice, tollgate_integer(2));
+    CHECK(!verdict.allowed && verdict.reason == TOLLGATE_VERDICT_REASON_KEY_LIMIT && verdict.retry_after_ms > 0);
+    CHECK(tollgate_key_limiter_check(limiter, alice, invalid).reason == TOLLGATE_VERDICT_REASON_FAULT);
+    CHECK(tollgate_key_limiter_check(limiter, invalid, alice).reason == TOLLGATE_VERDICT_REASON_FAULT);
+    CHECK(!tollgate_key_limiter_forget(limiter, alice, invalid));
+    CHECK(tollgate_key_limiter_save(limiter, NULL, 1, NULL, 0) == null);
+    CHECK(tollgate_key_limiter_read_restored(limiter, NULL) == null);
+    tollgate_key_limiter_free(limiter);
+    tollgate_key_limiter_free(NULL);
+    tollgate_key_limiter_config_free(NULL);
+    return 0;
+}
+
 int main(void) {
     tollgate_engine *engine = NULL, *other = NULL;
     tollgate_config *config = tollgate_config_new();
@@ -723,7 +783,8 @@ int main(void) {
     int failed = versions() || settings() || sizes() || principals(other) || decisions(engine) || sources() ||
                  snapshots() || nulls(engine) || limiters() || wrong_times() || a_late_clock() ||
                  a_monotonic_clock(true) || a_monotonic_clock(false) || many_keys() || key_limits() ||
-                 keys_of_bytes() || waits() || rates() || buckets() || estimators();
+                 keys_of_bytes() || waits() || rates() || buckets() || estimators() || a_bloom_filter() ||
+                 a_key_limiter();
     tollgate_engine_free(engine);
     tollgate_engine_free(other);
     if (failed) {

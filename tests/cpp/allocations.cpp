@@ -126,6 +126,23 @@ void decide(const Engine& engine, Principal principal, std::uint64_t pids) {
     CHECK(counted > 2 * CALLS);
 }
 
+/// The key is too long for a std::string without an allocation, so a copy would show.
+void filter_and_limiter() {
+    const std::string key(100, 'x');
+    const auto now = [] { return 0ms; };
+    const auto filter =
+        must(tollgate::LayeredBloomFilter::try_make(100, 1h, 0.001, tollgate::BloomFilterConfig().clock(now)));
+    const auto limiter =
+        must(tollgate::KeyLimiter::try_make(tollgate::KeyLimiterConfig().key_limit(1).max_tenants(1).clock(now)));
+    const auto repeat = [&] {
+        CHECK(!filter.insert(key) && filter.contains(key.c_str()));
+        CHECK(limiter.check(key, key) && !limiter.check(key, 7));
+    };
+    CHECK(filter.insert(key) && limiter.check(key, key));
+    repeat();
+    CHECK(allocates_nothing(repeat));
+}
+
 } // namespace
 
 int main() {
@@ -154,5 +171,6 @@ int main() {
     CHECK(engine.try_set_quota("alice", {1e-6, 0.0}, 7ms).ok());
     (void)engine.track(alice, 1U << 31, 7ms);
     decide(engine, alice, 5000);
+    filter_and_limiter();
     std::printf("allocations: %d checks\n", checks.load());
 }

@@ -7,6 +7,7 @@ void failures();
 void decisions();
 void snapshots();
 void rates_and_buckets();
+void filter_and_limiter();
 
 int main() {
     CHECK(tollgate::abi_version() == tollgate::header_abi_version);
@@ -17,5 +18,6 @@ int main() {
     decisions();
     snapshots();
     rates_and_buckets();
+    filter_and_limiter();
     std::printf("cpp: %d checks\n", checks.load());
 }

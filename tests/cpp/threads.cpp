@@ -61,6 +61,32 @@ void stir(const Engine& engine, const std::atomic<bool>& done) {
     }
 }
 
+/// All threads bring the same keys, and read one replaced clock.
+void share_a_filter_and_a_limiter() {
+    std::atomic<std::uint64_t> ms{0};
+    const auto now = [&] { return tollgate::Time::from_ms(ms.fetch_add(1, std::memory_order_relaxed)); };
+    const auto filter =
+        must(tollgate::LayeredBloomFilter::try_make(100, 1h, 1e-6, tollgate::BloomFilterConfig().clock(now)));
+    const auto limiter =
+        must(tollgate::KeyLimiter::try_make(tollgate::KeyLimiterConfig().key_limit(100).max_tenants(10).clock(now)));
+    std::atomic<int> inserted{0};
+    std::atomic<int> allowed{0};
+    std::vector<std::thread> threads;
+    for (int thread = 0; thread < TRACKERS; thread++) {
+        threads.emplace_back([&] {
+            for (int key = 0; key < 500; key++) {
+                inserted.fetch_add(filter.insert(key), std::memory_order_relaxed);
+                allowed.fetch_add(limiter.check("alice", key).allowed(), std::memory_order_relaxed);
+            }
+        });
+    }
+    for (auto& thread : threads) {
+        thread.join();
+    }
+    CHECK(inserted <= 500 && inserted >= 497);
+    CHECK(allowed == 100 * TRACKERS);
+}
+
 } // namespace
 
 int main() {
@@ -87,5 +113,6 @@ int main() {
     // A few IDs may be wrongly called known.
     CHECK(sum <= PIDS && sum >= PIDS - 3);
     CHECK(must(engine->try_stats(must(engine->try_intern("alice", 30ms)), 30ms)).admitted == sum);
+    share_a_filter_and_a_limiter();
     std::printf("threads: %d checks\n", checks.load());
 }

@@ -82,10 +82,12 @@ fn the_c_column_is_true() {
     let header = read("include/tollgate.h");
     let declarations = header.lines().filter(|line| line.starts_with(char::is_alphabetic));
     let without_engine = ["windowed_rate_", "token_bucket_", "gcra_", "dispatch_estimator_", "decision_"];
+    let above_engine = ["bloom_filter_", "key_limiter_", "text", "bytes", "integer"];
     let declared = declarations
+        .filter(|line| !line.starts_with("typedef"))
         .filter_map(function)
         .map(|name| name.trim_start_matches("tollgate_").trim_start_matches("config_set_").to_owned())
-        .filter(|name| !without_engine.iter().any(|start| name.starts_with(start)));
+        .filter(|name| !without_engine.iter().chain(&above_engine).any(|start| name.starts_with(start)));
     let plumbing = [
         "abi_version",
         "version",

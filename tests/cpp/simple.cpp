@@ -1,0 +1,157 @@
+// LayeredBloomFilter and KeyLimiter. Compiled with exceptions and without.
+#include <array>
+#include <string>
+#include <unistd.h>
+
+#include "check.hpp"
+
+using namespace std::chrono_literals;
+using tollgate::BloomFilterConfig;
+using tollgate::KeyLimiter;
+using tollgate::KeyLimiterConfig;
+using tollgate::KeyView;
+using tollgate::LayeredBloomFilter;
+using tollgate::Status;
+using Reason = tollgate::Verdict::Reason;
+
+// These would lose bits, or stand for an address.
+static_assert(!std::is_convertible_v<double, KeyView> && !std::is_convertible_v<bool, KeyView>);
+static_assert(!std::is_convertible_v<const std::uint8_t*, KeyView>);
+static_assert(!std::is_convertible_v<std::vector<int>, KeyView>);
+static_assert(!std::is_copy_constructible_v<KeyLimiter> && std::is_nothrow_move_assignable_v<KeyLimiter>);
+
+namespace {
+
+KeyLimiterConfig one_key() {
+    return KeyLimiterConfig().key_limit(1).max_tenants(2);
+}
+
+void keys_of_each_type() {
+    const auto filter = must(LayeredBloomFilter::try_make(100, 1h, 1e-6));
+    CHECK(filter.insert("ab") && !filter.insert(std::string("ab")) && filter.contains(std::string_view("abc", 2)));
+    CHECK(filter.contains(std::vector<std::uint8_t>{'a', 'b'}));
+    CHECK(filter.contains(std::array{std::byte{'a'}, std::byte{'b'}}));
+    CHECK(!filter.contains(std::string("ab\0", 3)));
+    CHECK(filter.insert(-1) && filter.contains(UINT64_MAX) && !filter.contains(UINT32_MAX));
+    // The literal 0 is no null pointer here, and an empty view is no integer.
+    CHECK(filter.insert(0) && filter.contains(std::uint8_t{0}));
+    CHECK(filter.insert(std::string_view()) && filter.contains(""));
+}
+
+void a_filter_forgets_after_its_window() {
+    auto now = 0ms;
+    const auto config = BloomFilterConfig().clock([&] { return now; });
+    const auto filter = must(LayeredBloomFilter::try_make(100, 3min, 0.001, config));
+    CHECK(filter.insert("order"));
+    now = 3min;
+    CHECK(filter.contains("order"));
+    now = 4min;
+    CHECK(!filter.contains("order") && filter.insert("order"));
+    CHECK(filter.memory_bytes() > 0 && filter.lost_keys() == 0);
+}
+
+void each_refusal_has_its_reason_and_time() {
+    auto now = 0ms;
+    const auto limiter = must(KeyLimiter::try_make(one_key().quota({1.0, 0.0}).window(3h).clock([&] { return now; })));
+    const auto first = limiter.check("alice", "phone");
+    CHECK(first && first.reason() == Reason::Active && !first.retry_after());
+    const auto second = limiter.check("alice", "laptop");
+    CHECK(!second && second.reason() == Reason::KeyLimit && second.retry_after() == 4h);
+    CHECK(limiter.forget("alice", "phone") && !limiter.forget("alice", "phone"));
+    const auto third = limiter.check("alice", "laptop");
+    CHECK(!third && third.reason() == Reason::Quota && third.retry_after() == 1h);
+    now = 1h;
+    CHECK(limiter.check("alice", "laptop") && limiter.check("\xff", 1));
+    CHECK(limiter.check(3, 1).reason() == Reason::TooManyTenants);
+    CHECK(limiter.tenants() == 2 && limiter.refused_for_room() == 1 && limiter.memory_bytes() > 2);
+}
+
+void a_clock_lives_as_long_as_its_owner() {
+    const auto now = std::make_shared<std::chrono::milliseconds>(0);
+    auto limiter = must(KeyLimiter::try_make(one_key().clock([now] { return *now; })));
+    auto filter = must(LayeredBloomFilter::try_make(9, 1h, 0.01, BloomFilterConfig().clock([now] { return *now; })));
+    CHECK(limiter.check(1, 1) && filter.insert(1));
+    {
+        const auto moved_limiter = std::move(limiter);
+        const auto moved_filter = std::move(filter);
+        *now = 2h;
+        CHECK(now.use_count() == 3 && moved_limiter.check(1, 2) && moved_filter.insert(1));
+    }
+    CHECK(now.use_count() == 1);
+    CHECK(filter.insert(1) && !filter.contains(1) && filter.memory_bytes() == 0 && filter.lost_keys() == 0);
+    CHECK(limiter.check(1, 3) && limiter.check(1, 3).reason() == Reason::Fault && !limiter.forget(1, 2));
+    CHECK(limiter.tenants() == 0 && limiter.memory_bytes() == 0 && limiter.refused_for_room() == 0);
+    CHECK(limiter.try_snapshot().status() == Status::NullPointer);
+    CHECK(limiter.try_save("").status() == Status::NullPointer);
+    CHECK(must(KeyLimiter::try_make(one_key().clock(nullptr))).check(1, 1).reason() == Reason::Active);
+}
+
+template <class T>
+bool fails(const tollgate::Result<T>& result, Status status, const std::string& start) {
+    return result.status() == status && result.failure().message().substr(0, start.size()) == start;
+}
+
+void settings_are_refused_with_their_names() {
+    const Status range = Status::OutOfRange;
+    CHECK(fails(LayeredBloomFilter::try_make(1, -1h, 0.01), range, "window = 0"));
+    CHECK(fails(LayeredBloomFilter::try_make(1, 1h, 2), range, "false_positive_rate = 2:"));
+    CHECK(fails(LayeredBloomFilter::try_make(1, 1h, 0.01, BloomFilterConfig().max_memory_bytes(5)), range,
+                "max_memory_bytes = 5:"));
+    CHECK(fails(KeyLimiter::try_make({}), range, "key_limit = unset:"));
+    CHECK(fails(KeyLimiter::try_make(one_key().max_memory_bytes(5)), range, "max_memory_bytes = 5:"));
+    CHECK(KeyLimiter::try_make(one_key().quota({1.0, 2.0})).status() == range);
+}
+
+void a_file_may_be_missing_but_not_damaged(const std::string& path) {
+    const auto limiter = must(KeyLimiter::try_restore_file(one_key(), path));
+    CHECK(limiter.check("alice", 1) && limiter.check("bob", 1) && limiter.try_save(path));
+    const auto again = must(KeyLimiter::try_restore_file(one_key(), path));
+    CHECK(!again.check("alice", 2) && again.check("alice", 1));
+    const auto smaller = must(KeyLimiter::try_restore(one_key().max_tenants(1), must(again.try_snapshot()).bytes()));
+    CHECK(smaller.restored().principals_left_out == 1);
+
+    CHECK(fails(KeyLimiter::try_restore_file({}, path), Status::OutOfRange, "key_limit"));
+    CHECK(fails(KeyLimiter::try_restore_file(one_key(), path + "/below"), Status::Io, path + "/below: "));
+    CHECK(fails(limiter.try_save(path + "/below"), Status::Io, path + "/below: "));
+    CHECK(limiter.try_save(path + '\0').status() == Status::Io);
+    CHECK(limiter.try_save(path + "\xff").status() == Status::NotUtf8);
+    CHECK(truncate(path.c_str(), 50) == 0);
+    CHECK(fails(KeyLimiter::try_restore_file(one_key(), path), Status::Damaged, path + ": "));
+    CHECK(KeyLimiter::try_restore(one_key(), {}).status() == Status::Damaged);
+    CHECK(std::remove(path.c_str()) == 0);
+}
+
+#if TOLLGATE_HAS_EXCEPTIONS
+void throwing_forms_do_the_same(const std::string& path) {
+    CHECK(LayeredBloomFilter(100, 1h, 0.01).insert(1));
+    const KeyLimiter limiter(one_key());
+    CHECK(limiter.check("alice", 1));
+    limiter.save(path);
+    CHECK(!KeyLimiter::restore_file(one_key(), path).check("alice", 2));
+    CHECK(!KeyLimiter::restore(one_key(), limiter.snapshot().bytes()).check("alice", 2));
+    try {
+        limiter.save(path + "/below");
+        CHECK(false);
+    } catch (const tollgate::Error& error) {
+        CHECK(error.status() == Status::Io);
+    }
+    CHECK(std::remove(path.c_str()) == 0);
+}
+#endif
+
+} // namespace
+
+void filter_and_limiter() {
+    const char* const scratch = std::getenv("TOLLGATE_SMOKE_FILE");
+    CHECK(scratch != nullptr);
+    const std::string path = std::string(scratch) + ".limiter";
+    keys_of_each_type();
+    a_filter_forgets_after_its_window();
+    each_refusal_has_its_reason_and_time();
+    a_clock_lives_as_long_as_its_owner();
+    settings_are_refused_with_their_names();
+    a_file_may_be_missing_but_not_damaged(path);
+#if TOLLGATE_HAS_EXCEPTIONS
+    throwing_forms_do_the_same(path);
+#endif
+}
