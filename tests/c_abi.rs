@@ -104,7 +104,7 @@ fn readme_example_prints_what_the_readme_says() {
         .and_then(|rest| rest.strip_suffix(" ms"))
         .and_then(|number| number.parse().ok())
         .unwrap_or_else(|| panic!("printed {printed:?}"));
-    assert!((1..=30_000).contains(&wait), "{wait}");
+    assert!((600_000..=1_200_000).contains(&wait), "{wait} ms are not what is left of 20 minutes");
     assert_eq!(lines.len(), 3);
 }
 

@@ -152,8 +152,11 @@ static struct counts charge(const struct watch *watch, const char *topic, const 
                 printf("%s: new producer ID %lld\n", topic, (long long)found->ids[i]);
             }
             break;
-        default:
+        case TOLLGATE_KIND_KNOWN:
             counts.known++;
+            break;
+        default: /* not Stale, because nothing has swept since tollgate_intern */
+            fprintf(stderr, "producer_ids: %s: no decision for producer ID %lld\n", topic, (long long)found->ids[i]);
         }
     }
     return counts;

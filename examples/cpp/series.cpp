@@ -1,32 +1,21 @@
 // Lets each tenant have 1,000 active series, across restarts. Reads `tenant series` lines.
-#include <filesystem>
 #include <iostream>
 #include <tollgate.hpp>
 
 int main() try {
-    const auto now = [] { return std::chrono::system_clock::now(); };
     const char* const file = "series.tollgate";
-    const auto config = tollgate::Config().default_key_limit(1000);
     // A damaged file is an error, and stays as it is.
-    const tollgate::Engine engine = std::filesystem::exists(file)
-                                        ? tollgate::Engine::restore_file(config, file, now()).engine
-                                        : tollgate::Engine(config);
-    std::chrono::system_clock::time_point swept;
+    const auto limiter = tollgate::KeyLimiter::restore_file(tollgate::KeyLimiterConfig().key_limit(1000), file);
     int passed = 0, refused = 0;
-    for (std::string name, series; std::getline(std::cin >> name >> std::ws, series);) {
-        if (std::chrono::abs(now() - swept) >= std::chrono::minutes(15)) {
-            swept = now();
-            engine.sweep(swept); // idle tenants make room for new ones
-        }
-        const tollgate::Principal tenant = engine.intern(name, now());
-        if (engine.track(tenant, engine.key_of(series), now()).throttled()) {
-            refused++;
-        } else {
+    for (std::string tenant, series; std::getline(std::cin >> tenant >> std::ws, series);) {
+        if (limiter.check(tenant, series)) {
             passed++;
+        } else {
+            refused++;
         }
     }
     std::cout << passed << " passed, " << refused << " refused\n";
-    engine.snapshot(now()).write(file);
+    limiter.save(file);
 } catch (const std::exception& error) {
     std::cerr << error.what() << '\n';
     return 1;

@@ -1,12 +1,11 @@
-//! docs/library.md and examples/README.md show programs as they are in their files, and output as
-//! it was printed. The commands for the first C and C++ programs work in their order.
+//! examples/README.md shows output as it was printed. Its commands for the first C and C++ programs
+//! work in their order. tests/install/library-page runs each program of docs/library.md.
 
 use super::program::{printed, program, root, run, scratch, Running};
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::process::Command;
 
-const LIBRARY: &str = "docs/library.md";
 const EXAMPLES: &str = "examples/README.md";
 
 /// The contents of each code block of a language.
@@ -35,14 +34,11 @@ fn shape(text: &str) -> String {
     shape.trim_end().to_owned()
 }
 
-/// The pages link to all other programs, so there is no copy that could go stale.
+/// The page links to its programs, so there is no copy that could go stale.
 #[test]
 fn programs_are_the_compiled_ones() {
-    assert_eq!(blocks(LIBRARY, "rust,no_run"), [read("examples/rust/series.rs").trim_end()]);
-    for page in [LIBRARY, EXAMPLES] {
-        for language in ["c", "cpp", "java"] {
-            assert_eq!(blocks(page, language), [""; 0], "{page} has {language} that no test compiles");
-        }
+    for language in ["c", "cpp", "java"] {
+        assert_eq!(blocks(EXAMPLES, language), [""; 0], "{EXAMPLES} has {language} that no test compiles");
     }
 }
 

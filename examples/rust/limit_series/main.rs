@@ -88,8 +88,9 @@ fn copy_scrape(engine: &Engine, job: &str, now_ms: u64) -> io::Result<Counts> {
                     continue;
                 }
                 Decision::Admitted => counts.new += 1,
-                // No handle goes stale here, because nothing sweeps meanwhile.
-                Decision::Known | Decision::Stale => counts.known += 1,
+                Decision::Known => counts.known += 1,
+                // A program that sweeps meanwhile must intern the name again, and repeat the call.
+                Decision::Stale => unreachable!("nothing sweeps during a scrape"),
             },
             Line::Malformed => {
                 counts.malformed += 1;
