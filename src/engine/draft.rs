@@ -135,7 +135,6 @@ impl<'a> Draft<'a> {
             return Ok(self.refuse(key, Refused { wait_ms: window.period_ms, interval_ms: window.period_ms }));
         }
         let is_ghost = principal.keys.is_ghost(key, window);
-        self.engine.time.note_new_key();
         self.admitted += 1;
         if self.is_for_one_key && source.is_none() && !is_ghost && self.tally(key, destination, payment) {
             return Ok(Outcome::Admitted);
@@ -175,9 +174,6 @@ impl<'a> Draft<'a> {
     fn record_uncharged(&mut self, key: HashedKey, found: Found, attempt: &Attempt) -> Result<Outcome, Lack> {
         let window = self.call.window;
         let destination = self.destination(key, found, attempt)?;
-        if found == Found::Absent {
-            self.engine.time.note_new_key();
-        }
         if destination == Destination::NewestLayer && found != Found::OlderInSet {
             self.insert_without_swap(key, found);
             return Ok(Outcome::Known);

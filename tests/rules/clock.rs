@@ -207,38 +207,38 @@ fn all_calls_agree_on_the_time_while_a_leap_is_in_doubt() {
 }
 
 #[test]
-fn a_key_that_comes_while_a_leap_is_in_doubt_stays_for_its_window() {
-    for silence in [11 * MINUTE, 40 * MINUTE, 6 * HOUR] {
-        for is_charged in [true, false] {
-            let (engine, alice) = busy_host_under_a_key_limit();
-            let back = TODAY + silence;
-            if is_charged {
-                assert_eq!(admitted(&engine, alice, 5_000..5_100, back), 100);
-            } else {
-                remember(&engine, alice, 5_000..5_100, back);
+fn a_pause_bends_the_window_only_for_the_calls_of_five_seconds() {
+    for silence in [11 * MINUTE, 34 * MINUTE, 14 * HOUR] {
+        let (engine, alice) = busy_host_under_a_key_limit();
+        let back = TODAY + silence;
+        assert_eq!(admitted(&engine, alice, 5_000..5_001, back), 1);
+        assert_eq!(admitted(&engine, alice, 5_001..5_002, back + 5_000), 1);
+        for now in (back + 5_000..back + 2 * HOUR).step_by(5_000) {
+            let _ = engine.touch(alice, 0, now);
+            for (key, used) in [(1, TODAY), (5_000, TODAY), (5_001, back + 5_000)] {
+                let is_right = if engine.contains(alice, key, now) {
+                    now - used < HOUR
+                } else {
+                    now - used > 45 * MINUTE
+                };
+                assert!(is_right, "key {key}, {} ms after a silence of {silence} ms", now - back);
             }
-            let active = |now| (5_000..5_100).filter(|&key| engine.contains(alice, key, now)).count();
-            for now in (back..=back + 45 * MINUTE).step_by(5_000) {
-                let _ = engine.touch(alice, 0, now);
-                assert_eq!(active(now), 100, "{} ms after a silence of {silence} ms", now - back);
-            }
-            assert_eq!(active(back + HOUR), 0);
         }
     }
 }
 
-/// If each of its pauses were left out, the keys of six runs would count together.
 #[test]
-fn a_host_that_works_in_runs_loses_only_its_first_pause() {
+fn a_host_that_works_in_runs_gets_its_limit_and_keeps_its_guard_in_each() {
     let (engine, alice) = busy_host_under_a_key_limit();
-    let run = |number: u64| {
-        let minute = |minute: u64| {
-            let first = 10_000 * number + 90 * minute;
-            admitted(&engine, alice, first..first + 90, TODAY + 6 * number * HOUR + minute * MINUTE)
-        };
-        (0..10).map(minute).sum::<u64>()
-    };
-    assert_eq!([1, 2, 3, 4].map(run), [100, 900, 900, 900]);
+    for run in 1..=4 {
+        let start = TODAY + 6 * run * HOUR;
+        for minute in 0..10 {
+            let first = 10_000 * run + 90 * minute;
+            assert_eq!(admitted(&engine, alice, first..first + 90, start + minute * MINUTE), 90);
+        }
+        engine.sweep(start + 24 * HOUR);
+        assert_eq!(engine.track(alice, 10_000 * run + 90, start + 10 * MINUTE), Decision::Known);
+    }
 }
 
 #[test]

@@ -19,9 +19,8 @@
 //! wrong time would expire the keys of all principals, and a call in time soon shows the mistake. A
 //! host that calls seldom could never show that, so its leaps count at once.
 //!
-//! A key that is admitted while a leap is in doubt has the old time, and the pause would expire it.
-//! So then the engine follows the new clock, and leaves the pause out. That delays expiry and
-//! refill, so it happens only once: the host has shown that it pauses, and is never busy again.
+//! Calls within those five seconds count as calls at the old time. If the leap was a pause, their
+//! keys are as old as that pause afterwards. No later call is affected.
 
 use super::run::{Pace, Run, LATE_BOUND_MS};
 
@@ -40,30 +39,6 @@ pub(super) const LAST_START_MS: u64 = 1 << 62;
 /// A time that no clock reaches.
 pub(super) const NEVER: u64 = u64::MAX;
 
-/// A leap that is in doubt, in one word: the host's time at its first call, and a flag.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) struct Leap(pub(super) u64);
-
-impl Leap {
-    /// It has all bits, so to set the flag does not change it.
-    pub(super) const NONE: Self = Self(u64::MAX);
-    /// A key was admitted since the leap's first call.
-    pub(super) const HAS_KEYS: u64 = 1 << 63;
-
-    fn first_ms(self) -> u64 {
-        self.0 & !Self::HAS_KEYS
-    }
-
-    fn has_keys(self) -> bool {
-        self != Self::NONE && self.0 & Self::HAS_KEYS != 0
-    }
-
-    fn beginning_at(self, now_ms: u64) -> Self {
-        let flag = if self.has_keys() { Self::HAS_KEYS } else { 0 };
-        Self(now_ms.min(LAST_START_MS) | flag)
-    }
-}
-
 /// All that the engine knows about time, at one moment.
 #[derive(Clone, Copy)]
 pub(super) struct Clock {
@@ -79,7 +54,8 @@ pub(super) struct Clock {
     /// The end of the last pause that was too long for a busy host.
     pub(super) calling_since_ms: u64,
     pub(super) run: Run,
-    pub(super) leap: Leap,
+    /// The host's time at the first call of a leap that is in doubt, or [`NEVER`].
+    pub(super) leap_ms: u64,
     /// What the calls since the reading add to the count of jumps.
     pub(super) new_jumps: u64,
 }
@@ -135,15 +111,13 @@ impl Clock {
         let by_left_clock_ms = self.passed_by_left_clock_ms(now_ms).filter(|&passed_ms| passed_ms < ahead_ms);
         let is_busy = self.latest_ms.saturating_sub(self.calling_since_ms) >= BUSY_AFTER_MS;
         if is_busy && by_left_clock_ms.unwrap_or(ahead_ms) > LATE_BOUND_MS {
-            let first_ms = self.leap.first_ms();
             // The leap begins here if there is none yet. It also begins again if its first call
             // was far ahead of this one, which would otherwise have to wait for that time.
-            if now_ms.saturating_add(LASTING_LEAP_MS) < first_ms {
-                return Self { leap: self.leap.beginning_at(now_ms), ..self.with_jump() };
+            if now_ms.saturating_add(LASTING_LEAP_MS) < self.leap_ms {
+                return Self { leap_ms: now_ms.min(LAST_START_MS), ..self.with_jump() };
             }
-            let Some(since_doubt_ms) = now_ms.checked_sub(first_ms + LASTING_LEAP_MS) else { return self };
-            if self.leap.has_keys() {
-                return Self { calling_since_ms: NEVER, ..self.following(now_ms, since_doubt_ms) };
+            if now_ms < self.leap_ms.saturating_add(LASTING_LEAP_MS) {
+                return self;
             }
         }
         match by_left_clock_ms {
@@ -169,7 +143,7 @@ impl Clock {
         let latest_ms = self.latest_ms + passed_ms;
         let pause_ended_ms = if passed_ms > LONGEST_BUSY_PAUSE_MS { latest_ms } else { 0 };
         let calling_since_ms = self.calling_since_ms.max(pause_ended_ms);
-        Self { latest_ms, calling_since_ms, run: Run::NONE, leap: Leap::NONE, ..self }
+        Self { latest_ms, calling_since_ms, run: Run::NONE, leap_ms: NEVER, ..self }
     }
 
     fn with_jump(self) -> Self {

@@ -11,7 +11,7 @@ mod run;
 
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use clock::{Clock, Leap, LAST_START_MS, NEVER};
+use clock::{Clock, LAST_START_MS, NEVER};
 use run::{Run, LATE_BOUND_MS};
 
 /// The fields of a [`Clock`], each in a word.
@@ -22,7 +22,7 @@ pub(crate) struct EngineTime {
     left_lead_ms: AtomicU64,
     calling_since_ms: AtomicU64,
     run: AtomicU64,
-    leap: AtomicU64,
+    leap_ms: AtomicU64,
     is_monotonic: bool,
     jumps: AtomicU64,
 }
@@ -36,7 +36,7 @@ impl EngineTime {
             left_lead_ms: AtomicU64::new(0),
             calling_since_ms: AtomicU64::new(0),
             run: AtomicU64::new(Run::NONE.pack()),
-            leap: AtomicU64::new(Leap::NONE.0),
+            leap_ms: AtomicU64::new(NEVER),
             is_monotonic,
             jumps: AtomicU64::new(0),
         }
@@ -80,7 +80,7 @@ impl EngineTime {
         let latest_ms = self.latest_ms();
         // A time that is ahead wraps around to far more than the bound.
         let late_by_ms = latest_ms.wrapping_sub(now_ms.wrapping_add(self.lead_ms.load(Relaxed)));
-        let is_calm = || self.run.load(Relaxed) == Run::NONE.pack() && self.leap() == Leap::NONE;
+        let is_calm = || self.run.load(Relaxed) == Run::NONE.pack() && self.leap_ms.load(Relaxed) == NEVER;
         (late_by_ms <= LATE_BOUND_MS && is_calm()).then_some(latest_ms)
     }
 
@@ -99,7 +99,7 @@ impl EngineTime {
             return before.latest_ms;
         }
         change_doubt(&self.run, before.run.pack(), after.run.pack(), Run::NONE.pack());
-        change_doubt(&self.leap, before.leap.0, after.leap.0, Leap::NONE.0);
+        change_doubt(&self.leap_ms, before.leap_ms, after.leap_ms, NEVER);
         if after.calling_since_ms > before.calling_since_ms {
             self.calling_since_ms.fetch_max(after.calling_since_ms, Relaxed);
         }
@@ -122,22 +122,9 @@ impl EngineTime {
             left_lead_ms: self.left_lead_ms.load(Relaxed),
             calling_since_ms: self.calling_since_ms.load(Relaxed),
             run: Run::unpack(self.run.load(Relaxed)),
-            leap: self.leap(),
+            leap_ms: self.leap_ms.load(Relaxed),
             new_jumps: 0,
         }
-    }
-
-    /// Notes that a key is about to be recorded at the latest time, and must stay for its window.
-    #[inline]
-    pub(crate) fn note_new_key(&self) {
-        if self.leap().0 & Leap::HAS_KEYS == 0 {
-            self.leap.fetch_or(Leap::HAS_KEYS, Relaxed);
-        }
-    }
-
-    #[inline]
-    fn leap(&self) -> Leap {
-        Leap(self.leap.load(Relaxed))
     }
 
     #[inline]
