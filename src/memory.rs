@@ -1,8 +1,8 @@
 //! Keeps an engine within its memory limit.
 //!
 //! Bytes are reserved before they are allocated, and given back when the allocation is dropped. So
-//! `used` is never above the limit, and covers all that the newest values hold. An old value's page
-//! may have handed its bytes on to a copy, and is then not counted while its last readers finish.
+//! `used` is never above the limit, and covers all that the newest values hold. Of a page and its
+//! copies only one is counted, so each call that is under way may hold a page beyond that.
 
 use crate::sync::{step, Arc, AtomicU64, Ordering::Relaxed};
 
@@ -42,6 +42,10 @@ impl Budget {
         self.counts.lost_keys.fetch_add(keys, Relaxed);
     }
 
+    pub(crate) fn has_free(&self, bytes: u64) -> bool {
+        self.used().saturating_add(bytes) <= self.limit
+    }
+
     /// Whether `bytes` fit once all readers of evicted layers are done.
     pub(crate) fn will_fit(&self, bytes: u64) -> bool {
         // An estimate: at worst, bytes that come free meanwhile cost one eviction too many.
@@ -72,10 +76,17 @@ impl Reservation {
         self.bytes.load(Relaxed) & !LEAVING
     }
 
-    /// Gives back all beyond `bytes`. Not for bytes that may be evicted.
-    pub(crate) fn shrink_to(&self, bytes: u64) {
-        let before = self.bytes.fetch_min(bytes, Relaxed);
-        self.budget.used.fetch_sub(before.saturating_sub(bytes), Relaxed);
+    /// Takes over the bytes of another reservation from the same budget.
+    pub(crate) fn absorb(&self, mut other: Self) {
+        self.bytes.fetch_add(other.bytes(), Relaxed);
+        other.bytes = AtomicU64::new(0);
+    }
+
+    /// Not for bytes that may be evicted. It may overtake the call that absorbs them: the count
+    /// wraps around, and is right again before that call lets go of this reservation.
+    pub(crate) fn give_back(&self, bytes: u64) {
+        self.bytes.fetch_sub(bytes, Relaxed);
+        self.budget.used.fetch_sub(bytes, Relaxed);
     }
 
     /// Notes that only readers still hold the bytes, so that nothing else is evicted in their

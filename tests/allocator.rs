@@ -52,6 +52,35 @@ fn the_bytes_counted_for_tables_are_those_allocated() {
     }
 }
 
+/// A copy allocates what it copies. So bytes measure a call's work, also on a busy machine.
+fn bytes_allocated_by(call: impl FnOnce()) -> usize {
+    let before = ALLOCATOR.stats().bytes_allocated;
+    call();
+    ALLOCATOR.stats().bytes_allocated - before
+}
+
+#[test]
+fn neither_a_login_nor_a_sweep_does_more_for_each_key_of_a_larger_tenant() {
+    let _alone = ALONE.lock().unwrap();
+    let [small, large] = [2 << 20, 16 << 20].map(|memory| {
+        let config = Config::builder().seed(1).max_principals(1).max_memory_bytes(memory);
+        let engine = Engine::new(config.default_key_limit(Some(memory)).build().unwrap());
+        let alice = engine.intern("alice", 0);
+        let keys = (0..).take_while(|&key| engine.track(alice, key, 0) == Decision::Admitted).count() as u64;
+        let period = engine.config().layer_period_ms();
+        let login = |key| {
+            assert!(engine.forget(alice, key, period));
+            bytes_allocated_by(|| assert_eq!(engine.track(alice, keys + key, period), Decision::Admitted))
+        };
+        let largest_login = (0..keys / 10).map(login).max().unwrap();
+        let sweep = bytes_allocated_by(|| _ = engine.sweep(4 * period));
+        assert!(engine.totals(4 * period).memory_bytes < memory / 4);
+        assert!((0..keys / 10).all(|key| engine.contains(alice, keys + key, 4 * period)));
+        (largest_login, sweep as f64 / keys as f64)
+    });
+    assert!(large.0 < 2 * small.0 && large.1 < 1.25 * small.1, "{small:?}, {large:?}");
+}
+
 /// The allocator may lock.
 #[test]
 fn calls_that_are_wait_free_do_not_allocate() {

@@ -187,12 +187,24 @@ fn racers_on_one_new_id_in_a_table() {
 fn a_re_record_against_a_rebuild() {
     explore(2, || {
         let model = model_with_table(1..7);
-        let bytes_before = model.stats(0).bytes;
+        let fill_before = model.stats(0).fill;
         let decisions = race(&model, [|model| model.track(5, PERIOD), |model| model.track(9, PERIOD)]);
         assert_eq!(decisions, [Known, Admitted]);
-        assert!(model.stats(PERIOD).bytes > bytes_before, "no page has grown");
+        assert!(model.stats(PERIOD).fill < fill_before, "no page has grown");
         assert!(model.contains(5, WINDOW) && model.contains(9, WINDOW));
         assert_eq!(model.stats(WINDOW).live_pids, 2);
+    });
+}
+
+/// An ID ends in a page that another call is copying.
+#[test]
+fn an_end_against_a_rebuild() {
+    explore(2, || {
+        let model = model_with_table(1..7);
+        let answers =
+            race(&model, [|model| model.0.forget(model.1, 5, 0), |model| model.track(9, 0) == Admitted]);
+        assert_eq!(answers, [true, true]);
+        assert!(!model.contains(5, 0) && model.contains(9, 0));
     });
 }
 

@@ -110,21 +110,30 @@ impl Engine {
         self.time.advance(now_ms);
         let key = self.hashed(key);
         let has_table = Cell::new(false);
-        let has_ended = self.registry.change(id, |old| {
+        let sealed_page = Cell::new(None);
+        let without_key = |old: &Principal| {
             old.catch_up(old.tallied());
             has_table.set(old.keys.has_table());
             if !old.keys.can_end(key, self.window(self.time.latest_ms())) {
                 return None;
             }
+            if let Some(page) = old.keys.table().and_then(|table| table.sealed_page_of(key.hash)) {
+                sealed_page.set(Some(page));
+                return None;
+            }
             let mut next = old.successor();
             next.keys.end(key);
             Some(next)
-        });
+        };
+        while !self.registry.change(id, without_key) {
+            let Some(page) = sealed_page.take() else { return false };
+            self.rebuild(id, &page);
+        }
         // The quick test of a known key reads only the table's words.
-        if has_ended && has_table.get() {
+        if has_table.get() {
             self.registry.peek(id, |principal| principal.keys.settle());
         }
-        has_ended
+        true
     }
 
     /// Returns why [`track`](Self::track) would refuse a key, or with a source
@@ -156,11 +165,13 @@ impl Engine {
             if let Some(refusal) = principal.refusal(source, window) {
                 return Some(refusal);
             }
-            // A page knows that it has found no memory. For the first one, only the engine does.
-            let lacks_first_page = !keys.has_table() && self.shortage.is_fresh(window.now_ms);
-            let has_no_place =
-                keys.exact_destination(key, 0, window, lacks_first_page) == Some(Destination::Nowhere);
-            (principal.has_key_limit() && has_no_place).then_some(Refusal::Memory)
+            if !principal.has_key_limit() || !self.shortage.is_fresh(window.now_ms) {
+                return None;
+            }
+            let need = keys.need_for(key.hash, principal.key_limit, window)?;
+            let lacks_page = !self.budget.has_free(need.least_bytes());
+            let destination = keys.exact_destination(key, 0, window, lacks_page);
+            (destination == Some(Destination::Nowhere)).then_some(Refusal::Memory)
         };
         let slot = self.registry.seat(id)?.slot;
         let checked = |principal: &Principal| {

@@ -6,7 +6,7 @@ use crate::filter::{most_table_bytes, Window};
 
 /// The names for which the result holds.
 const NAME_BYTES: u64 = 64;
-/// A page that grows is held twice for a moment. This is room for a few of them.
+/// Calls that race to enlarge a table each reserve the bytes for a moment.
 const BYTES_FOR_GROWTH: u64 = 256 << 10;
 
 impl Config {

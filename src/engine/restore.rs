@@ -117,6 +117,7 @@ impl Engine {
             restored.layers_left_out += (saved.keys.layers() - whole) as u64;
             engine.fill_in(saved, window)?;
         }
+        engine.top_up_tables();
         Some((engine, restored))
     }
 

@@ -1,14 +1,16 @@
 //! Stops a thread at each step of a call, and checks that all other calls still return.
 
 use crate::{Config, Decision, Engine, PrincipalId, Quota};
+use std::cell::{Cell, RefCell};
 use std::sync::{mpsc, Arc};
-use std::{cell::RefCell, thread, time::Duration};
+use std::{thread, time::Duration};
 
 const HOUR: u64 = 3_600_000;
 
 thread_local! {
     /// What this thread does before each step.
     pub(crate) static STEP: RefCell<Option<Box<dyn FnMut()>>> = const { RefCell::new(None) };
+    pub(crate) static BUILT_PAGES: Cell<u64> = const { Cell::new(0) };
 }
 
 fn quota(per_hour: f64) -> Option<Quota> {
@@ -109,5 +111,35 @@ fn stop_at_each_step(key_limit: Option<u64>) {
             true
         };
         assert!((0..).take_while(stops_at).count() > 3, "{name}");
+    }
+}
+
+/// A copy takes long, so another thread records a known key again during each one.
+#[test]
+fn other_swaps_do_not_make_a_call_copy_its_page_again() {
+    for keys in [1_000, 30_000] {
+        let engine = Arc::new(Engine::new(
+            Config::builder().seed(7).default_key_limit(Some(10 * keys)).build().unwrap(),
+        ));
+        let alice = engine.intern("alice", 0);
+        (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, 0), Decision::Admitted));
+        let (shared, mut old_keys, mut seen) = (Arc::clone(&engine), 0..keys, BUILT_PAGES.get());
+        STEP.set(Some(Box::new(move || {
+            if std::mem::replace(&mut seen, BUILT_PAGES.get()) < seen {
+                let (engine, key) = (Arc::clone(&shared), old_keys.next().unwrap());
+                assert_eq!(
+                    thread::spawn(move || engine.track(alice, key, HOUR / 4)).join().unwrap(),
+                    Decision::Known
+                );
+            }
+        })));
+        for key in keys..3 * keys {
+            let before = BUILT_PAGES.get();
+            assert_eq!(engine.track(alice, key, HOUR / 4), Decision::Admitted);
+            assert!(BUILT_PAGES.get() - before <= 2, "more than the two halves of a page");
+        }
+        STEP.set(None);
+        let re_recorded = engine.stats(alice, HOUR).unwrap().re_recorded;
+        assert!(re_recorded > 2 && (0..re_recorded).all(|key| engine.contains(alice, key, HOUR)));
     }
 }

@@ -1,8 +1,12 @@
 //! Gives back the memory of expired keys and idle principals.
 
 use super::{slot::Slot, Engine, Principal};
-use crate::filter::Window;
+use crate::filter::{Window, FINGERPRINT_BITS};
 use crate::stats::Swept;
+
+/// A cursor has the number of a slot, and below it the high bits of a fingerprint in its table.
+const CURSORS_OF_A_SLOT: u64 = 1 << 40;
+const FINGERPRINTS_OF_A_CURSOR: u64 = (1 << FINGERPRINT_BITS) / CURSORS_OF_A_SLOT;
 
 impl Engine {
     /// Drops expired layers and idle principals. Call it once per layer period.
@@ -16,27 +20,34 @@ impl Engine {
         swept
     }
 
-    /// One step of a sweep, within one slot. A round begins with the cursor 0. Returns the next
-    /// cursor, or `None` at the end of the round.
+    /// One step of a sweep, within one slot and one page. A round begins with the cursor 0. Returns
+    /// the next cursor, or `None` at the end of the round.
     #[allow(dead_code, reason = "for types that clean up within their calls")]
     pub(crate) fn sweep_step(&self, cursor: u64, now_ms: u64) -> Option<u64> {
         self.sweep_at(cursor, self.window(self.time.advance(now_ms)), &mut Swept::default())
     }
 
     fn sweep_at(&self, cursor: u64, window: Window, swept: &mut Swept) -> Option<u64> {
-        let slot = self.registry.seat_at(cursor as usize)?.slot;
+        let start = cursor - cursor % CURSORS_OF_A_SLOT;
+        let slot = self.registry.seat_at((cursor / CURSORS_OF_A_SLOT) as usize)?.slot;
         if let Some(principal) = slot.load().as_deref() {
             if principal.keys.has_expired_parts(window) {
                 swept.layers += drop_expired(slot, window);
             }
-            self.shrink_pages(principal, window);
+            if principal.keys.has_table() {
+                if let Some(next) =
+                    self.shrink_page(principal.id, (cursor - start) * FINGERPRINTS_OF_A_CURSOR)
+                {
+                    return Some(start + next.div_ceil(FINGERPRINTS_OF_A_CURSOR));
+                }
+            }
         }
         if let Some(idle) = slot.retire(window) {
             self.registry.free(&idle);
             self.keep_counts_of_dropped(&idle, window);
             swept.principals += 1;
         }
-        Some(cursor + 1)
+        Some(start + CURSORS_OF_A_SLOT)
     }
 }
 

@@ -1,6 +1,6 @@
 //! What a principal remembers at one moment, and how a key is found in it.
 //!
-//! record.rs adds and ends keys, ring.rs adds and drops layers, and pages.rs rebuilds the table.
+//! record.rs adds and ends keys, ring.rs adds and drops layers, and pages.rs begins the table.
 
 use super::hash::{HashedKey, KeyHash};
 use super::layer::Layer;

@@ -6,7 +6,7 @@
 //! | record | where a key is recorded, and how it ends |
 //! | tallied | keys that came without a swap, and are not counted here yet |
 //! | ring | when layers are added and dropped |
-//! | pages | when the table's pages are replaced |
+//! | pages | how the table begins |
 //! | live | how many keys are live, and when there will be fewer |
 //! | saved | the keys in a snapshot |
 //! | pending | keys whose bits may not be set yet |
@@ -51,6 +51,8 @@ pub(crate) use saved::SavedKeys;
 pub(crate) use shape::Sizing;
 pub use size::FilterSize;
 pub(crate) use small::SmallSet;
-pub(crate) use table::{most_bytes as most_table_bytes, Rebuild, SLICES};
+pub(crate) use table::{
+    most_bytes as most_table_bytes, Need, Page, Resize, Room, Table, FINGERPRINT_BITS, SLICES,
+};
 pub(crate) use tallied::PLACE_BITS;
 pub(crate) use window::Window;

@@ -61,13 +61,10 @@ impl Keys {
         if let Some(in_table) = self.destination_in_table(key.hash, tallied, window) {
             return Some(in_table);
         }
-        let has_given_up =
-            self.table.as_ref().is_some_and(|table| table.has_given_up(key.hash, tallied, window));
-        let is_out_of_memory = has_given_up || lacks_page;
-        if (self.table.is_none() || is_out_of_memory) && self.small.has_room_for(key.key, window) {
+        if (self.table.is_none() || lacks_page) && self.small.has_room_for(key.key, window) {
             return Some(Destination::Set);
         }
-        is_out_of_memory.then_some(Destination::Nowhere)
+        lacks_page.then_some(Destination::Nowhere)
     }
 
     /// Where a key goes now without a key limit. `None` if it needs another layer.

@@ -138,6 +138,49 @@ fn an_active_key_takes_at_most_sixteen_bytes_from_a_thousand_on() {
     assert!(most <= 16.0, "{most} bytes for a key");
 }
 
+/// Chance weighs most if a table has few pages, or small ones after it has shrunk.
+#[test]
+fn a_table_needs_no_further_byte_while_its_keys_are_replaced() {
+    for (seed, (most, keys)) in
+        (0..).zip([(4_097, 4_097), (8_000, 8_000), (5_000, 400), (20_000, 128), (20_000, 4_000)])
+    {
+        let engine = engine(builder().seed(seed).default_key_limit(Some(most)));
+        let alice = engine.intern("alice", 0);
+        assert_eq!(passed(&engine, alice, 0..most, 0), most);
+        // A sweep leaves room for a third more.
+        (keys * 3 / 4..most).for_each(|key| assert!(engine.forget(alice, key, 0)));
+        engine.sweep(0);
+        let bytes = engine.stats(alice, 0).unwrap().bytes;
+        assert_eq!(passed(&engine, alice, 0..keys, 0), keys);
+        for key in 0..100_000 {
+            assert!(engine.forget(alice, key, 0));
+            assert_eq!(engine.track(alice, keys + key, 0), Decision::Admitted);
+        }
+        assert_eq!(engine.stats(alice, 0).unwrap().bytes, bytes, "{keys} of once {most} keys");
+    }
+}
+
+/// The limit that design.md states.
+#[test]
+fn a_table_without_spare_bytes_refuses_few_logins_and_counts_them() {
+    const KEYS: u64 = 200_000;
+    let before = engine(small(KEYS).max_memory_bytes(4 * MEBIBYTE));
+    assert_eq!(passed(&before, before.intern("alice", 0), 0..KEYS, 0), KEYS);
+    let (engine, _) = Engine::restore(small(KEYS).build().unwrap(), &before.snapshot(0), 0).unwrap();
+    let alice = engine.intern("alice", 0);
+    let mut refused = 0;
+    for key in (0..KEYS / 10).filter(|&key| engine.forget(alice, key, 0)) {
+        if engine.track(alice, KEYS + key, 0) != Decision::Admitted {
+            assert_eq!(engine.refusal(alice, None, KEYS + key, 0), Some(Refusal::Memory));
+            refused += 1;
+        }
+    }
+    let live = engine.stats(alice, 0).unwrap().live_pids;
+    println!("{refused} refused, {live} live");
+    assert!((1..live / 50).contains(&refused), "{refused} refused, {live} live");
+    assert_eq!(engine.refused_for_memory(), refused);
+}
+
 #[test]
 fn a_flood_gains_no_key() {
     let engine = engine(builder().default_key_limit(Some(50_000)).false_positive_rate(0.5));
@@ -230,7 +273,11 @@ fn a_restore_with_a_tenth_less_memory_takes_a_little_from_each_of_the_largest_te
         }
         let snapshot = before.snapshot(0);
         let (whole, _) = Engine::restore(config().build().unwrap(), &snapshot, 0).unwrap();
-        let less = config().max_memory_bytes(whole.totals(0).memory_bytes / 10 * 9).build().unwrap();
+        // With a byte less, the tables do without their spare bytes, and still hold all keys.
+        let barely = config().max_memory_bytes(whole.totals(0).memory_bytes - 1).build().unwrap();
+        let (tight, restored) = Engine::restore(barely, &snapshot, 0).unwrap();
+        assert_eq!(restored.layers_left_out, 0);
+        let less = config().max_memory_bytes(tight.totals(0).memory_bytes / 10 * 9).build().unwrap();
         let (after, restored) = Engine::restore(less, &snapshot, 0).unwrap();
         assert!(restored.layers_left_out > 0, "{restored:?}");
         for (id, &keys) in tenants(&after, 100, 0).into_iter().zip(&sizes) {
@@ -247,7 +294,7 @@ fn the_snapshot_of_a_full_memory_opens_whole() {
     let alice = before.intern("alice", 0);
     let keys = passed(&before, alice, 0..140_000, 0);
     assert!(before.refused_for_memory() > 0);
-    // Logouts and logins move the borders of the pages.
+    // Logouts and logins change the sizes of the pages.
     for key in 0..20_000 {
         assert!(before.forget(alice, key, 0) && before.track(alice, 1 << 40 | key, 0) == Decision::Admitted);
     }

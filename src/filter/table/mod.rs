@@ -5,17 +5,19 @@
 //! in pages (page.rs), which all values of the principal share.
 //!
 //! Only a swap or a tally changes a word. Each names the change (writes.rs), and counts the key in
-//! its period. So the counts are exact, and a copy of a page is whole if its swap succeeds.
-//! A call with an old value may read newer words. Then its swap fails, or the check before its
-//! refusal does, and it begins again.
+//! its period. So the counts are exact. A call with an old value may read newer words. Then its
+//! swap fails, or the check before its refusal does, and it begins again.
 
-mod even;
 mod page;
 mod rebuild;
+mod room;
 mod saved;
+mod tree;
 mod writes;
 
-pub(crate) use rebuild::{most_bytes, Rebuild};
+pub(crate) use page::{Page, FINGERPRINT_BITS};
+pub(crate) use rebuild::Need;
+pub(crate) use room::{most_bytes, Resize, Room};
 pub(super) use saved::SavedTable;
 pub(crate) use saved::SLICES;
 
@@ -24,30 +26,25 @@ use super::hash::KeyHash;
 use super::pending::MOST_PENDING;
 use super::window::{Cohort, Window};
 use crate::sync::Arc;
-use page::{Entry, Page, EMPTY, FINGERPRINTS, FINGERPRINT_BITS};
+use page::{Entry, EMPTY, FINGERPRINTS};
+use tree::{PageNumber, Pages};
 use writes::{Write, Writes};
 
 #[derive(Clone)]
-pub(super) struct Table {
-    /// Sorted by their fingerprints. The first one begins with 0.
-    pages: Arc<[Page]>,
+pub(crate) struct Table {
+    pages: Pages,
     /// The number of the newest period. A period begins with the first write after the last one.
     newest: u64,
     /// The keys that were last recorded in each period, the newest first. Never empty.
     periods: Box<[Cohort]>,
-    /// With so many live keys the table is full, and a further one needs memory. With fewer, each
-    /// key finds a word (even.rs). So a key that ends always makes room for another.
-    most_keys: u64,
+    room: Room,
     writes: Writes,
 }
-
-/// A table keeps this part of its words free, unless it was restored fuller.
-const SPARE_WORDS_DIVISOR: u64 = 64;
 
 /// The word for a key.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) struct Spot {
-    page: usize,
+    page: PageNumber,
     place: usize,
     /// The period of the key if the word holds it already, live or not.
     own_period: Option<u64>,
@@ -70,11 +67,8 @@ fn ones(mut bits: u64) -> impl Iterator<Item = usize> {
 }
 
 impl Table {
-    /// A table of new pages. It takes at least `keys`, as far as they have room.
-    fn new(pages: Arc<[Page]>, newest: u64, periods: Box<[Cohort]>, keys: u64) -> Self {
-        let capacity: u64 = pages.iter().map(Page::capacity).sum();
-        let most_keys = keys.clamp(capacity - capacity / SPARE_WORDS_DIVISOR, capacity);
-        Self { pages, newest, periods, most_keys, writes: Writes::default() }
+    fn new(pages: Pages, newest: u64, periods: Box<[Cohort]>, room: Room) -> Self {
+        Self { pages, newest, periods, room, writes: Writes::default() }
     }
 
     /// The table for the next value. It names no writes, so settle this one first.
@@ -83,11 +77,10 @@ impl Table {
         if self.writes.is_empty() {
             return Arc::clone(self);
         }
-        Arc::new(self.with_pages(Arc::clone(&self.pages)))
+        Arc::new(self.with_pages(self.pages.clone()))
     }
 
-    /// The pages must have the capacity of the old ones.
-    fn with_pages(&self, pages: Arc<[Page]>) -> Self {
+    fn with_pages(&self, pages: Pages) -> Self {
         Self { pages, periods: self.periods.clone(), writes: Writes::default(), ..*self }
     }
 
@@ -95,7 +88,7 @@ impl Table {
     #[inline]
     pub(super) fn settle(&self) {
         for write in self.writes.iter() {
-            self.pages[write.page].write(write.place, write.word);
+            self.pages[write.page].write(write.place(), write.word());
         }
     }
 
@@ -112,12 +105,12 @@ impl Table {
     }
 
     pub(super) fn bytes(&self) -> u64 {
-        self.pages.iter().map(|page| page.info.memory.bytes()).sum()
+        self.room.bytes
     }
 
     /// Keys for which the pages have room.
     pub(super) fn capacity(&self) -> u64 {
-        self.pages.iter().map(Page::capacity).sum()
+        page::capacity(self.pages.buckets)
     }
 
     fn live_periods(&self, window: Window) -> &[Cohort] {
@@ -133,13 +126,12 @@ impl Table {
     #[inline]
     fn is_full(&self, tallied: u64, window: Window) -> bool {
         let tallied = if window.is_live(self.newest_start_ms()) { tallied } else { 0 };
-        self.live_count(window) + tallied >= self.most_keys
+        self.live_count(window) + tallied >= self.room.keys
     }
 
     /// The live keys of a page. The table must be settled.
-    fn live_entries(&self, index: usize, window: Window) -> impl Iterator<Item = Entry> + '_ {
-        // A later period is the write of a newer value, and no swap can follow on this one.
-        self.pages[index].entries_since(self.oldest_live(window)).filter(|entry| entry.period <= self.newest)
+    fn live_entries<'a>(&self, page: &'a Page, window: Window) -> impl Iterator<Item = Entry> + 'a {
+        page.entries_since(self.oldest_live(window))
     }
 
     /// Keys of earlier periods have expired.
@@ -154,16 +146,11 @@ impl Table {
         self.newest + u64::from(!window.is_recent(self.newest_start_ms()))
     }
 
-    #[inline(always)]
-    fn page_of(&self, fingerprint: u64) -> usize {
-        self.pages[1..].partition_point(|page| page.first <= fingerprint)
-    }
-
     /// The quick test. It misses keys whose word is not written yet, or far from its first bucket.
     #[inline]
     pub(super) fn is_recent(&self, hash: KeyHash, window: Window) -> bool {
         let fingerprint = fingerprint_of(hash);
-        let page = &self.pages[self.page_of(fingerprint)];
+        let page = self.pages.of(fingerprint);
         window.is_recent(self.newest_start_ms())
             && page.is_near_home(Entry { fingerprint, period: self.newest })
     }
@@ -175,10 +162,10 @@ impl Table {
             return 0;
         }
         // All buckets are on their way before the first one is tested.
-        let mut wanted = [(&self.pages[0], 0); MOST_PENDING];
+        let mut wanted = [(self.pages.of(0), 0); MOST_PENDING];
         for (wanted, &key) in wanted.iter_mut().zip(keys) {
             let fingerprint = fingerprint_of(KeyHash::new(key, seed));
-            let page = &self.pages[self.page_of(fingerprint)];
+            let page = self.pages.of(fingerprint);
             page.prefetch(fingerprint);
             *wanted = (page, fingerprint);
         }
@@ -204,7 +191,7 @@ impl Table {
     #[inline]
     pub(super) fn prefetch(&self, hash: KeyHash) {
         let fingerprint = fingerprint_of(hash);
-        self.pages[self.page_of(fingerprint)].prefetch(fingerprint);
+        self.pages.of(fingerprint).prefetch(fingerprint);
     }
 
     /// Shows `visit` the place and the word of each step of a key's search, until it has a result.
@@ -212,13 +199,13 @@ impl Table {
     #[inline(always)]
     fn search<T>(
         &self,
-        page: usize,
+        (number, page): (PageNumber, &Page),
         fingerprint: u64,
         mut visit: impl FnMut(usize, u64) -> Option<T>,
     ) -> Option<T> {
-        for bucket in self.pages[page].path_of(fingerprint) {
-            let mut words = self.pages[page].read(bucket);
-            self.writes.apply_to(page, bucket, &mut words);
+        for bucket in page.path_of(fingerprint) {
+            let mut words = page.read(bucket);
+            self.writes.apply_to(number, bucket, &mut words);
             for (index, word) in words.into_iter().enumerate() {
                 let result = visit(bucket * WORDS + index, word);
                 if result.is_some() || word == EMPTY {
@@ -232,17 +219,17 @@ impl Table {
     /// The word that holds a key, however long ago it was recorded.
     #[inline(always)]
     fn own_spot(&self, fingerprint: u64) -> Option<Spot> {
-        let page = self.page_of(fingerprint);
-        if !self.writes.may_hold(fingerprint) && !self.pages[page].has_word_for(fingerprint) {
+        let (number, page) = self.pages.find(fingerprint);
+        if !self.writes.may_hold(fingerprint) && !page.has_word_for(fingerprint) {
             return None;
         }
-        self.search_own_spot(page, fingerprint)
+        self.search_own_spot(number, page, fingerprint)
     }
 
-    fn search_own_spot(&self, page: usize, fingerprint: u64) -> Option<Spot> {
-        self.search(page, fingerprint, |place, word| {
+    fn search_own_spot(&self, number: PageNumber, page: &Page, fingerprint: u64) -> Option<Spot> {
+        self.search((number, page), fingerprint, |place, word| {
             let is_own = word != EMPTY && Page::holds(word, fingerprint);
-            is_own.then(|| Spot { page, place, own_period: Some(self.pages[page].period_of(word)) })
+            is_own.then(|| Spot { page: number, place, own_period: Some(page.period_of(word)) })
         })
     }
 
@@ -254,11 +241,13 @@ impl Table {
         self.periods.get(age as usize).map(|period| period.recorded_ms)
     }
 
-    /// Where a key can be recorded now. `None` if its page must be rebuilt first.
+    /// Where a key can be recorded now. `None` if the table must grow first, or rebuild a page.
     pub(super) fn spot_for(&self, hash: KeyHash, tallied: u64, window: Window) -> Option<Spot> {
         let fingerprint = fingerprint_of(hash);
-        let index = self.page_of(fingerprint);
-        let page = &self.pages[index];
+        let (number, page) = self.pages.find(fingerprint);
+        if page.is_sealed() {
+            return None;
+        }
         let current = self.current(window);
         page.word_of(Entry { fingerprint, period: current })?;
         let oldest_live = self.oldest_live(window);
@@ -268,24 +257,24 @@ impl Table {
             Some(own) => return Some(own),
             None => {}
         }
-        let (place, word) = self.search(index, fingerprint, |place, word| {
+        let (place, word) = self.search((number, page), fingerprint, |place, word| {
             let free_before = if Page::has_ended(word) { current } else { oldest_live };
             (word == EMPTY || page.period_of(word) < free_before).then_some((place, word))
         })?;
-        if word == EMPTY && self.is_page_full(index) {
+        if word == EMPTY && self.is_page_full(number, page) {
             return None;
         }
-        Some(Spot { page: index, place, own_period: None })
+        Some(Spot { page: number, place, own_period: None })
     }
 
     /// Whether a page may use no further word, once the writes of this value are carried out.
-    fn is_page_full(&self, index: usize) -> bool {
-        let page = &self.pages[index];
+    fn is_page_full(&self, number: PageNumber, page: &Page) -> bool {
         let room = page.capacity().saturating_sub(page.used());
         if room > MOST_PENDING as u64 {
             return false;
         }
-        let filling = self.writes.iter().filter(|write| write.page == index && page.is_empty_at(write.place));
+        let filling =
+            self.writes.iter().filter(|write| write.page == number && page.is_empty_at(write.place()));
         filling.count() as u64 >= room
     }
 
@@ -300,7 +289,7 @@ impl Table {
         self.periods[0].count += 1;
         let entry = Entry { fingerprint: fingerprint_of(hash), period: self.newest };
         let word = self.pages[spot.page].word_of(entry).expect("a spot has a stamp");
-        self.writes.push(Write { page: spot.page, place: spot.place, word });
+        self.writes.push(Write::new(spot.page, spot.place, word));
     }
 
     /// For a key that is not live. `None` if it would begin a period.
@@ -313,7 +302,7 @@ impl Table {
     #[inline(always)]
     pub(super) fn write_tallied(&self, place: u128) {
         let fingerprint = place as u64 % FINGERPRINTS;
-        let page = &self.pages[self.page_of(fingerprint)];
+        let page = self.pages.of(fingerprint);
         let word = page.word_of(Entry { fingerprint, period: self.newest }).expect("a spot has a stamp");
         page.write((place >> FINGERPRINT_BITS) as usize, word);
     }
@@ -322,13 +311,13 @@ impl Table {
         self.periods[0].count += keys;
     }
 
-    /// Ends a key in this value alone.
+    /// Ends a key in this value alone. The caller must have found its page unsealed.
     pub(super) fn end(&mut self, hash: KeyHash) {
         let fingerprint = fingerprint_of(hash);
         let Some(Spot { page, place, own_period: Some(period) }) = self.own_spot(fingerprint) else { return };
         let word = self.pages[page].word_of(Entry { fingerprint, period }).expect("it was read there");
         self.count_one_less(period);
-        self.writes.push(Write { page, place, word: Page::ended(word) });
+        self.writes.push(Write::new(page, place, Page::ended(word)));
     }
 
     /// It saturates, because a call with an old value may have read a newer word.

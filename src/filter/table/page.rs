@@ -20,9 +20,10 @@ use crate::filter::block::{Block, WORDS};
 use crate::filter::vector;
 use crate::memory::Reservation;
 use crate::sync::Ordering::{Relaxed, Release};
-use crate::sync::{Arc, AtomicU64};
+use crate::sync::{Arc, AtomicU32, AtomicU64};
+use std::ops::Range;
 
-pub(super) const FINGERPRINT_BITS: u32 = 53;
+pub(crate) const FINGERPRINT_BITS: u32 = 53;
 /// All fingerprints are below it.
 pub(super) const FINGERPRINTS: u64 = 1 << FINGERPRINT_BITS;
 const ENDED: u64 = FINGERPRINTS;
@@ -30,7 +31,8 @@ const STAMP_SHIFT: u32 = FINGERPRINT_BITS + 1;
 const LAST_STAMP: u64 = u64::MAX >> STAMP_SHIFT;
 /// No key has the stamp 0.
 pub(super) const EMPTY: u64 = 0;
-/// A page's `Info`, its reservation, its place in a list, and the counts of their `Arc`s.
+/// A page's `Info`, its place in a list, and the counts of their `Arc`s. The rest pays for the
+/// table's reservation, and for the branches of its tree.
 const BYTES_BESIDE_BUCKETS: u64 = 176;
 
 /// What a word says about a key. Entries are ordered by their fingerprints.
@@ -42,8 +44,8 @@ pub(super) struct Entry {
 
 /// Clones share their words and their `info`.
 #[derive(Clone)]
-pub(super) struct Page {
-    /// Its lowest fingerprint. It ends where the next page begins.
+pub(crate) struct Page {
+    /// Its lowest fingerprint.
     pub(super) first: u64,
     /// The period before that of its oldest key, when it was built.
     base: u64,
@@ -54,10 +56,12 @@ pub(super) struct Page {
 
 pub(super) struct Info {
     /// Words that are not empty. It may lag behind them, which only delays a rebuild.
-    used: AtomicU64,
-    /// Until then the page asks for no memory again. A hint, so it is relaxed.
-    pub(super) gives_up_until_ms: AtomicU64,
-    /// A page that is rebuilt without growing hands this on.
+    used: AtomicU32,
+    /// 1 once a copy has begun. It is relaxed, because a swap publishes it (`Engine::rebuild`).
+    sealed: AtomicU32,
+    /// Where the next page begins.
+    pub(super) end: u64,
+    /// That of the whole table. It stands here, so that a swap need not clone it.
     pub(super) memory: Arc<Reservation>,
 }
 
@@ -77,8 +81,8 @@ pub(super) fn capacity(buckets: u64) -> u64 {
     words - words / 16
 }
 
-pub(super) fn bytes_for(buckets: u64) -> u64 {
-    buckets * size_of::<Block>() as u64 + BYTES_BESIDE_BUCKETS
+pub(super) fn bytes_for(pages: u64, buckets: u64) -> u64 {
+    buckets * size_of::<Block>() as u64 + pages * BYTES_BESIDE_BUCKETS
 }
 
 fn prime_from(least: u64) -> u64 {
@@ -100,20 +104,22 @@ impl Page {
     /// Builds a page. The entries must fit, and none may be older than `oldest_period`. Of two with
     /// one fingerprint, the later one stays.
     pub(super) fn new(
-        first: u64,
+        Range { start: first, end }: Range<u64>,
         buckets: u64,
         oldest_period: u64,
         entries: impl Iterator<Item = Entry>,
         memory: Arc<Reservation>,
     ) -> Self {
+        #[cfg(all(test, not(tollgate_loom)))]
+        crate::engine::stopped::BUILT_PAGES.with(|count| count.set(count.get() + 1));
         let page = Self {
             first,
             base: oldest_period - 1,
             buckets: (0..buckets as usize).map(|_| Block::default()).collect(),
-            info: Arc::new(Info { used: AtomicU64::new(0), gives_up_until_ms: AtomicU64::new(0), memory }),
+            info: Arc::new(Info { used: AtomicU32::new(0), sealed: AtomicU32::new(0), end, memory }),
         };
         let used = entries.filter(|&entry| page.place(entry)).count();
-        page.info.used.store(used as u64, Relaxed);
+        page.info.used.store(used as u32, Relaxed);
         page
     }
 
@@ -141,7 +147,21 @@ impl Page {
     }
 
     pub(super) fn used(&self) -> u64 {
-        self.info.used.load(Relaxed)
+        self.info.used.load(Relaxed).into()
+    }
+
+    /// The lowest fingerprint of the next page. `None` if this is the last one.
+    pub(crate) fn next(&self) -> Option<u64> {
+        (self.info.end < FINGERPRINTS).then_some(self.info.end)
+    }
+
+    pub(crate) fn seal(&self) {
+        self.info.sealed.store(1, Relaxed);
+    }
+
+    #[inline]
+    pub(super) fn is_sealed(&self) -> bool {
+        self.info.sealed.load(Relaxed) != 0
     }
 
     /// `None` if the page has no stamp for so late a period, and must be rebuilt.

@@ -4,7 +4,8 @@
 //! that go on while a snapshot is written can't make the two disagree.
 
 use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS};
-use super::rebuild::bytes_for;
+use super::room::{bytes_beside_pages, Room};
+use super::tree::Pages;
 use super::Table;
 use crate::filter::window::{Cohort, Window};
 use crate::memory::Budget;
@@ -92,10 +93,13 @@ impl<'a> SavedTable<'a> {
             let mut bytes_before = 0;
             for (cost, count) in costs.iter_mut().zip(counts) {
                 keys += count;
-                let bytes = bytes_for(page.first, page::tight_buckets(keys), window);
+                let bytes = page::bytes_for(1, page::tight_buckets(keys));
                 *cost += bytes - bytes_before;
                 bytes_before = bytes;
             }
+        }
+        if let Some(first) = costs.first_mut() {
+            *first += bytes_beside_pages(window);
         }
         costs
     }
@@ -109,18 +113,19 @@ impl<'a> SavedTable<'a> {
         let newest = periods as u64;
         let empty = |&recorded_ms: &u64| Cohort { recorded_ms, count: 0 };
         let mut cohorts: Box<[_]> = self.starts_ms[..periods].iter().map(empty).collect();
+        let memory = Arc::new(budget.reserve(bytes_beside_pages(window))?);
         let mut pages = Vec::new();
         for saved in &self.pages {
             let buckets = page::tight_buckets(saved.keys(slices).count() as u64);
-            let memory = Arc::new(budget.reserve(bytes_for(saved.first, buckets, window))?);
+            memory.absorb(budget.reserve(page::bytes_for(1, buckets))?);
             let entries = saved
                 .keys(slices)
                 .map(|(fingerprint, slice)| Entry { fingerprint, period: newest - (slice / SLICES) as u64 });
-            let page = Page::new(saved.first, buckets, 1, entries, memory);
+            let page = Page::new(saved.first..saved.end, buckets, 1, entries, Arc::clone(&memory));
             page.entries_since(1).for_each(|entry| cohorts[(newest - entry.period) as usize].count += 1);
             pages.push(page);
         }
         let keys = cohorts.iter().map(|period| period.count).sum();
-        Some(Table::new(pages.into(), newest, cohorts, keys))
+        Some(Table::new(Pages::new(&pages), newest, cohorts, Room { keys, bytes: memory.bytes() }))
     }
 }

@@ -4,15 +4,35 @@
 //! they count as written. Whoever makes the next value writes them first.
 
 use super::page::Page;
+use super::tree::PageNumber;
 use crate::filter::block::WORDS;
 use crate::filter::pending::MOST_PENDING;
+use std::num::NonZeroU64;
 
+/// Two words, also in an `Option`: a larger table would not fit where older releases' did.
 #[derive(Clone, Copy)]
 pub(super) struct Write {
-    pub(super) page: usize,
+    pub(super) page: PageNumber,
+    place: u32,
+    word: NonZeroU64,
+}
+
+impl Write {
+    #[inline]
+    pub(super) fn new(page: PageNumber, place: usize, word: u64) -> Self {
+        Self { page, place: place as u32, word: NonZeroU64::new(word).expect("no key has the stamp 0") }
+    }
+
     /// The number of the word in its page.
-    pub(super) place: usize,
-    pub(super) word: u64,
+    #[inline]
+    pub(super) fn place(self) -> usize {
+        self.place as usize
+    }
+
+    #[inline]
+    pub(super) fn word(self) -> u64 {
+        self.word.get()
+    }
 }
 
 #[derive(Clone, Default)]
@@ -44,7 +64,7 @@ impl Writes {
         }
         let new_list = || Box::new(List { writes: Vec::with_capacity(MOST_PENDING), buckets: [0; 16] });
         let list = self.further.get_or_insert_with(new_list);
-        let (word, bit) = mark_of(write.place / WORDS);
+        let (word, bit) = mark_of(write.place() / WORDS);
         list.buckets[word] |= bit;
         list.writes.push(write);
         debug_assert!(list.writes.len() < MOST_PENDING);
@@ -62,7 +82,7 @@ impl Writes {
     /// `false` if no write is for this key.
     #[inline]
     pub(super) fn may_hold(&self, fingerprint: u64) -> bool {
-        self.is_allocated() || self.first.is_some_and(|write| Page::holds(write.word, fingerprint))
+        self.is_allocated() || self.first.is_some_and(|write| Page::holds(write.word(), fingerprint))
     }
 
     #[inline]
@@ -73,11 +93,11 @@ impl Writes {
 
     /// Turns the words that were read from a bucket into what they will be.
     #[inline]
-    pub(super) fn apply_to(&self, page: usize, bucket: usize, words: &mut [u64; WORDS]) {
+    pub(super) fn apply_to(&self, page: PageNumber, bucket: usize, words: &mut [u64; WORDS]) {
         let mut apply = |write: &Write| {
-            if write.page == page && write.place / WORDS == bucket {
-                let word = &mut words[write.place % WORDS];
-                *word = write.word.max(*word);
+            if write.page == page && write.place() / WORDS == bucket {
+                let word = &mut words[write.place() % WORDS];
+                *word = write.word().max(*word);
             }
         };
         if let Some(first) = &self.first {
