@@ -23,9 +23,11 @@ import kafka.tools.StorageTool;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaAlteration.Op;
@@ -160,6 +162,13 @@ public final class Brokers {
         }
     }
 
+    /** A broker has started a moment before it leads. Only a leader answers this request. */
+    static void awaitLeader(String topic) throws Exception {
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port))) {
+            admin.listOffsets(Map.of(new TopicPartition(topic, 0), OffsetSpec.latest())).all().get();
+        }
+    }
+
     /**
      * Sends each batch of the topic's log again. A broker that knows the producer answers with the
      * old offset. It tries only once, because a second try would find the producers of the first.
@@ -171,6 +180,7 @@ public final class Brokers {
         for (Path file : files(data, topic, ".log")) {
             segments.add(ByteBuffer.wrap(Files.readAllBytes(file)));
         }
+        awaitLeader(topic);
         try (Connection connection = new Connection(port)) {
             for (ByteBuffer segment : segments) {
                 while (segment.hasRemaining()) {
@@ -203,6 +213,8 @@ public final class Brokers {
             status = 0;
         } catch (Throwable e) {
             e.printStackTrace();
+            // The report shows only the last line.
+            System.err.println(e);
         } finally {
             // Brokers have threads that would go on.
             Runtime.getRuntime().halt(status);
