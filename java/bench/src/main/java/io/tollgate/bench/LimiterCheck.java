@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
@@ -18,11 +19,12 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Checks keys of 1,000 tenants in random order. Each tenant has spent its quota on 100 keys, and
- * keeps trying ten more, which are refused. A tenant is a string, and a key an integer. The
- * warm-up is longer, because Caffeine takes longer to compile.
+ * keeps trying ten more, which are refused. A tenant is a string, and a key an integer.
+ * Caffeine is faster with a longer warm-up and a larger heap than {@link Brief} has.
  */
 @Warmup(iterations = 2, time = 900, timeUnit = TimeUnit.MILLISECONDS)
-public class LimiterCheck extends Brief {
+@Measurement(iterations = 30, time = 20, timeUnit = TimeUnit.MILLISECONDS)
+public class LimiterCheck extends Measured {
     private static final int TENANTS = 1_000;
     private static final int QUOTA = 100;
     private static final Duration HOUR = Duration.ofHours(1);
