@@ -12,13 +12,15 @@
 use crate::sync::{own_row, thread_number, AtomicU64, Ordering::Relaxed, OWN_ROWS};
 
 const SHARED_ROWS: usize = OWN_ROWS.div_ceil(2);
+/// Unused counts after each row. Without them, the rows of a small engine share cache lines.
+const PADDING: usize = if cfg!(tollgate_loom) { 0 } else { 16 };
 
 /// The own rows, then the shared ones.
 pub(crate) struct KnownCounts([Box<[AtomicU64]>; OWN_ROWS + SHARED_ROWS]);
 
 impl KnownCounts {
     pub(crate) fn new(slots: usize) -> Self {
-        Self(std::array::from_fn(|_| (0..slots).map(|_| AtomicU64::new(0)).collect()))
+        Self(std::array::from_fn(|_| (0..slots + PADDING).map(|_| AtomicU64::new(0)).collect()))
     }
 
     /// Wait-free.
