@@ -10,7 +10,7 @@ use super::principal::CountedSources;
 use super::registry::Seat;
 use super::sweep::drop_expired;
 use super::{slot::Slot, Engine, Principal, PrincipalId};
-use crate::filter::{Layer, Overfill, Window};
+use crate::filter::{Layer, Overfill, Sizing, Window};
 use crate::memory::{NameMemory, Reservation};
 use crate::sync::{pause, Arc, Ordering::Relaxed};
 use std::collections::BinaryHeap;
@@ -21,6 +21,9 @@ const FEW_PAUSES: u32 = 8;
 const MANY_PAUSES: u32 = 110;
 /// An eviction also frees a sixteenth of the memory, so that the next one is not due at once.
 const EVICTION_HEADROOM_DIVISOR: u64 = 16;
+/// Layers more than double only within the first eighth of the memory. So bursts that looked like
+/// floods waste no more than that.
+const FLOOD_MEMORY_DIVISOR: u64 = 8;
 
 /// How far a call has come that needs another layer or page.
 #[derive(Default)]
@@ -74,10 +77,20 @@ impl Engine {
         slot.growing.store(0, Relaxed);
     }
 
+    fn sizing_now(&self, has_quota: bool) -> Sizing {
+        let period_bytes = self.budget.limit / (u64::from(self.config.layers()) + 1);
+        if has_quota {
+            // The quota ends a flood.
+            return self.sizing.under_quota().with_room(period_bytes, 0);
+        }
+        let flood_bytes = (self.budget.limit / FLOOD_MEMORY_DIVISOR).saturating_sub(self.budget.used());
+        Sizing::clone(&self.sizing).with_room(period_bytes, flood_bytes)
+    }
+
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
         let next_layer = |principal: &Principal| {
             let rate = principal.gate.quota.map(|quota| quota.rate_per_hour());
-            let sizing = if rate.is_some() { &self.sizing.under_quota() } else { &*self.sizing };
+            let sizing = &self.sizing_now(rate.is_some());
             let least = sizing.start_capacity(rate, window.window_ms, self.config.layers());
             principal.keys.next_layer(sizing, least, window)
         };
@@ -180,6 +193,7 @@ impl Engine {
     }
 
     /// Drops the oldest layers of the largest principals until `bytes` and a little more will fit.
+    /// Expired layers go first. If they make room for `bytes`, all live ones stay.
     fn evict(&self, bytes: u64) -> Eviction {
         let wanted = bytes.saturating_add(self.budget.limit / EVICTION_HEADROOM_DIVISOR);
         let mut eviction = Eviction::Unhindered;
@@ -198,22 +212,29 @@ impl Engine {
             if principal.keys.has_expired_table(window) {
                 drop_expired(slot, window);
             }
-            by_size.extend(evictable_bytes(principal, window).map(|bytes| (bytes, number)));
+            by_size.extend(victim(principal, window).map(|victim| (victim, number)));
         }
+        let mut needs_live_layers = false;
         // Other threads may evict, too.
         while !self.budget.will_fit(wanted) {
-            let Some((_, largest)) = by_size.pop() else { break };
+            let Some((Victim { is_expired, .. }, largest)) = by_size.pop() else { break };
+            if !is_expired && !needs_live_layers {
+                if self.budget.will_fit(bytes) {
+                    break;
+                }
+                needs_live_layers = true;
+            }
             let Some(Seat { slot, .. }) = self.registry.seat_at(largest) else { break };
             self.evict_oldest_layer(slot, window);
-            let left = slot.load().as_deref().and_then(|principal| evictable_bytes(principal, window));
-            by_size.extend(left.map(|bytes| (bytes, largest)));
+            let left = slot.load().as_deref().and_then(|principal| victim(principal, window));
+            by_size.extend(left.map(|victim| (victim, largest)));
         }
         eviction
     }
 
     fn evict_oldest_layer(&self, slot: &Slot, window: Window) {
         let without_oldest = |old: &Principal| {
-            evictable_bytes(old, window)?;
+            victim(old, window)?;
             let mut next = old.successor();
             next.keys.drop_oldest_layers(1);
             Some(next)
@@ -230,9 +251,17 @@ impl Engine {
     }
 }
 
-/// The bytes of a principal's layers. `None` if it has none, or the oldest one must stay.
-fn evictable_bytes(principal: &Principal, window: Window) -> Option<u64> {
+/// A principal's oldest layer. The greatest is evicted first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Victim {
+    is_expired: bool,
+    bytes_of_all_layers: u64,
+}
+
+/// `None` if the principal has no layer, or the oldest one must stay.
+fn victim(principal: &Principal, window: Window) -> Option<Victim> {
     let oldest = principal.keys.layers.last()?;
-    let must_stay = principal.has_key_limit() && window.is_live(oldest.start_ms);
-    (!must_stay).then(|| principal.keys.layer_bytes())
+    let is_expired = !window.is_live(oldest.start_ms);
+    let may_go = is_expired || !principal.has_key_limit();
+    may_go.then(|| Victim { is_expired, bytes_of_all_layers: principal.keys.layer_bytes() })
 }

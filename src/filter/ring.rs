@@ -13,18 +13,23 @@ use super::small::SMALL_CAPACITY;
 use super::window::Window;
 
 impl Keys {
-    /// Start and shape of the next layer. `None` if the newest one has room. Within a period, each
-    /// layer has twice the capacity of the one before.
+    /// Start and shape of the next layer. `None` if the newest one has room.
     pub(crate) fn next_layer(&self, sizing: &Sizing, least: u64, window: Window) -> Option<(u64, Shape)> {
         let Some(newest) = self.recent_layer(window) else {
-            let capacity = Sizing::grid_capacity(least, self.needed_for_a_period(window));
-            return Some((window.now_ms, sizing.shape(capacity, 0)));
+            let needed = self.needed_for_a_period(window);
+            let is_guess = least < needed && self.live_layers(window).is_empty();
+            let shape = sizing.first_shape(least, needed);
+            return Some((window.now_ms, if is_guess { sizing.with_share_unused(shape) } else { shape }));
         };
-        let Shape { capacity, growth, .. } = newest.info.shape;
-        if self.recorded_in(0) < capacity {
+        if self.recorded_in(0) < newest.info.shape.capacity {
             return None;
         }
-        Some((newest.start_ms, sizing.shape(capacity.saturating_mul(2), growth.saturating_add(1))))
+        let period = self.layers.iter().take_while(|layer| layer.start_ms == newest.start_ms);
+        let full: Vec<_> = period.map(|layer| layer.info.shape).collect();
+        let recorded: f64 = full.iter().map(|shape| shape.capacity as f64).sum();
+        let elapsed_ms = window.now_ms.saturating_sub(newest.start_ms);
+        let still_to_come = recorded * (window.period_ms - elapsed_ms) as f64 / elapsed_ms.max(1) as f64;
+        Some((newest.start_ms, sizing.further_shape(&full, still_to_come as u64)))
     }
 
     /// What the busiest live period needed. So two windows after a burst, nothing is left of its

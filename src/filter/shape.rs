@@ -16,7 +16,7 @@
 //! layer of a period gets three quarters of that, and the i-th layer by which the period grows `1 /
 //! 4i(i+1)`. The sum of these shares is less than one. So L periods stay within P, however often a
 //! period grows. The shares fall slowly, because the last layer is the largest and its bits cost
-//! the most.
+//! the most. A very large layer gets the share of step 1, if those before it have left that unused.
 
 /// 512 bits.
 pub(crate) const BLOCK_BYTES: u64 = 64;
@@ -35,6 +35,15 @@ const MOST_SPARE: u64 = 1024;
 const START_PART: f64 = 1.0 / 8.0;
 /// Growth steps for which a load is computed. Later ones, beyond a millionfold, use the last one.
 const GROWTH_STEPS: usize = 21;
+/// A flood that ends at once leaves a layer that is at most so many times the one before.
+const MOST_GROWTH: u64 = 8;
+/// A layer is *very large* from this part of the largest one. Its unused room could evict live keys.
+const VERY_LARGE_DIVISOR: u64 = 4;
+
+/// Keys never come quite evenly.
+fn with_margin(keys: u64) -> u64 {
+    keys.saturating_add(keys / 32)
+}
 
 /// The rate of a layer whose blocks hold `load` keys on average, above 0.
 pub(crate) fn rate_of_load(load: f64) -> f64 {
@@ -91,6 +100,12 @@ pub(crate) struct Sizing {
     most_spare: u64,
     /// The keys with which a period starts if there is no quota.
     least_without_quota: u64,
+    /// The false-positive rate of one period.
+    period_rate: f64,
+    /// The largest first layer for keys that an earlier period has brought, if above `most_blocks`.
+    most_proven_blocks: u64,
+    /// The largest layer that may be more than twice the one before.
+    most_flood_blocks: u64,
 }
 
 impl Sizing {
@@ -106,14 +121,22 @@ impl Sizing {
         });
         let most_blocks = (most_bytes / BLOCK_BYTES).max(1);
         let most_at_start = ((most_blocks as f64 * START_PART * loads[0]) as u64).max(1);
-        Self { loads, most_blocks, most_at_start, most_spare: 0, least_without_quota: 1 }
+        Self {
+            loads,
+            most_blocks,
+            most_at_start,
+            most_spare: 0,
+            least_without_quota: 1,
+            period_rate: period,
+            most_proven_blocks: 0,
+            most_flood_blocks: 0,
+        }
     }
 
     /// Starts each period with one layer for its part of `keys`, which come in `layers - 1` periods.
     pub(crate) fn expect(&mut self, keys: u64, layers: u32) {
         let part = keys.div_ceil(u64::from(layers) - 1);
-        // Keys never come quite evenly.
-        self.least_without_quota = part + part / 32;
+        self.least_without_quota = with_margin(part);
         let blocks = (self.least_without_quota as f64 / self.loads[0]).ceil() as u64;
         self.most_blocks = self.most_blocks.max(blocks);
     }
@@ -129,9 +152,77 @@ impl Sizing {
         Self { most_spare, ..self.clone() }
     }
 
+    /// The sizing for an engine whose periods may each take `period_bytes`, and that can spend
+    /// `flood_bytes` on keys that may never come.
+    pub(crate) fn with_room(self, period_bytes: u64, flood_bytes: u64) -> Self {
+        Self {
+            most_proven_blocks: period_bytes / BLOCK_BYTES,
+            most_flood_blocks: flood_bytes / BLOCK_BYTES,
+            ..self
+        }
+    }
+
+    /// The first layer of a period, if the busiest live one has `needed` so many keys.
+    pub(crate) fn first_shape(&self, least: u64, needed: u64) -> Shape {
+        let on_grid = self.shape(Self::grid_capacity(least, needed), 0);
+        if on_grid.blocks < self.most_blocks {
+            return on_grid;
+        }
+        // One layer that just fits takes less memory than several, whose shares are smaller.
+        let proven = Self { most_blocks: self.most_blocks.max(self.most_proven_blocks), ..self.clone() };
+        proven.shape(with_margin(needed).max(least), 0)
+    }
+
+    /// Doubles the blocks of a tiny first layer, so that it leaves its share to very large ones.
+    /// Under a quota its spare blocks do that already.
+    pub(crate) fn with_share_unused(&self, shape: Shape) -> Shape {
+        // A model needs keys that collide.
+        if self.most_spare > 0 || cfg!(tollgate_loom) {
+            return shape;
+        }
+        Shape { blocks: 2 * shape.blocks, ..shape }
+    }
+
+    /// The layer that follows the `full` ones of its period, the newest of which comes first. At the
+    /// pace so far, the period has `still_to_come` more keys.
+    pub(crate) fn further_shape(&self, full: &[Shape], still_to_come: u64) -> Shape {
+        let newest = full[0];
+        let growth = newest.growth.saturating_add(1);
+        let wanted = with_margin(still_to_come);
+        let very_large_blocks = self.most_blocks / VERY_LARGE_DIVISOR;
+        let mut capacity = newest.capacity.saturating_mul(2);
+        if newest.blocks >= self.most_blocks / 2 {
+            // Twice as much again would be a large part of the memory.
+            capacity = wanted.clamp(newest.capacity / VERY_LARGE_DIVISOR, capacity);
+        } else if growth > 1 {
+            // A flood that has filled two layers early will go on, and each layer slows each search.
+            let affordable = (self.most_flood_blocks as f64 * self.load(growth)) as u64;
+            capacity = wanted.min(affordable).clamp(capacity, newest.capacity.saturating_mul(MOST_GROWTH));
+        }
+        let shape = self.shape(capacity, growth);
+        if shape.blocks >= very_large_blocks && self.has_share_of_step_one(full, growth) {
+            return Shape { growth, ..self.shape(capacity, 1) };
+        }
+        shape
+    }
+
+    /// Whether the `full` layers leave that share, and also those of all steps after `growth`.
+    fn has_share_of_step_one(&self, full: &[Shape], growth: u32) -> bool {
+        // A restored shape may be any, and the time of `rate_of_load` grows with the load.
+        let load_of = |shape: &Shape| (shape.capacity as f64 / shape.blocks as f64).min(8.0 * WORD_BITS);
+        let used: f64 = full.iter().map(|shape| rate_of_load(load_of(shape))).sum();
+        let step_one = (1.0 - FIRST_SHARE) / 2.0;
+        let later_steps = (1.0 - FIRST_SHARE) / (f64::from(growth) + 1.0);
+        used / self.period_rate + step_one + later_steps <= 1.0
+    }
+
+    fn load(&self, growth: u32) -> f64 {
+        self.loads[(growth as usize).min(GROWTH_STEPS - 1)]
+    }
+
     /// A layer for at least `capacity` keys, or the largest one allowed.
     pub(crate) fn shape(&self, capacity: u64, growth: u32) -> Shape {
-        let load = self.loads[(growth as usize).min(GROWTH_STEPS - 1)];
+        let load = self.load(growth);
         let blocks = ((capacity.max(1) as f64 / load).ceil() as u64).clamp(1, self.most_blocks);
         // What the whole blocks hold. With a load below one key per block, still one.
         let holds = ((blocks as f64 * load) as u64).max(1);
@@ -179,6 +270,24 @@ mod tests {
                         }
                     }
                     assert!(1.0 - passes <= rate * (1.0 + 1e-9), "P {rate}, L {layers}: {}", 1.0 - passes);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_period_stays_within_its_rate_when_large_layers_take_unused_shares() {
+        for rate in [0.5, 0.001, 1e-6] {
+            let sizing = Sizing::new(rate, 4, 1 << 20).with_room(0, 1 << 20);
+            let plain = sizing.first_shape(1, 128);
+            for first in [plain, sizing.with_share_unused(plain)] {
+                for still_to_come in [0, 50_000, u64::MAX] {
+                    let mut full = vec![first];
+                    (1..GROWTH_STEPS)
+                        .for_each(|_| full.insert(0, sizing.further_shape(&full, still_to_come)));
+                    let rates =
+                        full.iter().map(|shape| rate_of_load(shape.capacity as f64 / shape.blocks as f64));
+                    assert!(rates.sum::<f64>() <= sizing.period_rate, "P {rate}: {full:?}");
                 }
             }
         }

@@ -29,7 +29,7 @@ impl Config {
     /// quota.
     ///
     /// The keys are expected to come evenly over a window. The size is not limited to
-    /// `max_memory_bytes`.
+    /// `max_memory_bytes`. An engine for one principal needs these bytes and 1 MiB more.
     ///
     /// src/filter/shape.rs has the formula. docs/measurements.md has the bytes for each key.
     ///

@@ -53,6 +53,42 @@ fn a_burst_grows_the_layers_and_two_windows_later_the_memory_is_small_again() {
 }
 
 #[test]
+fn an_engine_with_the_calculated_memory_forgets_nothing() {
+    for (per_minute, has_quota) in [(17_000, false), (40_000, false), (40_000, true)] {
+        let quota = quota(60.0 * per_minute as f64, 1.0).filter(|_| has_quota);
+        let bytes = builder().build().unwrap().size_of_filter(60 * per_minute).bytes + (1 << 20);
+        let engine = engine(builder().max_principals(1).max_memory_bytes(bytes).default_quota(quota));
+        let alice = engine.intern("alice", 0);
+        for minute in 0..76 {
+            let now = minute * 60_000;
+            let end = (minute + 1) * per_minute;
+            remember(&engine, alice, end - per_minute..end, now);
+            let mut due = (end.saturating_sub(45 * per_minute)..end).step_by(997);
+            assert!(
+                due.all(|key| engine.contains(alice, key, now)),
+                "{per_minute}, {quota:?}, minute {minute}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_flood_takes_few_layers() {
+    let engine = engine(builder());
+    let alice = engine.intern("alice", 0);
+    (0..800).for_each(|second| remember(&engine, alice, second * 1000..(second + 1) * 1000, second * 1000));
+    let stats = engine.stats(alice, 800_000).unwrap();
+    assert!(stats.layers <= 7 && stats.false_positive_rate <= 0.001 / 4.0, "{stats:?}");
+}
+
+#[test]
+fn bursts_that_look_like_floods_do_not_fill_the_memory() {
+    let engine = engine(builder().max_principals(200).max_memory_bytes(6 << 20));
+    (0..200).for_each(|n| remember(&engine, engine.intern(&format!("user-{n}"), 0), 0..3_000, 0));
+    assert_eq!(engine.totals(0).evicted_layers, 0);
+}
+
+#[test]
 fn small_is_exact_and_growing_forgets_nothing() {
     let engine = engine(builder().false_positive_rate(0.5));
     let alice = engine.intern("alice", 0);
