@@ -16,7 +16,11 @@ pub(super) enum Clock {
 
 impl Clock {
     pub(super) fn system() -> Self {
-        Self::System { start: Instant::now(), start_utc_ms: utc_ms() }
+        Self::starting_at(utc_ms())
+    }
+
+    pub(super) fn starting_at(start_utc_ms: u64) -> Self {
+        Self::System { start: Instant::now(), start_utc_ms }
     }
 
     #[inline]

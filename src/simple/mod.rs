@@ -8,6 +8,8 @@ mod limiter_builder;
 mod refused;
 mod sweeper;
 mod tenant;
+#[cfg(all(test, not(tollgate_loom)))]
+mod tests;
 
 pub use bloom_filter::{LayeredBloomFilter, LayeredBloomFilterBuilder};
 pub use key::{AsKey, Key};
