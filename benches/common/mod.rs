@@ -2,6 +2,7 @@
 //! and where results go.
 #![allow(dead_code, reason = "each benchmark uses its part")]
 
+pub mod threads;
 pub mod turns;
 
 use std::fmt::Debug;

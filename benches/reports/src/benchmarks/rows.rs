@@ -42,6 +42,10 @@ const fn library(key: &'static str) -> Source {
     Ours("library", key)
 }
 
+const fn simple(key: &'static str) -> Source {
+    Ours("simple", key)
+}
+
 const fn rate(key: &'static str) -> Source {
     Ours("rate", key)
 }
@@ -60,6 +64,8 @@ const fn from_java(benchmark: &'static str) -> Source {
 }
 
 const FASTBLOOM: &str = "fastbloom";
+const RING: &str = "a ring of four fastblooms";
+const PAIR: &str = "governor with moka";
 const PAPAYA: &str = "papaya";
 const FOUR_LOOKUPS: &str = "four look-ups in fastbloom";
 const INSERT: &str = "fastbloom's insert";
@@ -70,6 +76,24 @@ const SENSOR_TIME: Source = Jmh("RateRecord.kafkaSensor", None);
 
 #[rustfmt::skip]
 pub const ROWS: &[Row] = &[
+    Row::new("LayeredBloomFilter, known", simple("filter_known/tollgate"), RING, simple("filter_known/peer")).at_most(1.0),
+    Row::new("LayeredBloomFilter, known, two threads", simple("filter_known/tollgate_two"), RING, simple("filter_known/peer_two")).at_most(1.0),
+    Row::new("LayeredBloomFilter, absent", simple("filter_absent/tollgate"), RING, simple("filter_absent/peer")).at_most(1.0),
+    Row::new("LayeredBloomFilter, absent, two threads", simple("filter_absent/tollgate_two"), RING, simple("filter_absent/peer_two")).at_most(1.0),
+    Row::new("LayeredBloomFilter, new", simple("filter_new/tollgate"), RING, simple("filter_new/peer")).at_most(1.0),
+    Row::new("LayeredBloomFilter, new, two threads", simple("filter_new/tollgate_two"), RING, simple("filter_new/peer_two")).at_most(1.0),
+    Row::new("LayeredBloomFilter in Java, known", Jmh("FilterInsert.tollgate", None), "commons-collections", Jmh("FilterInsert.commons", None)).at_most(0.25),
+    Row::new("LayeredBloomFilter in Java, known, two threads", Jmh("FilterInsert.tollgateTwoThreads", None), "commons-collections", Jmh("FilterInsert.commonsTwoThreads", None)).at_most(0.25),
+    Row::new("LayeredBloomFilter in Java, new", Jmh("FilterNew.tollgate", None), "commons-collections", Jmh("FilterNew.commons", None)).at_most(0.25),
+    Row::new("KeyLimiter, known", simple("limiter_known/tollgate"), PAIR, simple("limiter_known/peer")).at_most(0.5),
+    Row::new("KeyLimiter, known, two threads", simple("limiter_known/tollgate_two"), PAIR, simple("limiter_known/peer_two")).at_most(0.5),
+    Row::new("KeyLimiter, refused", simple("limiter_refused/tollgate"), PAIR, simple("limiter_refused/peer")).at_most(0.5),
+    Row::new("KeyLimiter, refused, two threads", simple("limiter_refused/tollgate_two"), PAIR, simple("limiter_refused/peer_two")).at_most(0.5),
+    Row::new("KeyLimiter, new", simple("limiter_new/tollgate"), PAIR, simple("limiter_new/peer")).at_most(0.5),
+    Row::new("KeyLimiter, new, two threads", simple("limiter_new/tollgate_two"), PAIR, simple("limiter_new/peer_two")).at_most(0.5),
+    Row::new("KeyLimiter in Java, mostly known", Jmh("LimiterCheck.tollgate", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4j", None)).at_most(0.5),
+    Row::new("KeyLimiter in Java, mostly known, two threads", Jmh("LimiterCheck.tollgateTwoThreads", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4jTwoThreads", None)).at_most(0.5),
+
     Row::new("known, many, 4 x 1,000", track("known_1000/many"), FASTBLOOM, track("known_1000/fastbloom")).at_most(0.6).off_page(),
     Row::new("known, many, 4 x 250,000", track("known_250000/many"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.45),
     Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(0.15),
