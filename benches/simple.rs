@@ -147,7 +147,7 @@ fn filter() -> Results {
     [known, absent, new].concat()
 }
 
-/// The peer of the limiter. It stores a fast hash of tenant and key, so a look-up allocates nothing.
+/// The peer of the limiter. It stores a hash of tenant and key, so a look-up allocates nothing.
 struct Pair {
     hash: FastHash,
     active: moka::sync::Cache<u64, (), FastHash>,

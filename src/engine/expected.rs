@@ -27,9 +27,9 @@ impl Engine {
     }
 
     /// Like [`track`](Self::track), for a principal without limits that is expected to bring
-    /// `keys_per_window` new keys. Once it has filled its exact set, it gets a layer for a period of
+    /// `keys_per_window` new keys. Once its exact set is full, it gets a layer for a period of
     /// them, if that memory is free. Later layers follow the keys that have come.
-    #[allow(dead_code, reason = "only the JNI interface calls it")]
+    #[cfg_attr(any(not(feature = "jni"), tollgate_loom), allow(dead_code, reason = "only Java calls it"))]
     pub(crate) fn track_expecting(
         &self,
         id: PrincipalId,

@@ -17,10 +17,15 @@ impl Engine {
 
     /// The limit that would refuse a new key, and the whole wait in milliseconds.
     pub(crate) fn reached_limit(&self, id: PrincipalId, now_ms: u64) -> Option<(Refusal, u64)> {
-        let window = self.window(self.time.at(now_ms));
         let reached = |principal: &Principal| {
-            let limit = principal.refusal(None, window)?;
-            Some((limit, principal.wait_ms(None, 0, window)))
+            let tallied = principal.tallied();
+            // After the tally, so that none of its keys is later than this time.
+            let window = self.window(self.time.at(now_ms));
+            let wait_ms = principal.payment(None, tallied, window).err()?.wait_ms;
+            match principal.gate.payment(None, tallied.spent(), window.now_ms) {
+                Err(by_quota) if by_quota.wait_ms == wait_ms => Some((Refusal::Quota, wait_ms)),
+                _ => Some((Refusal::KeyLimit, wait_ms)),
+            }
         };
         self.registry.peek(id, reached).flatten()
     }

@@ -22,7 +22,6 @@ impl Engine {
 
     /// One step of a sweep, within one slot and one page. A round begins with the cursor 0. Returns
     /// the next cursor, or `None` at the end of the round.
-    #[allow(dead_code, reason = "for types that clean up within their calls")]
     pub(crate) fn sweep_step(&self, cursor: u64, now_ms: u64) -> Option<u64> {
         self.sweep_at(cursor, self.window(self.time.advance(now_ms)), &mut Swept::default())
     }

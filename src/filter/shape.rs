@@ -37,7 +37,7 @@ const START_PART: f64 = 1.0 / 8.0;
 const GROWTH_STEPS: usize = 21;
 /// A flood that ends at once leaves a layer that is at most so many times the one before.
 const MOST_GROWTH: u64 = 8;
-/// A layer is *very large* from this part of the largest one. Its unused room could evict live keys.
+/// A layer is *very large* from this part of the largest one. Its size decides what is evicted.
 const VERY_LARGE_DIVISOR: u64 = 4;
 
 /// Keys never come quite evenly.
@@ -133,7 +133,7 @@ impl Sizing {
         }
     }
 
-    /// Starts each period with one layer for its part of `keys`, which come in `layers - 1` periods.
+    /// Gives each period one layer for its part of `keys`, which come in `layers - 1` periods.
     pub(crate) fn expect(&mut self, keys: u64, layers: u32) {
         let part = keys.div_ceil(u64::from(layers) - 1);
         self.least_without_quota = with_margin(part);
@@ -183,7 +183,7 @@ impl Sizing {
         Shape { blocks: 2 * shape.blocks, ..shape }
     }
 
-    /// The layer that follows the `full` ones of its period, the newest of which comes first. At the
+    /// The layer that follows the `full` ones of its period, which are listed newest first. At the
     /// pace so far, the period has `still_to_come` more keys.
     pub(crate) fn further_shape(&self, full: &[Shape], still_to_come: u64) -> Shape {
         let newest = full[0];
@@ -195,7 +195,7 @@ impl Sizing {
             // Twice as much again would be a large part of the memory.
             capacity = wanted.clamp(newest.capacity / VERY_LARGE_DIVISOR, capacity);
         } else if growth > 1 {
-            // A flood that has filled two layers early will go on, and each layer slows each search.
+            // A flood that has filled two layers early will go on, and layers slow each search.
             let affordable = (self.most_flood_blocks as f64 * self.load(growth)) as u64;
             capacity = wanted.min(affordable).clamp(capacity, newest.capacity.saturating_mul(MOST_GROWTH));
         }

@@ -11,7 +11,7 @@ use std::time::Duration;
 /// This principal needs no name, and is never dropped for being idle.
 const OWNER: PrincipalId = PrincipalId::OVERFLOW;
 const MAX_EXPECTED_KEYS: u64 = 10_000_000_000;
-/// The default memory limit is so many times what the expected keys take, or 64 MiB if that is more.
+/// The default memory limit is so many times what the expected keys take, and at least 64 MiB.
 const DEFAULT_MEMORY_TIMES: u64 = 16;
 const LEAST_DEFAULT_MEMORY_BYTES: u64 = 64 << 20;
 

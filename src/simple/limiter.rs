@@ -136,7 +136,7 @@ impl KeyLimiter {
         Ok(bytes)
     }
 
-    /// Writes a [`snapshot`](Self::snapshot) for [`KeyLimiterBuilder::restore_file`]. After a crash,
+    /// Writes a snapshot to a file, for [`KeyLimiterBuilder::restore_file`]. After a crash,
     /// the file holds either the old snapshot or the new one.
     ///
     /// # Errors

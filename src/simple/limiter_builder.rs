@@ -12,7 +12,7 @@ use std::time::Duration;
 const DEFAULT_WINDOW: Duration = Duration::from_secs(3600);
 const DEFAULT_TENANTS: u64 = 100_000;
 const DEFAULT_MEMORY_BYTES: u64 = 512 << 20;
-/// A tenant with up to 64 keys takes less than half of this, and tenants may take half of the memory.
+/// A tenant with up to 64 keys takes under half of this, and tenants may take half the memory.
 const BYTES_PER_TENANT: u64 = 4096;
 /// No memory holds so many keys. Without any key limit the engine would use Bloom filters, which
 /// cannot end a key, and which forget active keys when the memory is full.
@@ -89,7 +89,7 @@ impl KeyLimiterBuilder {
 
     /// Creates a limiter with these settings that knows what a [`KeyLimiter::snapshot`] holds.
     ///
-    /// The time since the snapshot counts, so keys expire and quotas refill while a program is down.
+    /// The time since the snapshot counts: keys expire and quotas refill while a program is down.
     /// That time is measured by the system's date, or else by the replaced clock. If that has gone
     /// back, no time has passed. [`KeyLimiter::restored`] counts what no longer fits.
     ///

@@ -25,7 +25,7 @@ pub struct Refused {
 }
 
 impl Refused {
-    /// Returns why the key was refused. If both limits refuse it, this is the one that lasts longer.
+    /// Returns why the key was refused. If both limits refuse, this is the one that lasts longer.
     #[must_use]
     pub fn reason(&self) -> Reason {
         self.reason

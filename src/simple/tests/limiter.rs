@@ -130,8 +130,8 @@ fn threads_fill_each_limit_exactly_while_its_tenant_is_swept() {
     let clock = TestClock::default();
     let limiter = builder(&clock).key_limit(100).build().unwrap();
     for _ in 0..20 {
-        let passes = |key: &u64| limiter.check(key % 50, key).is_ok();
-        let passed = in_threads(|thread| (thread * 1_000..(thread + 1) * 1_000).filter(passes).count());
+        let is_ok = |key: &u64| limiter.check(key % 50, key).is_ok();
+        let passed = in_threads(|thread| (thread * 1_000..(thread + 1) * 1_000).filter(is_ok).count());
         assert_eq!((passed.iter().sum::<usize>(), limiter.refused_for_room()), (50 * 100, 0));
         clock.pass(LONGEST_MS);
     }
