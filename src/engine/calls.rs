@@ -188,7 +188,7 @@ impl Engine {
     }
 
     /// Returns `true` if [`track`](Self::track) would answer Known, and `false` for a stale handle.
-    /// Changes nothing. Wait-free.
+    /// Changes nothing. Wait-free on most processors: see [Progress](crate#progress).
     #[must_use]
     pub fn contains(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
         let window = self.window(self.time.at(now_ms));
@@ -202,7 +202,7 @@ impl Engine {
     /// 0 means at once, and `None` a stale handle. The result assumes that `ahead` other new keys
     /// are admitted first, and that no more come. Under a key limit, it also assumes that the
     /// live keys do not come again, and that there is memory. Nothing is charged or counted.
-    /// Wait-free.
+    /// Wait-free on most processors: see [Progress](crate#progress).
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
         let window = self.window(self.time.at(now_ms));

@@ -1,8 +1,8 @@
 //! Publishes a new key without a swap.
 //!
-//! A swap looks at each thread that has used an engine. But most new keys change little: a count,
-//! the bucket, and one place in a layer or in the table. A value's *tally* holds such changes in
-//! one word, and a compare-and-swap of that word admits and charges a key:
+//! A swap costs by the most threads that ever used engines at once. But most new keys change
+//! little: a count, the bucket, and one place in a layer or in the table. A value's *tally* holds
+//! such changes in one word, and a compare-and-swap of that word admits and charges a key:
 //!
 //! ```text
 //! | closed: 1 bit | keys: 15 bits | spent ticks: 40 bits | place of the last key: 72 bits |

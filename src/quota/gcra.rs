@@ -35,7 +35,8 @@ pub enum Charge {
 /// because the latest ones have not come yet by its clock. No token is lost by that.
 ///
 /// A bucket that had no token a millisecond ago keeps all that have come since. So its rate holds
-/// even if its capacity is smaller than that.
+/// even if its capacity is smaller than that, but only with a clock that shows each millisecond.
+/// With a coarser clock, the capacity must hold the tokens of one step of that clock.
 ///
 /// If a time is behind by more than a minute, and by more than the bucket takes to fill, then the
 /// clock was set back. An empty bucket fills from the new time on. So the clocks of threads must

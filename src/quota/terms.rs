@@ -46,7 +46,8 @@ impl Quota {
     ///
     /// A rate of 0.5 is one key every two hours. `burst` is the share of a window's worth that may
     /// come at once. With 1 all of it may, as in Kafka's quotas. With 0 keys may come one at a
-    /// time, evenly spaced.
+    /// time, evenly spaced. A small burst keeps its rate only with a fine clock: if the clock moves
+    /// in steps of several milliseconds, the burst must hold the keys of one step.
     ///
     /// # Errors
     /// Returns an error if the rate is not finite and above 0, or if the burst is not from 0 to 1.

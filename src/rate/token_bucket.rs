@@ -46,6 +46,7 @@ const MAX_AMOUNT: f64 = (1_u64 << 53) as f64;
 ///
 /// Kafka's buckets hold at least the tokens of a second. A far smaller one would miss its rate. So
 /// a bucket that owed a millisecond ago keeps all that has come since, even beyond its capacity.
+/// With a clock that skips milliseconds, the rate holds only if the capacity covers one such step.
 ///
 /// # Examples
 /// ```
