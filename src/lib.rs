@@ -1,31 +1,28 @@
-//! Limits the keys of each owner, such as a tenant's active series or a user's new devices.
+// The page links to files that rustdoc does not have. The first definition of a label counts.
+//! [tollgate.h]: #other-pages "include/tollgate.h"
+//! [tollgate.hpp]: #other-pages "include/tollgate.hpp"
+//! [examples]: #other-pages "examples/README.md"
+//! [series.rs]: #other-pages "examples/rust/series.rs"
+//! [series.c]: #other-pages "examples/c/series.c"
+//! [series.cpp]: #other-pages "examples/cpp/series.cpp"
+//! [Series.java]: #other-pages "examples/java/Series.java"
+//! [the-engines-speed]: #other-pages "docs/measurements.md"
+//! [time]: #other-pages "docs/design.md"
+//! [install]: #other-pages "docs/tool.md"
+//! [the-filters-memory]: #other-pages "docs/measurements.md"
+//! [haproxy.cfg]: #other-pages "examples/haproxy/haproxy.cfg"
+//! [rates.md]: #other-pages "docs/rates.md"
 //!
-//! For each call the engine decides, in nanoseconds and in bounded memory: is this key new to its
-//! owner, and if so, may another new one pass? Known keys always pass. docs/library.md has a whole
-//! program, and explains the settings.
+#![doc = include_str!("../docs/library.md")]
 //!
-//! # Vocabulary
-//! - *Principal*: an owner of keys, such as a tenant or a user.
-//! - *Key*: a 64-bit number that stands for a series, a session or a device. Some public names call
-//!   it `pid`.
-//! - *Window* (W): how long a key is remembered.
-//! - *Layer*: a Bloom filter for the keys of one *layer period*, W/L. L is the layer count.
-//! - *Quota*: how many new keys may pass per hour.
-//! - *Key limit*: how many keys may be active at a time.
-//! - *Ghost*: a new key that was forgotten less than a layer period ago.
-//!
-//! # Where things are
-//! `engine` has the public calls. It finds a principal by its handle and decides. `filter` knows
-//! whether a key is new, `quota` whether a new one may pass. The types in [`rate`] work without
-//! an engine. docs/design.md says why the engine is built like this.
-//!
-//! # Progress
+//! ## Progress
 //!
 //! | call | progress |
 //! |---|---|
 //! | `track`, `touch`: key recorded within the last layer period | wait-free |
 //! | `track_many` and [`Pinned`], for such keys | wait-free |
 //! | `contains`, `key_of`, `is_live`, `wait_ms`, `intern` of a known name | wait-free |
+//! | the calls of [`KeyLimiter`] and [`LayeredBloomFilter`], which also clean up | lock-free |
 //! | all others, and a principal's first call in each millisecond | lock-free |
 //!
 //! A thread that is stopped anywhere holds up no other, except for two waits for memory. The
@@ -34,39 +31,28 @@
 //! after about a tenth of a second.
 //!
 //! These promises hold on processors with atomic words of 128 bits, such as x86-64 and ARM64. On
-//! others, a lock guards the word that admits a new key.
+//! others, a lock guards the word that admits a new key. On ARM64 without LSE2, such as Graviton2,
+//! a load of that word is a loop. There `wait_ms`, `contains`, `is_live` and `intern` are only
+//! lock-free.
 //!
-//! Each thread that has used an engine makes it a little slower to replace a principal's value.
-//! docs/design.md says which calls do that.
+//! The time to replace a principal's value grows with the most threads that ever used engines at
+//! once, even after they have ended. After 2,000 threads, it took 116 µs instead of 1.
+//! docs/design.md says which calls replace the value.
 //!
-//! # `fork()`
+//! ## `fork()`
 //! The child has a copy of each engine and may use it, even if other threads of the parent were in
 //! a call. What these threads held never comes free. So if the memory was full, new names and keys
 //! can go on waiting for it. To avoid that, create the child's engine after the fork, with
 //! [`Engine::restore`] if it should know what the parent's engine knew.
 //!
-//! # Example
-//! ```
-//! use tollgate::{Config, Decision, Engine, Quota};
-//!
-//! let quota = Quota::per_hour(2.0, 1.0)?;
-//! let engine = Engine::new(Config::builder().seed(0x5eed).default_quota(Some(quota)).build()?);
-//! let alice = engine.intern("alice", 0);
-//! assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
-//! assert_eq!(engine.track(alice, 7, 1), Decision::Known);
-//! assert_eq!(engine.track(alice, 8, 2), Decision::Admitted);
-//! assert!(matches!(engine.track(alice, 9, 3), Decision::Throttled { .. }));
-//! # Ok::<(), tollgate::ConfigError>(())
-//! ```
+//! ## Other pages
+//! The examples, the C headers and the other pages are in the repository, in `examples`, `include`
+//! and `docs`. Some public names call a key `pid`, after Kafka's producer IDs.
+#![allow(clippy::needless_doctest_main, reason = "the page shows whole programs")]
 // Only src/ffi, src/jni and src/filter/vector.rs allow unsafe code.
 #![deny(unsafe_code)]
 
-/// Compiles and runs the program of docs/library.md with the other examples.
-#[cfg(doctest)]
-#[doc = include_str!("../docs/library.md")]
-struct RustPage;
-
-/// The same for docs/rates.md.
+/// Compiles and runs the programs of docs/rates.md with the other examples.
 #[cfg(doctest)]
 #[doc = include_str!("../docs/rates.md")]
 struct RatesPage;
