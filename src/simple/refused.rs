@@ -5,6 +5,7 @@ use std::time::Duration;
 
 /// Why [`KeyLimiter::check`](super::KeyLimiter::check) has refused a new key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
 pub enum Reason {
     /// The tenant has spent its quota of new keys.
     Quota = 1,

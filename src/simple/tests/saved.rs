@@ -62,3 +62,16 @@ fn tenants_keep_their_names_from_version_to_version() {
     let hashed = [0, 83, 36, 80, 93, 122, 119, 42, 115, 11, 0, 42, 72, 32, 36, 42, 109, 60, 9, 106, 1];
     assert_eq!(name_of(Key::Bytes(b"\xff")).as_bytes(), hashed);
 }
+
+/// Each tenant of the sample has 70 integers and one string, saved at time 0. Never write it again.
+#[test]
+fn a_stored_file_keeps_its_tenants_and_keys() {
+    let settings = builder(&TestClock::default()).key_limit(71);
+    let long = "x".repeat(65);
+    let tenants = [Key::Text("acme"), Key::Integer(u64::MAX), Key::Text(&long), Key::Bytes(b"\xff")];
+    let limiter = settings.restore(include_bytes!("limiter-5.snapshot")).unwrap();
+    for tenant in tenants {
+        assert_eq!(reason(&limiter, tenant, 70), Some(Reason::KeyLimit), "{tenant:?}");
+        assert!((0..70).all(|key| limiter.forget(tenant, key)) && limiter.forget(tenant, "phone"));
+    }
+}
