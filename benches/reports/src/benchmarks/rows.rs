@@ -131,6 +131,7 @@ pub const ROWS: &[Row] = &[
     Row::new("new, single, while 100 threads sleep", track("new_beside_sleepers/single"), "no other threads", track("new/single")).at_most(1.5),
     Row::new("a logout and a login", library("login/single"), REPLACE, library("login/papaya")),
     Row::new("the same while 100 threads sleep", library("login_beside_sleepers/single"), REPLACE, library("login_beside_sleepers/papaya")),
+    Row::new("the slowest of a million logins, at ten million keys", Ours("slowest", "ten_million"), "the same at one million", Ours("slowest", "one_million")).in_unit("us"),
 
     Row::new("memory for a live key", track("bytes_250000/tollgate"), FASTBLOOM, track("bytes_250000/fastbloom")).in_unit("bytes"),
     Row::new("memory for a key under a key limit", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
