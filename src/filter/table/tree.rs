@@ -50,6 +50,25 @@ fn root_over(mut nodes: Vec<(u64, Node)>) -> Node {
 }
 
 impl Node {
+    /// Most tables have only a leaf, so only that case is inlined.
+    #[inline(always)]
+    fn find(&self, fingerprint: u64) -> (usize, &Page) {
+        match self {
+            Self::Leaf(pages) => {
+                let index = pages[1..].partition_point(|page| page.first <= fingerprint);
+                (index, &pages[index])
+            }
+            Self::Branch(children) => Self::find_below(children, fingerprint),
+        }
+    }
+
+    #[inline(never)]
+    fn find_below(children: &[(u64, Self)], fingerprint: u64) -> (usize, &Page) {
+        let index = children[1..].partition_point(|(first, _)| *first <= fingerprint);
+        let (digits, page) = children[index].1.find(fingerprint);
+        (digits * FAN_OUT + index, page)
+    }
+
     /// This node with new pages in place of one. It becomes two if it is too long then.
     fn replacing(&self, digits: usize, new: &[Page]) -> Vec<(u64, Self)> {
         let index = digits % FAN_OUT;
@@ -76,23 +95,8 @@ impl Pages {
     /// The page of a fingerprint.
     #[inline(always)]
     pub(super) fn find(&self, fingerprint: u64) -> (PageNumber, &Page) {
-        let mut node = &self.root;
-        let mut digits = 0;
-        let mut weight = 1;
-        loop {
-            match node {
-                Node::Leaf(pages) => {
-                    let index = pages[1..].partition_point(|page| page.first <= fingerprint);
-                    return (PageNumber((digits + index * weight) as u32), &pages[index]);
-                }
-                Node::Branch(children) => {
-                    let index = children[1..].partition_point(|(first, _)| *first <= fingerprint);
-                    node = &children[index].1;
-                    digits += index * weight;
-                    weight *= FAN_OUT;
-                }
-            }
-        }
+        let (digits, page) = self.root.find(fingerprint);
+        (PageNumber(digits as u32), page)
     }
 
     #[inline(always)]
