@@ -86,7 +86,7 @@ pub struct Engine {
     _fixed: Reservation,
 }
 
-/// One layer takes at most an eighth of the memory.
+/// A layer takes at most an eighth of the memory, unless so many keys are expected in a period.
 const LARGEST_LAYER_DIVISOR: u64 = 8;
 
 impl Engine {
