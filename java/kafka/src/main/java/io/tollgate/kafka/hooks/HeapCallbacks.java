@@ -1,16 +1,11 @@
 package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.KafkaEntries;
-import io.tollgate.kafka.broker.KafkaProducerState;
 import io.tollgate.kafka.broker.KafkaSettings;
 import io.tollgate.kafka.broker.KafkaTopics;
 import io.tollgate.kafka.broker.LastRecords;
-import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.SlicedRecords;
-import io.tollgate.kafka.config.Mode;
-import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.Jvm;
 import io.tollgate.kafka.pack.LastBatches;
 import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.seen.OldProducers;
@@ -28,86 +23,37 @@ public final class HeapCallbacks {
     /** The header of a record batch. */
     private static final int SMALLEST_BATCH_BYTES = 61;
 
-    private static final Jvm JVM = Jvm.real();
-    static final OldProducers OLD_PRODUCERS = new OldProducers(JVM.heapBytes(), JVM::nowMs);
-    static final HeapBudget BUDGET = new HeapBudget(JVM, HeapCallbacks::stateOf, OLD_PRODUCERS, HeapCallbacks::canPack);
-
-    /** Set while a thread answers DescribeProducers. */
-    private static final ThreadLocal<Boolean> DESCRIBES = new ThreadLocal<>();
-
     /** Ties a map to the manager that has it. */
     record MapOwner(Object manager) implements ProducerMap.Owner {
         @Override
         public boolean willUnpack() {
             try {
-                return BUDGET.events().willUnpack(manager);
+                return budget().events().willUnpack(manager);
             } catch (Throwable e) {
-                BUDGET.addFault(e);
+                budget().addFault(e);
                 return false;
             }
         }
 
         @Override
         public int mostListed() {
-            return DESCRIBES.get() == null
+            return AgentRuntime.current().describes.get() == null
                     ? Integer.MAX_VALUE
-                    : BUDGET.snapshots().mostListed();
+                    : budget().snapshots().mostListed();
         }
     }
 
     private HeapCallbacks() {}
 
-    private static ProducerState stateOf(Object manager) {
-        try {
-            return new KafkaProducerState(manager);
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(e);
-        }
+    static HeapBudget budget() {
+        return AgentRuntime.current().budget;
     }
 
-    /**
-     * It also holds on a broker that the agent does not guard. The mode of its metadata does not
-     * matter.
-     */
-    private static boolean canPack() {
-        return Feature.HEAP_BUDGET.fits(HeapCallbacks.class.getClassLoader(), Map.of("process.roles", "broker"));
-    }
-
-    /** With ZooKeeper, a broker loads its logs before it has a guard. */
     public static void logsWillLoad(Object config) {
         try {
-            Map<String, ?> properties = KafkaSettings.properties(config);
-            ClassLoader kafka = config.getClass().getClassLoader();
-            if (Feature.hasZooKeeper(properties)
-                    && Feature.REQUESTS.fits(kafka, properties)
-                    && Feature.OLD_PRODUCERS.fits(kafka, properties)) {
-                startEarly(kafka, properties);
-            }
+            AgentRuntime.current().logsWillLoad(config.getClass().getClassLoader(), KafkaSettings.properties(config));
         } catch (Throwable e) {
-            BUDGET.addFault(e);
-        }
-    }
-
-    private static void startEarly(ClassLoader kafka, Map<String, ?> properties) {
-        Settings settings = Settings.readLeniently(properties);
-        if (settings.mode() != Mode.OFF) {
-            EngineLoader.load(properties);
-        }
-        OLD_PRODUCERS.configure(settings);
-        prepareLoads(kafka, properties, settings);
-        if (Feature.HEAP_BUDGET.fits(kafka, properties)) {
-            BUDGET.configure(settings);
-            BUDGET.startThread();
-        }
-    }
-
-    /** In any mode, because the broker may have packed before. */
-    static void prepareLoads(ClassLoader kafka, Map<String, ?> properties, Settings settings) {
-        BUDGET.prepareLoads(settings);
-        // Only its own hook counts here, so that a broker in mode off runs no proof unless it has
-        // packed.
-        if (Feature.CLEANER_BUFFER.lack(kafka, properties) == null) {
-            BUDGET.cleanerBuffer().expectCleaner();
+            budget().addFault(e);
         }
     }
 
@@ -118,85 +64,86 @@ public final class HeapCallbacks {
             return new HashMap<>();
         }
         try {
-            BUDGET.disks().willLoad(directory.toPath());
-            BUDGET.cleanerBuffer().hold();
+            budget().disks().willLoad(directory.toPath());
+            budget().cleanerBuffer().hold();
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
         }
         return KafkaEntries.newMap(new MapOwner(manager));
     }
 
     /** @return null if the log cleaner is to allocate its buffer */
     public static ByteBuffer cleanerBuffer(int bytes) {
-        return BUDGET.cleanerBuffer().take(bytes);
+        return budget().cleanerBuffer().take(bytes);
     }
 
     public static void opened(Object log, Object manager, Object lock) {
         try {
             // A log's state is loaded before the log, so its hook is settled by now.
             if (Feature.HEAP_BUDGET.isApplied(ProducerStateHook.class)) {
-                BUDGET.events().opened(manager, lock, () -> LastRecords.isCompacted(log));
+                budget().events().opened(manager, lock, () -> LastRecords.isCompacted(log));
             }
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
         }
     }
 
     public static void closed(Object manager) {
-        BUDGET.events().closed(manager);
+        budget().events().closed(manager);
     }
 
     public static void added(Object manager, Object partition, long producerId) {
         try {
-            if (BUDGET.isInUse()) {
-                BUDGET.events().added(manager, producerId);
-            } else if (OLD_PRODUCERS.isOn()) {
+            OldProducers oldProducers = AgentRuntime.current().oldProducers;
+            if (budget().isInUse()) {
+                budget().events().added(manager, producerId);
+            } else if (oldProducers.isOn()) {
                 String topic = KafkaTopics.topicOf(partition);
-                OLD_PRODUCERS.addedWithoutBudget(manager, topic, KafkaTopics.isInternal(topic), producerId);
+                oldProducers.addedWithoutBudget(manager, topic, KafkaTopics.isInternal(topic), producerId);
             }
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
         }
     }
 
     public static void began(Object manager) {
         try {
-            BUDGET.events().began(manager);
+            budget().events().began(manager);
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
         }
     }
 
     public static void verifies(Object manager, long producerId, boolean isNew) {
         try {
-            BUDGET.events().verifies(manager, producerId, isNew);
+            budget().events().verifies(manager, producerId, isNew);
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
         }
     }
 
     public static void expired(Object manager, Object entry) {
         try {
-            if (BUDGET.isInUse() && !ProofRun.isCurrentThread()) {
-                BUDGET.events().expired(manager, KafkaEntries.producerIdOf(entry));
+            if (budget().isInUse() && !ProofRun.isCurrentThread()) {
+                budget().events().expired(manager, KafkaEntries.producerIdOf(entry));
             }
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
         }
     }
 
     public static void truncated(Object manager, long endOffset) {
-        BUDGET.events().truncated(manager, endOffset);
+        budget().events().truncated(manager, endOffset);
     }
 
     /** @param producers the manager's map */
     public static void willExpire(Object manager, Object producers, long nowMs) {
         try {
             if (producers instanceof ProducerMap) {
-                BUDGET.events().willExpire(manager, nowMs);
+                budget().events().willExpire(manager, nowMs);
             }
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
         }
     }
 
@@ -204,19 +151,19 @@ public final class HeapCallbacks {
         try {
             if (producers instanceof ProducerMap<?> map) {
                 map.endExpiry();
-                BUDGET.events().hasExpired(manager);
+                budget().events().hasExpired(manager);
             }
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
         }
     }
 
     public static void willDescribe() {
-        DESCRIBES.set(true);
+        AgentRuntime.current().describes.set(true);
     }
 
     public static void hasDescribed() {
-        DESCRIBES.remove();
+        AgentRuntime.current().describes.remove();
     }
 
     /**
@@ -226,12 +173,12 @@ public final class HeapCallbacks {
      * @return null if Kafka is to copy the entries
      */
     public static Object lastRecords(Object log, Object manager, Object lock) {
-        if (!BUDGET.snapshots().mayPack()) {
+        if (!budget().snapshots().mayPack()) {
             return null;
         }
         LastBatches entries;
         synchronized (lock) {
-            entries = BUDGET.events().stateOf(manager).producers().lastBatches();
+            entries = budget().events().stateOf(manager).producers().lastBatches();
         }
         return LastRecords.of(entries, log);
     }
@@ -243,11 +190,11 @@ public final class HeapCallbacks {
     public static Object willReplay(Object manager, Object records, Class<?> type) {
         try {
             int bytes = (Integer) type.getMethod("sizeInBytes").invoke(records);
-            return BUDGET.events().isTooMuchAtOnce(manager, bytes / SMALLEST_BATCH_BYTES)
+            return budget().events().isTooMuchAtOnce(manager, bytes / SMALLEST_BATCH_BYTES)
                     ? SlicedRecords.of(type, records)
                     : records;
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
             return records;
         }
     }

@@ -44,7 +44,7 @@ final class HookWatch {
         try {
             while (mustLook()) {
                 Thread.sleep(LOOK_EVERY_MS);
-                boolean isLostNow = !BrokerCallbacks.isHooked();
+                boolean isLostNow = !AgentRuntime.current().guards.isHooked();
                 if (isLostNow && !isLost) {
                     Misfit.REPLACED_HOOKS.report("another tool has replaced kafka.server.KafkaApis");
                 } else if (!isLostNow && isLost) {

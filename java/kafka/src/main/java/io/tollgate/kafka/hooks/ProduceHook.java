@@ -1,5 +1,6 @@
 package io.tollgate.kafka.hooks;
 
+import io.tollgate.kafka.broker.Generation;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
@@ -10,6 +11,9 @@ import net.bytebuddy.matcher.ElementMatchers;
  * disabled. Its adapters are those that decide on the broker's {@link KafkaClassFile#generation}.
  */
 final class ProduceHook implements Hook {
+    /** That of the hooked class. Like the outcomes in {@link Feature}, it outlives a runtime. */
+    static volatile Generation generation;
+
     private final HookWatch watch = new HookWatch();
 
     @Override
@@ -49,7 +53,7 @@ final class ProduceHook implements Hook {
 
     @Override
     public void onApplied(KafkaClassFile apis, boolean wasLoaded) throws Unsupported {
-        BrokerCallbacks.use(apis.generation());
+        generation = apis.generation();
         if (wasLoaded) {
             watch.changed();
         }

@@ -5,42 +5,18 @@ import io.tollgate.kafka.broker.KafkaQuotaNames;
 import io.tollgate.kafka.broker.ZooKeeperQuotas;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.log.AgentLog;
-import java.lang.ref.WeakReference;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 
 /**
  * Called by the hooked methods of the quota classes. Public only because Kafka's packages call
  * it. No method throws. A JVM without a broker, such as that of kafka-configs, only asks for names,
- * and creates no engine.
+ * and creates no runtime.
  */
 public final class QuotaCallbacks {
-    /** @param managers a weak reference, because nothing tells when a controller closes */
-    private record Node(WeakReference<Object> managers, LiveQuotas quotas) {}
-
-    /**
-     * The quotas of each broker and controller in this JVM, by Kafka's QuotaManagers: a broker's
-     * KafkaApis and its listener for quotas share this object. Not a map, because two QuotaManagers
-     * can be equal.
-     */
-    private static final List<Node> NODES = new ArrayList<>();
-
     private QuotaCallbacks() {}
 
-    /** @param quotaManagers the broker's or controller's */
     static LiveQuotas of(Object quotaManagers) {
-        synchronized (NODES) {
-            NODES.removeIf(node -> node.managers.refersTo(null));
-            for (Node node : NODES) {
-                if (node.managers.refersTo(quotaManagers)) {
-                    return node.quotas;
-                }
-            }
-            Node node = new Node(new WeakReference<>(quotaManagers), new LiveQuotas());
-            NODES.add(node);
-            return node.quotas;
-        }
+        return AgentRuntime.current().quotas.of(quotaManagers);
     }
 
     /** Adds the agent's quota to the list of quotas that Kafka has just built. */

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.hooks;
 
-import static io.tollgate.kafka.hooks.HeapCallbacks.BUDGET;
+import static io.tollgate.kafka.hooks.HeapCallbacks.budget;
 
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.heap.SnapshotLoads;
@@ -21,9 +21,6 @@ import java.util.Map;
  * file.
  */
 public final class SnapshotCallbacks {
-    /** Kafka's reader is static, and tools call it, too. This says for which log it reads. */
-    private static final ThreadLocal<SnapshotLoads.Search> SEARCH = new ThreadLocal<>();
-
     private SnapshotCallbacks() {}
 
     /** @return the entries that Kafka is to write; null if the agent has written the snapshot */
@@ -33,11 +30,11 @@ public final class SnapshotCallbacks {
         }
         try {
             boolean syncsNow = sync || !Feature.BACKGROUND_SYNC.isApplied(FlushHook.class);
-            return BUDGET.snapshots().write(owner.manager(), file.toPath(), syncsNow) ? null : entries;
+            return budget().snapshots().write(owner.manager(), file.toPath(), syncsNow) ? null : entries;
         } catch (RuntimeException | LinkageError e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
             // This snapshot misses most packed entries, but the log can go on.
-            Map<Long, ?> listed = map.copy(BUDGET.snapshots().mostListed());
+            Map<Long, ?> listed = map.copy(budget().snapshots().mostListed());
             if (listed.size() < entries.size()) {
                 AgentLog.warn("Tollgate has lost packed producers in " + file + ": it could not write them (" + e
                         + "). They are forgotten if Kafka loads this snapshot. Please report this error");
@@ -49,18 +46,18 @@ public final class SnapshotCallbacks {
     }
 
     public static void willLoad(Object manager, long nowMs) {
-        SEARCH.set(BUDGET.loads().begin(manager, nowMs));
+        AgentRuntime.current().search.set(budget().loads().begin(manager, nowMs));
     }
 
     public static void hasLoaded() {
-        SnapshotLoads.Search search = SEARCH.get();
-        SEARCH.remove();
+        SnapshotLoads.Search search = AgentRuntime.current().search.get();
+        AgentRuntime.current().search.remove();
         guarded(search::end);
     }
 
     /** @return the entries that Kafka still has to add; null if Kafka is to read the snapshot */
     public static List<?> read(File file) throws IOException {
-        SnapshotLoads.Search search = SEARCH.get();
+        SnapshotLoads.Search search = AgentRuntime.current().search.get();
         if (search == null) {
             return null;
         }
@@ -70,7 +67,7 @@ public final class SnapshotCallbacks {
         } catch (DamagedException e) {
             throw KafkaEntries.unusableSnapshot("Snapshot is corrupt: " + e.getMessage());
         } catch (RuntimeException | LinkageError e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
             AgentLog.warn("Tollgate has lost packed producers in " + file + ", if it had any: it could not read them ("
                     + e + "). Please report this error");
             return null;
@@ -79,25 +76,25 @@ public final class SnapshotCallbacks {
 
     public static void willFlush(Object manager, long offset) {
         try {
-            BUDGET.disks().flush(manager, offset);
+            budget().disks().flush(manager, offset);
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
         }
     }
 
     public static void deleted(Object manager) {
-        guarded(() -> BUDGET.disks().tidy(manager));
+        guarded(() -> budget().disks().tidy(manager));
     }
 
     public static void willClose(Object manager) {
-        guarded(() -> BUDGET.snapshots().closing(manager));
+        guarded(() -> budget().snapshots().closing(manager));
     }
 
     private static void guarded(Runnable call) {
         try {
             call.run();
         } catch (Throwable e) {
-            BUDGET.addFault(e);
+            budget().addFault(e);
         }
     }
 }

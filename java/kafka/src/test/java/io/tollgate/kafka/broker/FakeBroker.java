@@ -30,7 +30,7 @@ public abstract class FakeBroker implements BrokerAdapter {
 
     @Override
     public void listen(Settings atStart, Consumer<Settings> changed) {
-        throw new AssertionError("only BrokerCallbacks listens");
+        throw new AssertionError("only BrokerGuards listens");
     }
 
     @Override

@@ -119,7 +119,7 @@ class BrokerCallbacksTest {
     @BeforeEach
     void hooked() {
         Features.assumeApplied(Feature.REQUESTS);
-        BrokerCallbacks.use(Generation.ALL.get(0));
+        ProduceHook.generation = Generation.ALL.get(0);
     }
 
     @AfterEach
@@ -220,8 +220,8 @@ class BrokerCallbacksTest {
         load.setAccessible(true);
         PackedEntry entry = new PackedEntry(7, (short) 0, 0, 0, PackedEntry.NONE, new long[0]);
         load.invoke(manager, KafkaEntries.fromPacked(List.of(entry)).get(0));
-        assertTrue(HeapCallbacks.OLD_PRODUCERS.contains(7, List.of("other"), "orders"::equals));
-        assertFalse(HeapCallbacks.OLD_PRODUCERS.contains(8, List.of("orders"), topic -> true));
+        assertTrue(AgentRuntime.current().oldProducers.contains(7, List.of("other"), "orders"::equals));
+        assertFalse(AgentRuntime.current().oldProducers.contains(8, List.of("orders"), topic -> true));
         assertEquals(0L, attribute(1, "Faults"));
         Reference.reachabilityFence(manager);
     }

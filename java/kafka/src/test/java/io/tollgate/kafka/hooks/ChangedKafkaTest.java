@@ -192,7 +192,8 @@ class ChangedKafkaTest {
             }
             List<?> before = List.copyOf(manager.activeProducers().get(7L).batchMetadata());
             assertEquals(20, before.size());
-            ProducerMap<?> map = HeapCallbacks.BUDGET.events().stateOf(manager).producers();
+            ProducerMap<?> map =
+                    HeapCallbacks.budget().events().stateOf(manager).producers();
             assertEquals(producers, map.pack(producers));
 
             assertEquals(producers, new HashMap<>(manager.activeProducers()).size());

@@ -259,7 +259,7 @@ class QuotaHooksTest {
     @Test
     void a_broker_with_all_hooks_hears_of_live_quotas() throws Exception {
         hookAll();
-        assertTrue(BrokerCallbacks.hearsOfQuotas(KAFKA, Map.of("process.roles", "broker")));
+        assertTrue(BrokerGuards.hearsOfQuotas(KAFKA, Map.of("process.roles", "broker")));
         assertEquals(List.of(), lines.soFar());
     }
 
@@ -276,7 +276,7 @@ class QuotaHooksTest {
                 return super.loadClass(name, resolve);
             }
         };
-        assertFalse(BrokerCallbacks.hearsOfQuotas(without, Map.of("process.roles", "broker")));
+        assertFalse(BrokerGuards.hearsOfQuotas(without, Map.of("process.roles", "broker")));
         assertEquals(
                 List.of("Tollgate ignores the quota producer_ids_rate: unsupported Kafka version (" + MANAGER
                         + " is missing). producer.id.quota.default.rate applies to all users"),

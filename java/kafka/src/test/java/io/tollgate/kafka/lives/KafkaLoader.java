@@ -11,7 +11,6 @@ import java.util.Set;
 import net.bytebuddy.jar.asm.ClassReader;
 import net.bytebuddy.jar.asm.ClassVisitor;
 import net.bytebuddy.jar.asm.ClassWriter;
-import net.bytebuddy.jar.asm.FieldVisitor;
 import net.bytebuddy.jar.asm.MethodVisitor;
 import net.bytebuddy.jar.asm.Opcodes;
 import net.bytebuddy.jar.asm.Type;
@@ -75,14 +74,6 @@ final class KafkaLoader extends URLClassLoader {
     private static final class Redirection extends ClassVisitor {
         Redirection(ClassVisitor next) {
             super(Opcodes.ASM9, next);
-        }
-
-        /** Each start of a broker gets a new budget, as it would in a new JVM. */
-        @Override
-        public FieldVisitor visitField(int access, String name, String descriptor, String signature, Object value) {
-            boolean isBudget = name.equals("BUDGET") && descriptor.endsWith("/HeapBudget;");
-            return super.visitField(
-                    isBudget ? access & ~Opcodes.ACC_FINAL : access, name, descriptor, signature, value);
         }
 
         @Override

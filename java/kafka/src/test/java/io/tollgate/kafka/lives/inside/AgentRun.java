@@ -1,14 +1,10 @@
 package io.tollgate.kafka.lives.inside;
 
-import io.tollgate.kafka.broker.KafkaProducerState;
-import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.BudgetProbe;
-import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.Jvm;
-import io.tollgate.kafka.hooks.HeapCallbacks;
+import io.tollgate.kafka.hooks.Runtimes;
 import io.tollgate.kafka.lives.Agent;
-import io.tollgate.kafka.seen.OldProducers;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -19,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
-/** The product's own budget behind the hooks, in a small heap and with the life's clock. */
+/** The product's own runtime behind the hooks, in a small heap and with the life's clock. */
 public final class AgentRun implements Agent, Jvm {
     public static final class Starter implements Agent.Starter {
         public Starter() {}
@@ -27,9 +23,7 @@ public final class AgentRun implements Agent, Jvm {
         @Override
         public Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes)
                 throws Exception {
-            AgentRun run = new AgentRun(heapBytes, wallMs, secrets, freeBytes);
-            Calls.field(HeapCallbacks.class, "BUDGET").set(null, run.probe.budget());
-            return run;
+            return new AgentRun(heapBytes, wallMs, secrets, freeBytes);
         }
     }
 
@@ -50,19 +44,10 @@ public final class AgentRun implements Agent, Jvm {
         this.wallMs = wallMs;
         this.secrets = secrets;
         this.freeBytes = freeBytes;
-        OldProducers oldProducers = new OldProducers(heapBytes, this::nowMs);
-        probe = new BudgetProbe(new HeapBudget(this, AgentRun::stateOf, oldProducers, () -> true));
+        probe = new BudgetProbe(Runtimes.start(this));
         probe.watchForgetter((log, id) ->
                 removed.computeIfAbsent(log, same -> new HashSet<>()).add(id));
         probe.budget().prepareLoads(Settings.readLeniently(Map.of("log.cleaner.enable", "false")));
-    }
-
-    private static ProducerState stateOf(Object manager) {
-        try {
-            return new KafkaProducerState(manager);
-        } catch (ReflectiveOperationException e) {
-            throw new AssertionError(e);
-        }
     }
 
     @Override
