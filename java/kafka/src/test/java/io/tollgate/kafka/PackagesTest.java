@@ -38,6 +38,11 @@ class PackagesTest {
         assertEquals(Set.of("hooks"), packagesWith("^import (static )?net.bytebuddy\\."));
     }
 
+    @Test
+    void each_advice_has_the_handler_that_counts_its_errors() throws IOException {
+        assertEquals(Set.of(), packagesWith("\\.to\\(\\w+\\.class\\)(?!\\s*\\.withExceptionHandler)"));
+    }
+
     /** The native library and the quota's settings do not depend on Kafka. */
     @Test
     void only_the_table_of_misfits_switches_a_part_off_for_this_kafka() throws IOException {

@@ -16,8 +16,7 @@ import java.util.Map;
 
 /**
  * Called by Kafka's logs and their producer state. Public only because Kafka's packages call it. No
- * method throws unless it says so, and none runs for a producer whose entry is unpacked, except
- * at the start of a transaction.
+ * method runs for a producer whose entry is unpacked, except at the start of a transaction.
  */
 public final class HeapCallbacks {
     /** The header of a record batch. */
@@ -49,12 +48,13 @@ public final class HeapCallbacks {
         return AgentRuntime.current().budget;
     }
 
+    /** {@link FaultHandler} calls it for the advice of every hook. */
+    public static void failed(Throwable cause) {
+        budget().addFault(cause);
+    }
+
     public static void logsWillLoad(Object config) {
-        try {
-            AgentRuntime.current().logsWillLoad(config.getClass().getClassLoader(), KafkaSettings.properties(config));
-        } catch (Throwable e) {
-            budget().addFault(e);
-        }
+        AgentRuntime.current().logsWillLoad(config.getClass().getClassLoader(), KafkaSettings.properties(config));
     }
 
     /** @return the map in which a new manager is to keep its entries */
@@ -67,7 +67,8 @@ public final class HeapCallbacks {
             budget().disks().willLoad(directory.toPath());
             budget().cleanerBuffer().hold();
         } catch (Throwable e) {
-            budget().addFault(e);
+            // The log must get its map all the same, or it could not load packed entries.
+            failed(e);
         }
         return KafkaEntries.newMap(new MapOwner(manager));
     }
@@ -78,13 +79,9 @@ public final class HeapCallbacks {
     }
 
     public static void opened(Object log, Object manager, Object lock) {
-        try {
-            // A log's state is loaded before the log, so its hook is settled by now.
-            if (Feature.HEAP_BUDGET.isApplied(ProducerStateHook.class)) {
-                budget().events().opened(manager, lock, () -> LastRecords.isCompacted(log));
-            }
-        } catch (Throwable e) {
-            budget().addFault(e);
+        // A log's state is loaded before the log, so its hook is settled by now.
+        if (Feature.HEAP_BUDGET.isApplied(ProducerStateHook.class)) {
+            budget().events().opened(manager, lock, () -> LastRecords.isCompacted(log));
         }
     }
 
@@ -93,42 +90,26 @@ public final class HeapCallbacks {
     }
 
     public static void added(Object manager, Object partition, long producerId) {
-        try {
-            OldProducers oldProducers = AgentRuntime.current().oldProducers;
-            if (budget().isInUse()) {
-                budget().events().added(manager, producerId);
-            } else if (oldProducers.isOn()) {
-                String topic = KafkaTopics.topicOf(partition);
-                oldProducers.addedWithoutBudget(manager, topic, KafkaTopics.isInternal(topic), producerId);
-            }
-        } catch (Throwable e) {
-            budget().addFault(e);
+        OldProducers oldProducers = AgentRuntime.current().oldProducers;
+        if (budget().isInUse()) {
+            budget().events().added(manager, producerId);
+        } else if (oldProducers.isOn()) {
+            String topic = KafkaTopics.topicOf(partition);
+            oldProducers.addedWithoutBudget(manager, topic, KafkaTopics.isInternal(topic), producerId);
         }
     }
 
     public static void began(Object manager) {
-        try {
-            budget().events().began(manager);
-        } catch (Throwable e) {
-            budget().addFault(e);
-        }
+        budget().events().began(manager);
     }
 
     public static void verifies(Object manager, long producerId, boolean isNew) {
-        try {
-            budget().events().verifies(manager, producerId, isNew);
-        } catch (Throwable e) {
-            budget().addFault(e);
-        }
+        budget().events().verifies(manager, producerId, isNew);
     }
 
     public static void expired(Object manager, Object entry) {
-        try {
-            if (budget().isInUse() && !ProofRun.isCurrentThread()) {
-                budget().events().expired(manager, KafkaEntries.producerIdOf(entry));
-            }
-        } catch (Throwable e) {
-            budget().addFault(e);
+        if (budget().isInUse() && !ProofRun.isCurrentThread()) {
+            budget().events().expired(manager, KafkaEntries.producerIdOf(entry));
         }
     }
 
@@ -138,23 +119,15 @@ public final class HeapCallbacks {
 
     /** @param producers the manager's map */
     public static void willExpire(Object manager, Object producers, long nowMs) {
-        try {
-            if (producers instanceof ProducerMap) {
-                budget().events().willExpire(manager, nowMs);
-            }
-        } catch (Throwable e) {
-            budget().addFault(e);
+        if (producers instanceof ProducerMap) {
+            budget().events().willExpire(manager, nowMs);
         }
     }
 
     public static void hasExpired(Object manager, Object producers) {
-        try {
-            if (producers instanceof ProducerMap<?> map) {
-                map.endExpiry();
-                budget().events().hasExpired(manager);
-            }
-        } catch (Throwable e) {
-            budget().addFault(e);
+        if (producers instanceof ProducerMap<?> map) {
+            map.endExpiry();
+            budget().events().hasExpired(manager);
         }
     }
 
@@ -168,7 +141,7 @@ public final class HeapCallbacks {
 
     /**
      * Answers for each log that could have packed entries, because one that has none now may get
-     * some before Kafka's code takes the lock. It may throw.
+     * some before Kafka's code takes the lock.
      *
      * @return null if Kafka is to copy the entries
      */
@@ -187,16 +160,11 @@ public final class HeapCallbacks {
      * @param type Kafka's interface Records
      * @return the records that Kafka is to replay: the same, or their first slice
      */
-    public static Object willReplay(Object manager, Object records, Class<?> type) {
-        try {
-            int bytes = (Integer) type.getMethod("sizeInBytes").invoke(records);
-            return budget().events().isTooMuchAtOnce(manager, bytes / SMALLEST_BATCH_BYTES)
-                    ? SlicedRecords.of(type, records)
-                    : records;
-        } catch (Throwable e) {
-            budget().addFault(e);
-            return records;
-        }
+    public static Object willReplay(Object manager, Object records, Class<?> type) throws ReflectiveOperationException {
+        int bytes = (Integer) type.getMethod("sizeInBytes").invoke(records);
+        return budget().events().isTooMuchAtOnce(manager, bytes / SMALLEST_BATCH_BYTES)
+                ? SlicedRecords.of(type, records)
+                : records;
     }
 
     /** @return true if the records show a further slice now, which Kafka has to replay */

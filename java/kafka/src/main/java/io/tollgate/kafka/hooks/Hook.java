@@ -1,6 +1,7 @@
 package io.tollgate.kafka.hooks;
 
 import java.util.List;
+import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
@@ -18,6 +19,11 @@ interface Hook {
         Unsupported(String message) {
             super(message);
         }
+    }
+
+    /** The advice of a class. What it suppresses counts as an internal error. */
+    static Advice inline(Class<?> advice) {
+        return Advice.to(advice).withExceptionHandler(FaultHandler.INSTANCE);
     }
 
     /** The names that the hooked class has in the supported Kafka versions, the newest first. */

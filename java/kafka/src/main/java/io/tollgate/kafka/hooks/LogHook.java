@@ -33,11 +33,11 @@ final class LogHook implements Hook {
         log.field("lock", "java.lang.Object");
         String map = log.name().equals(SINCE_4_1) ? "java.util.Map" : "scala.collection.mutable.Map";
         return List.of(
-                Advice.to(OpenedAdvice.class).on(isConstructor()),
-                Advice.to(CleanerAdvice.class)
+                Hook.inline(OpenedAdvice.class).on(isConstructor()),
+                Hook.inline(CleanerAdvice.class)
                         .on(log.method("lastRecordsOfActiveProducers", "()" + CompatibilityCheck.descriptor(map))),
-                Advice.to(CloseAdvice.class).on(log.method("close", "()V")),
-                Advice.to(ClosedAdvice.class)
+                Hook.inline(CloseAdvice.class).on(log.method("close", "()V")),
+                Hook.inline(ClosedAdvice.class)
                         .on(log.method("delete", "()V")
                                 // For a directory that fails. The name depends on the version.
                                 .or(namedOneOf("closeHandlers", "closeQuietly"))));
@@ -84,8 +84,11 @@ final class LogHook implements Hook {
     private static final class CloseAdvice {
         @Advice.OnMethodEnter(suppress = Throwable.class)
         static void enter(@Advice.FieldValue(STATE) Object manager) {
-            SnapshotCallbacks.willClose(manager);
-            HeapCallbacks.closed(manager);
+            try {
+                SnapshotCallbacks.willClose(manager);
+            } finally {
+                HeapCallbacks.closed(manager);
+            }
         }
     }
 

@@ -49,15 +49,15 @@ final class ProducerStateHook implements Hook {
         manager.field(TRANSACTIONS, "java.util.TreeMap");
         checkEntry(manager.other(ENTRY), manager.other(BATCH));
         List<AsmVisitorWrapper> advice = new ArrayList<>(List.of(
-                Advice.to(CreatedAdvice.class).on(isConstructor()),
-                Advice.to(UpdateAdvice.class)
+                Hook.inline(CreatedAdvice.class).on(isConstructor()),
+                Hook.inline(UpdateAdvice.class)
                         .on(manager.method("update", "(" + CompatibilityCheck.descriptor(APPEND) + ")V")),
-                Advice.to(ExpireAdvice.class).on(manager.method("removeExpiredProducers", "(J)V")),
-                Advice.to(TruncateAdvice.class).on(manager.method("truncateAndReload", "(JJJ)V")),
-                Advice.to(TruncateFullyAdvice.class).on(manager.method("truncateFullyAndStartAt", "(J)V"))));
+                Hook.inline(ExpireAdvice.class).on(manager.method("removeExpiredProducers", "(J)V")),
+                Hook.inline(TruncateAdvice.class).on(manager.method("truncateAndReload", "(JJJ)V")),
+                Hook.inline(TruncateFullyAdvice.class).on(manager.method("truncateFullyAndStartAt", "(J)V"))));
         advice.addAll(SnapshotAdvice.on(manager));
         if (manager.hasField(VERIFICATIONS)) {
-            advice.add(Advice.to(VerifyAdvice.class).on(verification(manager)));
+            advice.add(Hook.inline(VerifyAdvice.class).on(verification(manager)));
         }
         return advice;
     }

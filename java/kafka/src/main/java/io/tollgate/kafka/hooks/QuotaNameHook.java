@@ -26,10 +26,10 @@ final class QuotaNameHook implements Hook {
     public List<AsmVisitorWrapper> advice(KafkaClassFile owner) throws Unsupported {
         String returnsNames = "()Lorg/apache/kafka/common/config/ConfigDef;";
         return List.of(
-                Advice.to(QuotaNamesAdvice.class).on(owner.staticMethod("userAndClientQuotaConfigs", returnsNames)),
-                Advice.to(QuotaNamesAdvice.class)
+                Hook.inline(QuotaNamesAdvice.class).on(owner.staticMethod("userAndClientQuotaConfigs", returnsNames)),
+                Hook.inline(QuotaNamesAdvice.class)
                         .on(owner.staticMethod("scramMechanismsPlusUserAndClientQuotaConfigs", returnsNames)),
-                Advice.to(IsQuotaNameAdvice.class).on(isQuotaName(owner)));
+                Hook.inline(IsQuotaNameAdvice.class).on(isQuotaName(owner)));
     }
 
     private static ElementMatcher<MethodDescription> isQuotaName(KafkaClassFile owner) throws Unsupported {

@@ -15,7 +15,7 @@ final class QuotaValueHook implements Hook {
     public List<AsmVisitorWrapper> advice(KafkaClassFile owner) throws Unsupported {
         String descriptor = "(Ljava/util/Map;Ljava/lang/String;D)Lorg/apache/kafka/common/requests/ApiError;";
         return List.of(
-                Advice.to(ValidateQuotaAdvice.class).on(owner.staticMethod("validateQuotaKeyValue", descriptor)));
+                Hook.inline(ValidateQuotaAdvice.class).on(owner.staticMethod("validateQuotaKeyValue", descriptor)));
     }
 
     private static final class ValidateQuotaAdvice {

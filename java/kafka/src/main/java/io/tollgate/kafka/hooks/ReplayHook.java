@@ -47,6 +47,7 @@ final class ReplayHook implements Hook {
                                 RecordsType.class,
                                 replay.getParameters().get(1).getType().asErasure())
                         .to(ReplayAdvice.class)
+                        .withExceptionHandler(FaultHandler.INSTANCE)
                         .on(method -> method.equals(replay)))
                 .toList();
     }
@@ -57,7 +58,8 @@ final class ReplayHook implements Hook {
         static void enter(
                 @Advice.Argument(0) Object manager,
                 @Advice.Argument(value = 1, readOnly = false, typing = Assigner.Typing.DYNAMIC) Object records,
-                @RecordsType Class<?> type) {
+                @RecordsType Class<?> type)
+                throws ReflectiveOperationException {
             records = HeapCallbacks.willReplay(manager, records, type);
         }
 

@@ -22,11 +22,11 @@ final class SnapshotAdvice {
     static List<AsmVisitorWrapper> on(KafkaClassFile manager) throws Hook.Unsupported {
         manager.field(DIRECTORY, "java.io.File");
         return List.of(
-                Advice.to(WriteAdvice.class).on(writer(manager)),
-                Advice.to(LoadAdvice.class).on(manager.method("loadFromSnapshot", "(JJ)V")),
-                Advice.to(ReadAdvice.class)
+                Hook.inline(WriteAdvice.class).on(writer(manager)),
+                Hook.inline(LoadAdvice.class).on(manager.method("loadFromSnapshot", "(JJ)V")),
+                Hook.inline(ReadAdvice.class)
                         .on(manager.staticMethod("readSnapshot", "(Ljava/io/File;)Ljava/util/List;")),
-                Advice.to(DeleteAdvice.class)
+                Hook.inline(DeleteAdvice.class)
                         .on(manager.method("removeAndDeleteSnapshot", "(J)V")
                                 .or(manager.method("removeAndMarkSnapshotForDeletion", "(J)Ljava/util/Optional;"))));
     }

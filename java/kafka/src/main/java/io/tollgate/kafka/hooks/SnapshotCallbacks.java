@@ -17,8 +17,8 @@ import java.util.Map;
 
 /**
  * Called when Kafka writes, reads, syncs or deletes a producer snapshot. Public only because
- * Kafka's package calls it. The methods throw only what Kafka's own code would, for Kafka's own
- * file.
+ * Kafka's package calls it. Writing and reading throw only what Kafka's own code would, for
+ * Kafka's own file.
  */
 public final class SnapshotCallbacks {
     private SnapshotCallbacks() {}
@@ -52,7 +52,7 @@ public final class SnapshotCallbacks {
     public static void hasLoaded() {
         SnapshotLoads.Search search = AgentRuntime.current().search.get();
         AgentRuntime.current().search.remove();
-        guarded(search::end);
+        search.end();
     }
 
     /** @return the entries that Kafka still has to add; null if Kafka is to read the snapshot */
@@ -75,26 +75,14 @@ public final class SnapshotCallbacks {
     }
 
     public static void willFlush(Object manager, long offset) {
-        try {
-            budget().disks().flush(manager, offset);
-        } catch (Throwable e) {
-            budget().addFault(e);
-        }
+        budget().disks().flush(manager, offset);
     }
 
     public static void deleted(Object manager) {
-        guarded(() -> budget().disks().tidy(manager));
+        budget().disks().tidy(manager);
     }
 
     public static void willClose(Object manager) {
-        guarded(() -> budget().snapshots().closing(manager));
-    }
-
-    private static void guarded(Runnable call) {
-        try {
-            call.run();
-        } catch (Throwable e) {
-            budget().addFault(e);
-        }
+        budget().snapshots().closing(manager);
     }
 }

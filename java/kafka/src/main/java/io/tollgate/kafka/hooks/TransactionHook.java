@@ -14,9 +14,9 @@ final class TransactionHook implements Hook {
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile apis) throws Unsupported {
         return List.of(
-                Advice.to(AddToTransactionAdvice.class).on(apis.handler("handleAddPartitionsToTxnRequest")),
-                Advice.to(AddToTransactionAdvice.class).on(apis.handler("handleAddOffsetsToTxnRequest")),
-                Advice.to(EndTransactionAdvice.class).on(apis.handler("handleEndTxnRequest")));
+                Hook.inline(AddToTransactionAdvice.class).on(apis.handler("handleAddPartitionsToTxnRequest")),
+                Hook.inline(AddToTransactionAdvice.class).on(apis.handler("handleAddOffsetsToTxnRequest")),
+                Hook.inline(EndTransactionAdvice.class).on(apis.handler("handleEndTxnRequest")));
     }
 
     private static final class AddToTransactionAdvice {
