@@ -25,6 +25,9 @@ public final class Launcher {
 
     public static void premain(String arguments, Instrumentation instrumentation) {
         try {
+            if (!needsAgent(System.getProperty("sun.java.command", ""))) {
+                return;
+            }
             String problem = start(arguments, instrumentation);
             if (problem != null) {
                 instrumentation.addTransformer(new Unguarded(problem, instrumentation));
@@ -33,6 +36,17 @@ public final class Launcher {
             // Nothing is left to do, and the broker must start.
             System.err.println(Unguarded.DISABLED + e);
         }
+    }
+
+    /**
+     * Kafka's tools get the agent through KAFKA_OPTS, but only kafka-configs has a use for it. Any
+     * other program may embed a broker.
+     *
+     * @param command the main class or jar, and its arguments
+     */
+    static boolean needsAgent(String command) {
+        String main = command.split(" ", 2)[0];
+        return main.endsWith(".ConfigCommand") || !main.matches("(org\\.apache\\.)?kafka\\.(tools|admin|shell)\\..*");
     }
 
     /** @return why the agent does not run, or null if it does */
@@ -83,8 +97,8 @@ public final class Launcher {
     }
 
     /**
-     * Waits for the class of a broker, and then says that this one has no quota. Kafka's tools load
-     * the agent, too, and must not repeat that line.
+     * Waits for the class of a broker, and then says that this one has no quota. Other programs
+     * load the agent, too, and must not repeat that line.
      */
     private static final class Unguarded implements ClassFileTransformer {
         /** The same as in AgentLog, which an old JVM cannot load. */
