@@ -173,6 +173,10 @@ rules:
     name: tollgate_ignored_addresses_total
     type: COUNTER
     help: "Times that there was no memory to count a user's new producer IDs by address. One client can then use up the quota of its user."
+  - pattern: '^kafka.server<type=ProducerIds><>DroppedOldProducers:'
+    name: tollgate_dropped_old_producers_total
+    type: COUNTER
+    help: "Times that up to 64 IDs left the record of old producers, because it was full. They may count as new if they come back."
   - pattern: '^kafka.server<type=ProducerIds><>DroppedClientCounts:'
     name: tollgate_dropped_client_counts_total
     type: COUNTER

@@ -76,6 +76,7 @@ public final class Guard implements AutoCloseable {
         beans.attribute("OwnQuotas", liveQuotas::users);
         beans.attribute("RefusedQuotas", liveQuotas::refused);
         beans.attribute("IgnoredAddresses", engine::ignoredSources);
+        beans.attribute("DroppedOldProducers", oldProducers::drops);
         Status.show(context, member);
         this.scheduler = new Scheduler(budget.jvm(), this::addFault);
         try {

@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.PackedEntry;
 import java.security.SecureRandom;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -53,6 +55,7 @@ public final class OldProducers {
     private final long heapBytes;
     private final LongSupplier nowMs;
     private final LongSupplier seeds;
+    private final AtomicLong drops = new AtomicLong();
     /** By Kafka's object that manages their state. */
     private final Map<Object, Log> open = new ConcurrentHashMap<>();
     /** Open logs with entries that were not recorded. */
@@ -87,9 +90,22 @@ public final class OldProducers {
         if (settings.mode() == Mode.OFF) {
             switchOff();
         } else if (seen == null && !Part.ENGINE.isOff()) {
-            seen = new SeenProducers(heapBytes, seeds.getAsLong(), nowMs.getAsLong());
+            seen = new SeenProducers(heapBytes, seeds.getAsLong(), this::countDrop);
             backlog.addAll(open.values());
         }
+    }
+
+    private void countDrop() {
+        if (drops.getAndIncrement() == 0) {
+            AgentLog.info("Tollgate's record of old producers is full. The oldest IDs of the busiest topics may"
+                    + " count as new if they come back"
+                    + " (JMX kafka.server:type=ProducerIds, attribute DroppedOldProducers)");
+        }
+    }
+
+    /** How often IDs were dropped for want of room. */
+    public long drops() {
+        return drops.get();
     }
 
     public synchronized void join(Object guard, Settings settings) {

@@ -1,7 +1,6 @@
 package io.tollgate.kafka.seen;
 
-import io.tollgate.Tollgate;
-import io.tollgate.TollgateConfig;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
@@ -11,52 +10,54 @@ import java.util.stream.Stream;
 
 /**
  * Remembers which topics have had a producer ID in a replica on this broker, also after Kafka or
- * the budget has dropped the entry. A question takes no lock of a log. It is an engine of its own,
- * outside the heap.
+ * the budget has dropped the entry. A question takes no lock of a log.
  *
- * <p>Bounded: 30 days, and a thirty-second of the heap, from 1 to 64 MiB. When that is full, the
- * engine's largest principal loses its oldest IDs. The topics are spread over {@value #GROUPS}
- * principals, so that a flood pushes out little but its own IDs.
+ * <p>Kafka hands IDs out in a row, so 64 neighbours in one topic share a bitmap. A Roaring bitmap
+ * would do that, too, but it can only grow within the heap that the agent protects.
+ *
+ * <p>Bounded: 30 days, and a thirty-second of the JVM's direct memory, from 1 to 64 MiB. The topics
+ * are spread over groups. When the memory is full, the largest group loses its oldest IDs, so a
+ * flood pushes out little but its own.
  */
 final class SeenProducers {
-    private static final int GROUPS = 64;
-    private static final long WINDOW_MS = 30 * 86_400_000L;
-    /** A hundredth of what the quota's own filter lets pass, because each topic may be asked. */
-    private static final double FALSE_POSITIVE_RATE = 0.000_01;
+    /** Each has its own lock, and is small enough to grow in a moment. */
+    private static final int TABLES = 64;
+    /** Has every ID. It saves a new producer the search through all topics. */
+    private static final String ANY_TOPIC = "";
 
     private static final long ODD_MULTIPLIER = 0x9e37_79b9_7f4a_7c15L;
 
-    private final Tollgate engine;
-    // The handles stay valid, because nobody sweeps this engine.
-    private final int[] groups = new int[GROUPS];
-    /** Has the IDs without their topics. It saves a new producer the search through all topics. */
-    private final int anyTopic;
+    private final BitmapTable[] tables = new BitmapTable[TABLES];
+    private final long seed;
+    private final Runnable dropped;
 
-    SeenProducers(long heapBytes, long seed, long nowMs) {
-        engine = Tollgate.create(TollgateConfig.builder()
-                .seed(seed)
-                .monotonicClock(true)
-                .windowMs(WINDOW_MS)
-                .falsePositiveRate(FALSE_POSITIVE_RATE)
-                .maxPrincipals(GROUPS + 1)
-                .maxMemoryBytes(Math.max(1L << 20, Math.min(64L << 20, heapBytes / 32)))
-                .build());
-        for (int group = 0; group < GROUPS; group++) {
-            groups[group] = engine.intern(Integer.toString(group), nowMs);
-        }
-        anyTopic = engine.intern("any topic", nowMs);
+    /** @param dropped hears of each bitmap that goes for want of room */
+    SeenProducers(long heapBytes, long seed, Runnable dropped) {
+        this.seed = seed;
+        this.dropped = dropped;
+        long mostBytes = Math.max(1L << 20, Math.min(64L << 20, DirectMemory.limit(heapBytes) / 32));
+        DirectMemory memory = new DirectMemory();
+        Arrays.setAll(tables, number -> new BitmapTable(mostBytes / TABLES, memory::allocate));
     }
 
     void add(String topic, long producerId, long nowMs) {
-        engine.remember(group(topic), key(topic, producerId), nowMs);
-        engine.remember(anyTopic, producerId, nowMs);
+        int group = Math.floorMod(topic.hashCode(), BitmapTable.GROUPS);
+        add(topic, group, producerId, nowMs);
+        add(ANY_TOPIC, group, producerId, nowMs);
+    }
+
+    private void add(String topic, int group, long producerId, long nowMs) {
+        long hash = hash(topic, producerId);
+        if (!tableOf(hash).add(hash, group, bitOf(producerId), nowMs)) {
+            dropped.run();
+        }
     }
 
     /**
      * Whether a topic that the user may write to has had the producer ID.
      *
      * @param requested topics that the user may write to. They are asked in any case, because a
-     *     flood pushes IDs out of {@link #anyTopic} first
+     *     flood can take its neighbours out of {@link #ANY_TOPIC}
      * @param topics those of the broker, which are asked if the ID was seen at all
      */
     boolean contains(
@@ -70,7 +71,7 @@ final class SeenProducers {
                 return true;
             }
         }
-        if (!engine.contains(anyTopic, producerId, nowMs)) {
+        if (!contains(ANY_TOPIC, producerId, nowMs)) {
             return false;
         }
         Set<String> asked = new HashSet<>(requested);
@@ -79,22 +80,32 @@ final class SeenProducers {
     }
 
     private boolean contains(String topic, long producerId, long nowMs) {
-        return engine.contains(group(topic), key(topic, producerId), nowMs);
+        long hash = hash(topic, producerId);
+        return (tableOf(hash).get(hash, nowMs) & bitOf(producerId)) != 0;
     }
 
-    private int group(String topic) {
-        return groups[Math.floorMod(topic.hashCode(), GROUPS)];
+    private BitmapTable tableOf(long hash) {
+        return tables[Math.floorMod(hash, TABLES)];
+    }
+
+    private static long bitOf(long producerId) {
+        return 1L << Math.floorMod(producerId, Long.SIZE);
     }
 
     /**
      * With the topic, so that a user gets no free pass from producers of other users' topics. Not
      * by its hash code, for which anybody can find a second name.
      */
-    private static long key(String topic, long producerId) {
-        long key = producerId * ODD_MULTIPLIER;
+    private long hash(String topic, long producerId) {
+        long hash = mix(mix(seed ^ Math.floorDiv(producerId, Long.SIZE)));
         for (int i = 0; i < topic.length(); i++) {
-            key = (key ^ key >>> 32 ^ topic.charAt(i)) * ODD_MULTIPLIER;
+            hash = mix(hash ^ topic.charAt(i));
         }
-        return key;
+        return mix(hash);
+    }
+
+    private static long mix(long value) {
+        long product = value * ODD_MULTIPLIER;
+        return product ^ product >>> 32;
     }
 }

@@ -31,14 +31,18 @@ class SeenProducersTest extends Simulation {
         FakeLog quiet = log("quiet");
         LongStream.range(0, 1_000).forEach(id -> write(quiet, id));
         FakeLog flooded = log("flooded");
+        // Neighbouring IDs would all fit.
         synchronized (flooded) {
-            LongStream.range(1_000, 1_000_000).forEach(id -> budget.events().added(flooded, id));
+            LongStream.range(1_000, 1_000_000).forEach(id -> budget.events().added(flooded, 64 * id));
         }
-        assertFalse(machine.oldProducers.contains(2_000, List.of("flooded"), topic -> true), "the filter has no limit");
+        assertFalse(
+                machine.oldProducers.contains(64 * 2_000, List.of("flooded"), topic -> true),
+                "the filter has no limit");
         assertTrue(LongStream.range(0, 1_000)
                 .allMatch(id -> machine.oldProducers.contains(id, List.of("quiet"), topic -> false)));
+        assertTrue(machine.oldProducers.drops() > 0);
         long mistakes = LongStream.range(1_000_000, 1_100_000)
-                .filter(id -> machine.oldProducers.contains(id, List.of("flooded"), topic -> true))
+                .filter(id -> machine.oldProducers.contains(64 * id, List.of("flooded"), topic -> true))
                 .count();
         assertTrue(mistakes < 15, mistakes + " new producer IDs of 100,000 passed");
     }
