@@ -100,25 +100,33 @@ impl Engine {
         let (seed, taken, lead_ms) = read_head(reader)?;
         let engine = Self::new(config.with_seed(seed));
         engine.time.resume(taken.at_ms, lead_ms, now_ms);
-        let window = engine.window(engine.time.latest_ms());
+        let restored = engine.read_principals(reader, taken)?;
+        Some((engine, restored))
+    }
+
+    /// Not inlined, so that its stack and that of `new` are not needed at once. tollgate.h promises
+    /// that 16 kB are enough.
+    #[inline(never)]
+    fn read_principals(&self, reader: &mut Reader<'_>, taken: Taken) -> Option<Restored> {
+        let window = self.window(self.time.latest_ms());
         let mut restored = Restored::default();
         let mut principals = Vec::new();
         reader.list(|reader| {
-            principals.extend(engine.read_principal(reader, taken, window, &mut restored)?);
+            principals.extend(self.read_principal(reader, taken, window, &mut restored)?);
             Some(())
         })?;
         if !reader.rest.is_empty() {
             return None;
         }
-        share_out(engine.budget.limit - engine.budget.used(), &mut principals);
+        share_out(self.budget.limit - self.budget.used(), &mut principals);
         for saved in principals {
             let whole = saved.keys.layers_in(saved.parts);
             restored.layers += whole as u64;
             restored.layers_left_out += (saved.keys.layers() - whole) as u64;
-            engine.fill_in(saved, window)?;
+            self.fill_in(saved, window)?;
         }
-        engine.top_up_tables();
-        Some((engine, restored))
+        self.top_up_tables();
+        Some(restored)
     }
 
     /// `Some(None)` if the principal is left out.

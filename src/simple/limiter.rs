@@ -28,7 +28,8 @@ const MOST_STEPS_FOR_ROOM: u32 = 32;
 /// # Ok::<(), tollgate::ConfigError>(())
 /// ```
 pub struct KeyLimiter {
-    engine: Engine,
+    /// Boxed, because a restore has several copies of a limiter on a stack that may be small.
+    engine: Box<Engine>,
     clock: Clock,
     sweeper: Sweeper,
     restored: Restored,
@@ -44,7 +45,13 @@ impl KeyLimiter {
     }
 
     pub(super) fn new(engine: Engine, clock: Clock, restored: Restored) -> Self {
-        Self { engine, clock, sweeper: Sweeper::default(), restored, refused_for_room: AtomicU64::new(0) }
+        Self {
+            engine: Box::new(engine),
+            clock,
+            sweeper: Sweeper::default(),
+            restored,
+            refused_for_room: AtomicU64::new(0),
+        }
     }
 
     /// Lets a key pass if it is active, or if its tenant may have another one. Then it is active.
