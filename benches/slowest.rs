@@ -1,8 +1,8 @@
 //! Measures the slowest of a million logins, for a tenant that has filled the whole memory with one
 //! or ten million keys. Each login follows a logout.
 //!
-//! The machine stalls a thread for longer than any call takes. But with one seed, each call does the
-//! same work in each run. So a call counts with the shorter of its times in two runs.
+//! The machine stalls a thread for longer than any call takes. But with one seed, each call does
+//! the same work in each run. So a call counts with the shorter of its times in two runs.
 
 mod common;
 

@@ -369,8 +369,8 @@ public final class KeyLimiter extends NativeObject {
         /**
          * Creates an empty limiter. Loads the native library on the first use.
          *
-         * @throws IllegalArgumentException names the setting, its value and its range. Also if there
-         *     is no key limit and no quota
+         * @throws IllegalArgumentException if a setting is out of its range, or if there is no key
+         *     limit and no quota
          * @throws TollgateNativeException if the native library cannot be used
          */
         public KeyLimiter build() {

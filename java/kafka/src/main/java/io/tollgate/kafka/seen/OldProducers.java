@@ -31,7 +31,7 @@ import java.util.stream.Stream;
  * a large log is recorded after its load, and is itself asked until then. Without the budget, each
  * entry is recorded at once.
  *
- * <p>Bounded: beside the filter, one item for each log.
+ * <p>Bounded: beside the bitmaps, one item for each log.
  */
 public final class OldProducers {
     /** A log whose entries can be read at any time. */
@@ -77,7 +77,7 @@ public final class OldProducers {
     }
 
     /**
-     * @param seeds with the filter's seed, a client could choose IDs that it mistakes for old ones
+     * @param seeds with the hash's seed, a client could choose IDs that pass for old ones
      */
     public OldProducers(long heapBytes, LongSupplier nowMs, LongSupplier seeds) {
         this.seeds = seeds;
@@ -216,7 +216,7 @@ public final class OldProducers {
         }
         Frozen entries = recording.freeze();
         entries.packed().blocks().forEach(block -> partsToRecord.add(block::entries));
-        // The newest last, because a full filter drops the oldest first.
+        // The newest last, because a full table drops the oldest first.
         List<PackedEntry> unpacked = entries.unpacked();
         for (int from = 0; from <= unpacked.size(); from += RECORDED_IN_TICK) {
             List<PackedEntry> part = unpacked.subList(from, Math.min(unpacked.size(), from + RECORDED_IN_TICK));
@@ -233,7 +233,7 @@ public final class OldProducers {
      * @param mayWrite asks the authorizer about another topic
      */
     public boolean contains(long producerId, Collection<String> requested, Predicate<String> mayWrite) {
-        // The backlog first: a log that leaves it meanwhile is in the filter by then.
+        // The backlog first: a log that leaves it meanwhile is recorded by then.
         for (Log log : backlog) {
             ProducerState state = log.state();
             if (!state.isInternal()
