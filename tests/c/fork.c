@@ -13,6 +13,9 @@
 
 #define FORKS 8
 #define THREADS 4
+#define NEW_PIDS 10000
+/* The configured rate lets up to one child in a hundred meet a false positive. */
+#define MOST_FALSE_POSITIVES 5
 
 static tollgate_engine *engine;
 static uint32_t alice;
@@ -40,10 +43,19 @@ static void *track_new_pids(void *first) {
 /* Uses new IDs and new names, so that it meets any lock that another thread left behind. */
 static int child(void) {
     char name[32];
+    int false_positives = 0;
     alarm(60); /* ends the child if it hangs */
-    for (uint64_t pid = 0; pid < 10000; pid++) {
+    for (uint64_t pid = 0; pid < NEW_PIDS; pid++) {
         uint32_t other;
-        if (tollgate_decision_kind(tollgate_track(engine, alice, 1000000 + pid, now_ms())) != TOLLGATE_KIND_ADMITTED) {
+        uint64_t now = now_ms();
+        tollgate_kind kind = tollgate_decision_kind(tollgate_track(engine, alice, 1000000 + pid, now));
+        bool may_be_known = kind == TOLLGATE_KIND_KNOWN && ++false_positives <= MOST_FALSE_POSITIVES;
+        if (kind != TOLLGATE_KIND_ADMITTED && !may_be_known) {
+            fprintf(stderr, "fork: new ID %u got the kind %d\n", (unsigned)pid, (int)kind);
+            return 1;
+        }
+        if (!tollgate_contains(engine, alice, 1000000 + pid, now)) {
+            fprintf(stderr, "fork: ID %u was not recorded\n", (unsigned)pid);
             return 1;
         }
         snprintf(name, sizeof name, "child %u", (unsigned)pid);
