@@ -26,6 +26,8 @@ final class FloodRun implements AutoCloseable {
     private static final int STEPS_IN_WINDOW = 64;
     /** The ID of a producer that keeps writing. */
     private static final long STEADY = 7;
+    /** The same for one that keeps committing transactions. */
+    private static final long COMMITTER = 8;
 
     // In budgets, as heap.md has them:
     private static final double STEP_2 = 2;
@@ -41,6 +43,9 @@ final class FloodRun implements AutoCloseable {
     private static final double LITTLE = 1.0 / 300;
     /** A new transactional ID and one transaction are charged with less than so many bytes. */
     private static final int JOB_BYTES = 2_000;
+
+    /** Its transactional ID, and its transaction in two windows that overlap. */
+    static final int COMMITTER_BYTES = 1_700;
 
     private static final String SHARE = "producer.id.quota.heap.share";
     private static final String MIN_IDLE = "producer.id.quota.min.idle.ms";
@@ -83,8 +88,7 @@ final class FloodRun implements AutoCloseable {
     private long observedRefusals;
 
     FloodRun(long seed) {
-        // The first numbers of neighbouring seeds are alike.
-        random = new Random(new SplittableRandom(seed).nextLong());
+        random = randomOf(seed);
         scenario = Scenario.draw(random);
         settings = new HashMap<>(scenario.settings());
         minIdleMs = scenario.windowMs();
@@ -96,6 +100,11 @@ final class FloodRun implements AutoCloseable {
         quiet = broker.addPartition("quiet", 1);
         broker.addPartition(Coordinator.TOPIC, scenario.coordinators());
         addFloods();
+    }
+
+    /** The first numbers of neighbouring seeds would be alike. */
+    static Random randomOf(long seed) {
+        return new Random(new SplittableRandom(seed).nextLong());
     }
 
     private void addFloods() {
@@ -128,6 +137,7 @@ final class FloodRun implements AutoCloseable {
 
     Outcome run() {
         broker.advance(0);
+        assertTrue(broker.init(Sender.of("committer", 1), COMMITTER));
         for (; step < Scenario.WINDOWS * STEPS_IN_WINDOW || pausedUntil >= 0; step++) {
             if (step == pausedUntil) {
                 endPause();
@@ -244,6 +254,9 @@ final class FloodRun implements AutoCloseable {
             assertTrue(step == 0 || quiet.get(0).has(STEADY), "a quiet topic has lost a producer that keeps writing");
             assertTrue(broker.produce(Sender.of("steady", 1), STEADY, quiet), "a known producer is refused");
         }
+        if (step % (STEPS_IN_WINDOW / 16) == 0) {
+            commitAgain();
+        }
         // Each of the others comes once. One entry is always little.
         double little = LITTLE * budgetBytes / scenario.mostReplicas();
         if (step % (STEPS_IN_WINDOW / 2) == 1) {
@@ -258,6 +271,15 @@ final class FloodRun implements AutoCloseable {
             assertTrue(broker.init(job, producerId), "another user's transactional ID is refused");
             assertTrue(broker.begin(job, producerId, quiet), "another user's transaction is refused");
             broker.commit(producerId, quiet);
+        }
+    }
+
+    /** However often it commits, it holds one transaction. In a toy budget, even that is much. */
+    private void commitAgain() {
+        boolean passes = broker.begin(Sender.of("committer", 1), COMMITTER, quiet);
+        broker.commit(COMMITTER, quiet);
+        if (scenario.isLittle(COMMITTER_BYTES) && budgetBytes == scenario.budgetBytes()) {
+            assertTrue(passes, "a job that keeps committing is refused");
         }
     }
 

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -26,6 +27,14 @@ class RandomFloodsTest {
     @Test
     void a_seed_gives_the_same_run_each_time() {
         assertEquals(run(8), run(8));
+    }
+
+    @Test
+    void most_floods_have_a_budget_in_which_a_job_must_keep_committing() {
+        long count = LongStream.rangeClosed(1, 50)
+                .filter(seed -> Scenario.draw(FloodRun.randomOf(seed)).isLittle(FloodRun.COMMITTER_BYTES))
+                .count();
+        assertTrue(count > 25, count + " of 50");
     }
 
     private static FloodRun.Outcome run(long seed) {

@@ -100,7 +100,7 @@ record Scenario(
         boolean isLarge = random.nextInt(16) == 0;
         return new Scenario(
                 isLarge ? 6_000 : 2_500 + random.nextInt(1_500),
-                isLarge ? 8 : 2 + random.nextInt(2),
+                isLarge ? 8 : 4 + random.nextInt(3),
                 random.nextBoolean() ? 0.25 : random.nextDouble(0.1, 0.3),
                 60_000L * (2 + random.nextInt(14)),
                 1 + random.nextInt(3),
@@ -140,6 +140,15 @@ record Scenario(
 
     int mostReplicas() {
         return topics.stream().mapToInt(Topic::replicas).reduce(coordinators, Math::max);
+    }
+
+    /**
+     * Whether a user that holds so much has to pass beside these floods. Users share a tenth of a
+     * budget, divided by the replicas. One alone gets a seventh of that, and each further one less.
+     */
+    boolean isLittle(long bytes) {
+        int floodingUsers = floods.stream().mapToInt(Flood::users).sum();
+        return bytes <= budgetBytes() / 10 / mostReplicas() / (7 + floodingUsers);
     }
 
     long ms(double windows) {
