@@ -41,6 +41,9 @@ class LivesIT {
             "answer refused-OutOfOrderSequenceException",
             "answer refused-InvalidProducerEpochException",
             "answer refused-TransactionCoordinatorFencedException",
+            "answer NO_ROOM",
+            "answer NOT_NEXT",
+            "start without a guard",
             "unpacked",
             "loaded packed",
             "compaction beside packed entries",
@@ -55,6 +58,8 @@ class LivesIT {
             "last expiry",
             "Tollgate cannot write its file",
             "Tollgate has lost packed producers",
+            "Tollgate forgets idle producers",
+            "Tollgate refuses new producers",
             "Tollgate forgets active producers");
 
     /** Kafka syncs some files of each log in ways that the lives cannot skip. */

@@ -196,7 +196,7 @@ public final class Settings {
         return engine(TollgateConfig.builder());
     }
 
-    /** The same with a seed, for a run that must be repeatable. */
+    /** The same with a seed, which no client may know. */
     public Tollgate engine(long seed) throws Refused {
         return engine(TollgateConfig.builder().seed(seed));
     }

@@ -15,7 +15,7 @@ public final class PackingGuard implements AutoCloseable {
     private final BudgetMember heap;
 
     public PackingGuard(Settings settings, HeapBudget budget, HeapAdapter adapter) {
-        this.context = Context.of(settings);
+        this.context = Context.of(settings, budget.jvm()::nowMs);
         this.heap = new BudgetMember(context, budget, adapter, user -> "");
         Status.show(context, heap);
         try {

@@ -9,7 +9,6 @@ import io.tollgate.kafka.heap.Jvm;
 import io.tollgate.kafka.heap.SnapshotLoads;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 
 /**
  * Owns what the agent knows about brokers, logs and producers. The callbacks keep nothing.
@@ -19,7 +18,7 @@ import java.util.function.BooleanSupplier;
  * Kafka's classes stands apart, in {@link Feature}.
  */
 final class AgentRuntime {
-    private static volatile AgentRuntime current = new AgentRuntime(Jvm.real(), AgentRuntime::canPack);
+    private static volatile AgentRuntime current = new AgentRuntime(Jvm.real());
 
     final OldProducers oldProducers;
     final HeapBudget budget;
@@ -30,10 +29,9 @@ final class AgentRuntime {
     /** Kafka's reader of snapshots is static, and tools call it, too. This names its log. */
     final ThreadLocal<SnapshotLoads.Search> search = new ThreadLocal<>();
 
-    /** @param canPack whether all hooks that packing needs fit this Kafka */
-    AgentRuntime(Jvm jvm, BooleanSupplier canPack) {
-        oldProducers = new OldProducers(jvm.heapBytes(), jvm::nowMs);
-        budget = new HeapBudget(jvm, AgentRuntime::stateOf, oldProducers, canPack);
+    AgentRuntime(Jvm jvm) {
+        oldProducers = new OldProducers(jvm.heapBytes(), jvm::nowMs, jvm::secret);
+        budget = new HeapBudget(jvm, AgentRuntime::stateOf, oldProducers, AgentRuntime::canPack);
     }
 
     static AgentRuntime current() {

@@ -13,7 +13,7 @@ public final class BrokerCallbacks {
     /** A broker has created its KafkaApis, and serves no client yet. */
     public static void created(Object apis, Object quotaManagers) {
         try {
-            AgentRuntime.current().guards.created(ProduceHook.generation, apis, quotaManagers);
+            AgentRuntime.current().guards.created(same -> ProduceHook.generation.adapter(same), apis, quotaManagers);
         } catch (LinkageError noRuntime) {
             AgentLog.disabled(noRuntime.toString());
         }

@@ -3,7 +3,6 @@ package io.tollgate.kafka.hooks;
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateNativeException;
 import io.tollgate.kafka.broker.BrokerAdapter;
-import io.tollgate.kafka.broker.Generation;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Misfit;
@@ -30,6 +29,11 @@ import java.util.stream.Stream;
  * tests that embed several.
  */
 final class BrokerGuards {
+    /** Hides a broker's KafkaApis behind an adapter. */
+    interface Adapters {
+        BrokerAdapter of(Object apis) throws ReflectiveOperationException;
+    }
+
     private static final class Broker {
         private final Object apis;
         private final Object quotaManagers;
@@ -62,7 +66,7 @@ final class BrokerGuards {
      *
      * @param quotaManagers identifies the broker in {@link NodeQuotas}
      */
-    synchronized void created(Generation generation, Object apis, Object quotaManagers) {
+    synchronized void created(Adapters adapters, Object apis, Object quotaManagers) {
         // A constructor that calls another constructor gets here twice. And with
         // control.plane.listener.name a broker makes a second KafkaApis, for its controller only.
         if (Arrays.stream(brokers).anyMatch(one -> one.quotaManagers == quotaManagers)) {
@@ -70,7 +74,7 @@ final class BrokerGuards {
         }
         String node = "";
         try {
-            BrokerAdapter adapter = generation.adapter(apis);
+            BrokerAdapter adapter = adapters.of(apis);
             node = brokers.length == 0
                     ? ""
                     : "; node.id = " + adapter.properties().get("node.id");
@@ -101,12 +105,13 @@ final class BrokerGuards {
             return;
         }
         Settings settings = given;
+        long seed = runtime.budget.jvm().secret();
         Tollgate engine;
         try {
-            engine = settings.engine();
+            engine = settings.engine(seed);
         } catch (Settings.Refused e) {
             settings = given.withRefusedEngine(e);
-            engine = settings.engine();
+            engine = settings.engine(seed);
         }
         LiveQuotas liveQuotas = liveQuotasOf(broker, settings);
         HeapAdapter heap = heapOf(broker.adapter, kafka);
@@ -268,7 +273,10 @@ final class BrokerGuards {
      * the hooked method.
      */
     private static void refuseFork(Class<?> apis) {
-        for (Class<?> type = apis; !type.getName().equals(CompatibilityCheck.KAFKA_APIS); type = type.getSuperclass()) {
+        for (Class<?> type = apis; type != null; type = type.getSuperclass()) {
+            if (type.getName().equals(CompatibilityCheck.KAFKA_APIS)) {
+                return;
+            }
             if (Arrays.stream(type.getDeclaredMethods())
                     .anyMatch(method -> method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE))) {
                 throw new IllegalStateException(

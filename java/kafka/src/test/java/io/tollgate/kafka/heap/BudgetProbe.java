@@ -5,10 +5,6 @@ import java.util.function.ObjLongConsumer;
 
 /** Lets tests of other packages reach into a budget. */
 public record BudgetProbe(HeapBudget budget) {
-    public void tick() {
-        budget.tick.run();
-    }
-
     public long packedEntries() {
         return budget.usage.packedEntries();
     }
@@ -24,6 +20,10 @@ public record BudgetProbe(HeapBudget budget) {
 
     public long forgotten() {
         return budget.forgetter.entries();
+    }
+
+    public long forgottenEarly() {
+        return budget.forgetter.early();
     }
 
     /** @param watcher gets the partition and the producer ID of each entry that goes */

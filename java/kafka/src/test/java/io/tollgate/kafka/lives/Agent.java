@@ -7,14 +7,45 @@ import java.util.function.LongSupplier;
 /** The agent, from one start of a broker to its end. Its threads run only when they are told to. */
 public interface Agent {
     interface Starter {
+        /** Whether this Kafka can run with ZooKeeper. */
+        boolean hasZooKeeper();
+
         /** @param secrets stands for the JVM's random numbers */
         Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes) throws Exception;
     }
 
-    /** Before the first call, it is as on a broker that the agent does not guard. */
-    void configure(Map<String, String> settings);
+    /** What the guard answers to a request. */
+    enum Answer {
+        PASSES,
+        NO_ROOM,
+        /** An earlier batch of its producer was refused, and has to come first. */
+        NOT_NEXT
+    }
 
+    /** With ZooKeeper, a broker loads its logs before it takes requests. */
+    void logsWillLoad(Map<String, String> settings);
+
+    /**
+     * The broker begins to take requests, and leads each partition.
+     *
+     * @param settings null if the agent cannot guard this broker
+     */
+    void join(Map<String, String> settings);
+
+    /** As kafka-configs does. */
+    void change(Map<String, String> settings);
+
+    /** Shows the guard a produce request for this log. */
+    Answer produce(Log log, RawBatch batch);
+
+    /** Whether the budget has a thread. */
+    boolean isTicking();
+
+    /** A minute passes, and each thread that has periodic work does it. */
     void tick();
+
+    /** Of its monotonic clock. */
+    long uptimeMs();
 
     void runBackground();
 
@@ -31,6 +62,9 @@ public interface Agent {
     long unpackings();
 
     long forgotten();
+
+    /** Those of the forgotten entries that were not idle. */
+    long forgottenEarly();
 
     /** The producers that it has forgotten since the last call, or found expired, by partition. */
     Map<String, Set<Long>> takeRemoved();

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.lives;
 
+import io.tollgate.kafka.lives.Agent.Answer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -17,7 +18,6 @@ final class Broker {
         void on(Log log) throws Exception;
     }
 
-    private static final String SHARE = "producer.id.quota.heap.share";
     private static final int OPEN_TRANSACTIONS_BYTES = 100 * 600;
 
     final List<Partition> partitions = new ArrayList<>();
@@ -37,9 +37,8 @@ final class Broker {
     /** Whether the last stop was one after which a removal forgets nobody. */
     private boolean wasSafeToRemove = true;
 
-    // Of the agent's current run:
-    private boolean isGuarded;
-    private double leastShare;
+    /** Of the agent's latest run. */
+    private Harm harm;
 
     Broker(Twins twins, Random random, long heapBytes) throws Exception {
         this.twins = twins;
@@ -81,27 +80,32 @@ final class Broker {
         return wasSafeToRemove;
     }
 
-    /** @param settings null if the agent does not guard the broker */
-    void startAgent(Map<String, String> settings) throws Exception {
+    /** The JVM starts with the agent. */
+    void startAgent() throws Exception {
         agent = twins.agents.start(heapBytes, this::nowMs, secrets::nextLong, twins.guardedDisk::freeBytes);
-        isGuarded = false;
-        leastShare = 0.25;
+        harm = new Harm(agent, heapBytes);
         losses.agentStarts();
-        if (settings != null) {
-            configure(settings);
-        }
     }
 
-    void configure(Map<String, String> settings) {
-        isGuarded = true;
-        double share =
-                settings.getOrDefault(SHARE, "").matches("0\\.\\d+") ? Double.parseDouble(settings.get(SHARE)) : 1;
-        leastShare = Math.min(leastShare, share);
-        agent.configure(settings);
+    /** With ZooKeeper, the agent gets the settings before the logs load, and joins after that. */
+    void logsWillLoad(Map<String, String> settings) {
+        harm.configure(settings);
+        agent.logsWillLoad(settings);
+    }
+
+    /** @param settings null if the agent cannot guard the broker */
+    void join(Map<String, String> settings) {
+        harm.configure(settings != null ? settings : Map.of("producer.id.quota.mode", "off"));
+        agent.join(settings);
+    }
+
+    void change(Map<String, String> settings) {
+        harm.configure(settings);
+        agent.change(settings);
     }
 
     void tick() throws Exception {
-        if (agent != null && isGuarded) {
+        if (agent != null) {
             agent.tick();
             compare(List.of());
         }
@@ -176,9 +180,16 @@ final class Broker {
      * If the twins may answer a producer differently, their logs would part. So another leader
      * takes that batch, and both fetch it.
      *
-     * @return the answer of both
+     * @return the answer of both, or that of the guard. Neither log gets a batch that it refuses
      */
     String request(Partition partition, RawBatch batch, short transactionVersion) throws Exception {
+        // The coordinator writes the markers.
+        Answer ofGuard = agent == null || batch.isMarker() ? Answer.PASSES : agent.produce(partition.guarded, batch);
+        if (ofGuard != Answer.PASSES) {
+            compare(List.of());
+            harm.checkRefusal(ofGuard, partition.name, batch.producerId());
+            return ofGuard + " by the guard";
+        }
         partition.willWrite(List.of(batch));
         boolean isFetched = partition.differsFor(batch.producerId());
         twins.saw("excused request", isFetched ? 1 : 0);
@@ -189,14 +200,43 @@ final class Broker {
         }
         partition.assertSame("answer to " + batch, answers.get(1), answers.get(0));
         compare(List.of());
+        if (answers.get(0).startsWith("stored")) {
+            stored(partition, List.of(batch));
+        }
         return answers.get(0);
+    }
+
+    void replicate(Partition partition, List<RawBatch> batches, Crash crash) throws Exception {
+        partition.willWrite(batches);
+        List<String> answers = new ArrayList<>();
+        step(partition, log -> answers.add(log.appendAsFollower(batches)), crash);
+        partition.assertSame("answer to a fetch", answers.get(1), answers.get(0));
+        if (answers.get(0).startsWith("stored")) {
+            stored(partition, batches);
+        }
+    }
+
+    private void stored(Partition partition, List<RawBatch> batches) {
+        if (agent != null) {
+            harm.stored(partition.name, batches);
+        }
+    }
+
+    void truncate(Partition partition, long offset, Crash crash) throws Exception {
+        if (agent != null) {
+            harm.truncated(partition.name);
+        }
+        step(partition, log -> log.truncateTo(offset), crash);
+        partition.loaded();
     }
 
     void stop(Crash crash) throws Exception {
         tick();
         compare(partitions);
-        boolean isSafeToRemove =
-                agent != null && isGuarded && agent.packedEntries() == 0 && agent.usedBytes() <= leastShare * heapBytes;
+        boolean isSafeToRemove = agent != null
+                && agent.isTicking()
+                && agent.packedEntries() == 0
+                && agent.usedBytes() <= harm.leastBudgetBytes();
         plan(crash);
         if (agent != null) {
             agent.stop();
@@ -255,6 +295,10 @@ final class Broker {
     }
 
     void abandon() throws Exception {
+        if (agent != null) {
+            // It writes no file, and frees the engine and the names in JMX for the next run.
+            agent.stop();
+        }
         for (Partition one : partitions) {
             for (Log log : new Log[] {one.guarded, one.stock}) {
                 if (log != null) {
@@ -308,10 +352,11 @@ final class Broker {
             twins.saw("room left for Kafka", line.contains("must stay free for Kafka") ? 1 : 0);
         }
         if (agent != null) {
-            if (agent.faults() > 0) {
+            if (agent.faults() > 0 || lines.stream().anyMatch(line -> line.startsWith("Tollgate internal error"))) {
                 throw new AssertionError("the agent has had an internal error");
             }
-            losses.find(agent, lines, (long) (leastShare * heapBytes));
+            harm.read(lines);
+            losses.find(agent, lines, harm);
         } else if (!wasSafeToRemove) {
             losses.findWithoutAgent();
         }

@@ -29,6 +29,7 @@ final class Life {
     private enum Event {
         REQUESTS(8),
         FLOOD(5),
+        FLOOD_OF_REQUESTS(3),
         LARGE_FLOOD(2),
         TIMEOUT(2),
         ROLL(8),
@@ -36,6 +37,7 @@ final class Life {
         SNAPSHOT(1),
         FLUSH(1),
         TICK(4),
+        QUIET_MINUTES(2),
         EXPIRY(3),
         CLOCK(1),
         QUIET_DAY(2),
@@ -70,10 +72,14 @@ final class Life {
     private final int otherSettings;
     private final int withoutAgent;
     private final boolean hasSecondThread;
+    private final boolean hasZooKeeper;
+    private final int minIdleMinutes;
     /** That of server.properties. */
     private final int expirationInFileMs;
 
     private int storedExpirationMs;
+    /** Whether the agent hears of stored settings in this run. */
+    private boolean isGuarded;
 
     Life(Twins twins, long seed) throws Exception {
         this.twins = twins;
@@ -87,6 +93,8 @@ final class Life {
         otherSettings = oneOf(0, 30, 60);
         withoutAgent = oneOf(0, 0, 20);
         hasSecondThread = random.nextInt(8) == 0;
+        hasZooKeeper = chance(30) && twins.agents.hasZooKeeper();
+        minIdleMinutes = oneOf(2, 2, 15);
         expirationInFileMs = oneOf(Log.DAY_MS, Log.DAY_MS, Log.DAY_MS, Log.DAY_MS / 4);
         storedExpirationMs = expirationInFileMs;
         for (Event event : Event.values()) {
@@ -195,25 +203,48 @@ final class Life {
         if (chance(damages)) {
             damage(anyPartition());
         }
-        if (broker.wasSafeToRemove() ? chance(40) : chance(withoutAgent)) {
-            tell(broker.wasSafeToRemove() ? "safe removal" : "removal", "");
-        } else {
-            Map<String, String> settings = chance(otherSettings / 6) ? null : settings();
-            tell("start", settings);
-            broker.startAgent(settings);
-        }
         List<Partition> order = new ArrayList<>(broker.partitions);
         Collections.shuffle(order, random);
         // With KRaft, a stored value may arrive only after the logs have loaded.
         broker.setExpiration(chance(70) ? expirationInFileMs : storedExpirationMs);
-        broker.story.add("  with an expiration of " + broker.expirationMs());
         twins.saw("start with a longer expiration", broker.expirationMs() > storedExpirationMs ? 1 : 0);
-        broker.load(order, crash);
+        String expiration = "with an expiration of " + broker.expirationMs();
+        if (broker.wasSafeToRemove() ? chance(40) : chance(withoutAgent)) {
+            tell(broker.wasSafeToRemove() ? "safe removal" : "removal", expiration);
+            broker.load(order, crash);
+        } else {
+            Map<String, String> settings = settings();
+            isGuarded = !chance(otherSettings / 6);
+            tell(isGuarded ? "start" : "start without a guard", settings + " " + expiration);
+            startWithAgent(settings, order, crash);
+        }
         broker.setExpiration(storedExpirationMs);
     }
 
+    private void startWithAgent(Map<String, String> settings, List<Partition> order, Crash crash) throws Exception {
+        broker.startAgent();
+        if (hasZooKeeper) {
+            broker.logsWillLoad(settings);
+            broker.load(order, crash);
+            if (broker.runs()) {
+                broker.join(isGuarded ? settings : null);
+            }
+        } else {
+            broker.join(isGuarded ? settings : null);
+            broker.load(order, crash);
+        }
+    }
+
+    private Map<String, String> usualSettings() {
+        Map<String, String> settings = new HashMap<>();
+        settings.put("log.cleaner.enable", "false");
+        settings.put("process.roles", hasZooKeeper ? "" : "broker");
+        settings.put(PREFIX + "min.idle.ms", "" + minIdleMinutes * 60_000);
+        return settings;
+    }
+
     private Map<String, String> settings() {
-        Map<String, String> settings = new HashMap<>(Map.of("log.cleaner.enable", "false"));
+        Map<String, String> settings = usualSettings();
         if (chance(otherSettings)) {
             String[] other = List.of(
                             "mode=observe",
@@ -273,6 +304,7 @@ final class Life {
                         partition,
                         clients.flood(1 + random.nextInt(oneOf(2, 2, 6, 30) * budgetEntries) % 1_500, 0),
                         crash);
+            case FLOOD_OF_REQUESTS -> floodOfRequests(partition);
             case LARGE_FLOOD -> largeFlood(partition, crash);
             case TIMEOUT -> replicate(partition, clients.timeout(), crash);
             case ROLL -> broker.step(partition, Log::roll, crash);
@@ -282,6 +314,11 @@ final class Life {
             case TICK -> {
                 broker.tick();
                 broker.tidy(crash);
+            }
+            case QUIET_MINUTES -> {
+                for (int left = random.nextInt(2 * minIdleMinutes) + minIdleMinutes; left >= 0; left--) {
+                    broker.tick();
+                }
             }
             case EXPIRY -> expire(partition, crash);
             case CLOCK -> broker.setClock(broker.nowMs() + oneOf(-3, 12, 25) * HOUR_MS);
@@ -315,18 +352,31 @@ final class Life {
                 : CompletableFuture.completedFuture(null);
         try {
             for (int left = random.nextInt(40); left >= 0; left--) {
-                RawBatch batch = partition.clients.request();
-                String answer = broker.request(partition, batch, (short) oneOf(1, 2));
-                twins.saw("answer " + answer.substring(0, answer.indexOf(' ')), 1);
-                if (answer.startsWith("refused")) {
-                    partition.clients.refused(batch);
-                }
+                request(partition, partition.clients.request());
             }
         } finally {
             isOver.set(true);
             packing.join();
         }
         replicate(partition, partition.clients.fetched(1 + random.nextInt(20)), crash);
+    }
+
+    private void request(Partition partition, RawBatch batch) throws Exception {
+        String answer = broker.request(partition, batch, (short) oneOf(1, 2));
+        twins.saw("answer " + answer.substring(0, answer.indexOf(' ')), 1);
+        if (answer.startsWith("refused")) {
+            partition.clients.refused(batch);
+        }
+    }
+
+    /** Other leaders may have filled the heap before. */
+    private void floodOfRequests(Partition partition) throws Exception {
+        if (chance(30)) {
+            replicate(partition, partition.clients.flood(2_000, 0), null);
+        }
+        for (RawBatch batch : partition.clients.flood(1 + random.nextInt(80), 0)) {
+            request(partition, batch);
+        }
     }
 
     private static void packUntil(Agent agent, AtomicBoolean isOver) {
@@ -340,10 +390,7 @@ final class Life {
         if (batches.isEmpty()) {
             return;
         }
-        partition.willWrite(batches);
-        List<String> answers = new ArrayList<>();
-        broker.step(partition, log -> answers.add(log.appendAsFollower(batches)), crash);
-        partition.assertSame("answer to a fetch", answers.get(1), answers.get(0));
+        broker.replicate(partition, batches, crash);
         if (broker.runs() && chance(60)) {
             broker.tick();
         }
@@ -472,8 +519,7 @@ final class Life {
             twins.saw("truncation left out", 1);
             return;
         }
-        broker.step(partition, log -> log.truncateTo(offset), crash);
-        partition.loaded();
+        broker.truncate(partition, offset, crash);
     }
 
     private void retention(Partition partition, long offset, Crash crash) throws Exception {
@@ -482,10 +528,10 @@ final class Life {
     }
 
     private void changeSettings() throws Exception {
-        if (broker.agent != null) {
+        if (broker.agent != null && isGuarded) {
             Map<String, String> settings = settings();
             broker.story.add("  " + settings);
-            broker.configure(settings);
+            broker.change(settings);
             broker.tick();
         }
     }
@@ -496,9 +542,9 @@ final class Life {
             broker.stop(null);
         }
         tell("start", "for the end");
-        broker.startAgent(Map.of("log.cleaner.enable", "false"));
         broker.setExpiration(expirationInFileMs);
-        broker.load(broker.partitions, null);
+        isGuarded = true;
+        startWithAgent(usualSettings(), broker.partitions, null);
         broker.tidy(null);
         for (Partition partition : broker.partitions) {
             if (partition.clients.areOdd || chance(80)) {

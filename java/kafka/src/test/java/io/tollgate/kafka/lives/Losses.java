@@ -21,7 +21,6 @@ final class Losses {
     private final List<Partition> partitions;
     // Of the agent's current run:
     private long counted;
-    private boolean hasSaidForgetting;
 
     Losses(Twins twins, List<Partition> partitions) {
         this.twins = twins;
@@ -30,7 +29,6 @@ final class Losses {
 
     void agentStarts() {
         counted = 0;
-        hasSaidForgetting = false;
     }
 
     /** Kafka alone loads only its own part of a split snapshot. */
@@ -44,9 +42,7 @@ final class Losses {
         }
     }
 
-    /** @param budgetBytes the least that the agent has had in this run */
-    void find(Agent agent, List<String> lines, long budgetBytes) {
-        hasSaidForgetting |= lines.stream().anyMatch(line -> line.startsWith("Tollgate forgets"));
+    void find(Agent agent, List<String> lines, Harm harm) {
         List<Matcher> lostFiles =
                 lines.stream().map(LOST::matcher).filter(Matcher::matches).toList();
         long inFiles = lostFiles.stream()
@@ -57,7 +53,8 @@ final class Losses {
         // First, because a recovery may forget entries before it writes the snapshot that it loads.
         Map<String, Set<Long>> removed = agent.takeRemoved();
         if (forHeap != 0) {
-            forgottenForHeap(removed, forHeap, budgetBytes);
+            harm.checkForgetting(removed, twins.guardedDisk.isLoading);
+            forgottenForHeap(removed, forHeap, harm.leastBudgetBytes());
         }
         for (Matcher lost : lostFiles) {
             lostFile(
@@ -112,9 +109,6 @@ final class Losses {
     }
 
     private void forgottenForHeap(Map<String, Set<Long>> removed, long count, long budgetBytes) {
-        if (!hasSaidForgetting) {
-            throw new AssertionError("the agent has forgotten " + count + " entries, and its log does not say so");
-        }
         long livingBytes = partitions.stream()
                 .mapToLong(one -> one.histories.livingBytes(one.clients.areOdd))
                 .sum();

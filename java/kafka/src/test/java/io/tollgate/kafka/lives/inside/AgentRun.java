@@ -1,10 +1,13 @@
 package io.tollgate.kafka.lives.inside;
 
-import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.BudgetProbe;
 import io.tollgate.kafka.heap.Jvm;
+import io.tollgate.kafka.heap.Ticker;
+import io.tollgate.kafka.hooks.BrokerCallbacks;
 import io.tollgate.kafka.hooks.Runtimes;
 import io.tollgate.kafka.lives.Agent;
+import io.tollgate.kafka.lives.Log;
+import io.tollgate.kafka.lives.RawBatch;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -12,13 +15,20 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** The product's own runtime behind the hooks, in a small heap and with the life's clock. */
 public final class AgentRun implements Agent, Jvm {
     public static final class Starter implements Agent.Starter {
         public Starter() {}
+
+        @Override
+        public boolean hasZooKeeper() {
+            return Starter.class.getResource("/kafka/zk/KafkaZkClient.class") != null;
+        }
 
         @Override
         public Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes)
@@ -36,6 +46,10 @@ public final class AgentRun implements Agent, Jvm {
     private final LongSupplier freeBytes;
     private final Map<String, Set<Long>> removed = new HashMap<>();
     private final BudgetProbe probe;
+    private final Leader leader = new Leader();
+    /** The work of each thread, by its name. */
+    private final Map<String, LongSupplier> threads = new TreeMap<>();
+
     private long nowMs;
 
     private AgentRun(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes)
@@ -47,18 +61,68 @@ public final class AgentRun implements Agent, Jvm {
         probe = new BudgetProbe(Runtimes.start(this));
         probe.watchForgetter((log, id) ->
                 removed.computeIfAbsent(log, same -> new HashSet<>()).add(id));
-        probe.budget().prepareLoads(Settings.readLeniently(Map.of("log.cleaner.enable", "false")));
     }
 
     @Override
-    public void configure(Map<String, String> settings) {
-        probe.budget().configure(Settings.readLeniently(settings));
+    public void logsWillLoad(Map<String, String> settings) {
+        Runtimes.logsWillLoad(settings);
+    }
+
+    @Override
+    public void join(Map<String, String> settings) {
+        Runtimes.created(leader, () -> {
+            if (settings == null) {
+                throw new IllegalStateException("unsupported Kafka version");
+            }
+            leader.properties.putAll(settings);
+            return leader;
+        });
+    }
+
+    @Override
+    public void change(Map<String, String> settings) {
+        leader.change(settings);
+    }
+
+    @Override
+    public Answer produce(Log log, RawBatch batch) {
+        Leader.Request request = new Leader.Request((AnyLog) log, batch);
+        if (BrokerCallbacks.interceptProduce(leader, request) != (request.answer != Answer.PASSES)) {
+            throw new AssertionError("the request needs one answer, by the agent or by Kafka");
+        }
+        return request.answer;
+    }
+
+    @Override
+    public Ticker startTicker(String name, LongSupplier tick, Consumer<Throwable> faults) {
+        threads.put(name, tick);
+        return new Ticker() {
+            @Override
+            public void wake() {
+                // The life decides when it gets a processor.
+            }
+
+            @Override
+            public void close() {
+                threads.remove(name);
+            }
+        };
+    }
+
+    @Override
+    public boolean isTicking() {
+        return threads.containsKey("tollgate-heap");
     }
 
     @Override
     public void tick() {
         nowMs += TICK_MS;
-        probe.tick();
+        threads.values().forEach(LongSupplier::getAsLong);
+    }
+
+    @Override
+    public long uptimeMs() {
+        return nowMs;
     }
 
     @Override
@@ -75,7 +139,7 @@ public final class AgentRun implements Agent, Jvm {
 
     @Override
     public void stop() {
-        probe.budget().stopIfUnused();
+        BrokerCallbacks.closed(leader);
     }
 
     @Override
@@ -96,6 +160,11 @@ public final class AgentRun implements Agent, Jvm {
     @Override
     public long forgotten() {
         return probe.forgotten();
+    }
+
+    @Override
+    public long forgottenEarly() {
+        return probe.forgottenEarly();
     }
 
     @Override

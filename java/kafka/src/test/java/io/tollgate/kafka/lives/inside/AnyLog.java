@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ScheduledFuture;
 import java.util.function.LongSupplier;
@@ -262,6 +263,17 @@ public final class AnyLog implements Log {
         return checkpoint() + ", end " + endOffset() + ", stable " + call("lastStableOffset") + ", late "
                 + call("hasLateTransaction", time.milliseconds()) + ", offline "
                 + failures.hasOfflineLogDir(folder.getParent().toString()) + ", open " + open;
+    }
+
+    String name() {
+        return folder.getFileName().toString();
+    }
+
+    /** As the agent asks for it, so this unpacks the entry. */
+    Optional<ProducerStateEntry> lookUp(long producerId) {
+        synchronized (lock) {
+            return manager.lastEntry(producerId);
+        }
     }
 
     @Override

@@ -1,0 +1,109 @@
+package io.tollgate.kafka.lives;
+
+import io.tollgate.kafka.lives.Agent.Answer;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Checks that one run of the agent refuses and forgets only where its settings allow that. */
+final class Harm {
+    private static final String PREFIX = "producer.id.quota.";
+    private static final Set<String> MODES = Set.of("enforce", "observe", "off");
+    private static final double DEFAULT_SHARE = 0.25;
+    /** A plan may lag a little behind the state. */
+    private static final double NEARLY = 0.9;
+
+    private record Producer(String partition, long id) {}
+
+    private final Agent agent;
+    private final long heapBytes;
+    private final Set<Producer> refused = new HashSet<>();
+    /** When each producer's latest records were stored, by the agent's clock. */
+    private final Map<Producer, Long> writtenMs = new HashMap<>();
+
+    // A wrong value leaves these as they are.
+    private String mode = "observe";
+    private double share = DEFAULT_SHARE;
+
+    private double leastShare = DEFAULT_SHARE;
+    private long minIdleMs;
+    private long early;
+    private boolean hasSaidForgetting;
+    private boolean hasSaidRefusing;
+
+    Harm(Agent agent, long heapBytes) {
+        this.agent = agent;
+        this.heapBytes = heapBytes;
+    }
+
+    void configure(Map<String, String> settings) {
+        String givenMode = settings.getOrDefault(PREFIX + "mode", "enforce");
+        mode = MODES.contains(givenMode) ? givenMode : mode;
+        String givenShare = settings.getOrDefault(PREFIX + "heap.share", "" + DEFAULT_SHARE);
+        share = givenShare.matches("[\\d.]+") ? Double.parseDouble(givenShare) : share;
+        leastShare = share > 0 ? Math.min(leastShare, share) : leastShare;
+        minIdleMs = Long.parseLong(settings.getOrDefault(PREFIX + "min.idle.ms", "900000"));
+    }
+
+    /** The least that the agent has had in this run. */
+    long leastBudgetBytes() {
+        return (long) (leastShare * heapBytes);
+    }
+
+    private boolean enforces() {
+        return mode.equals("enforce") && share > 0;
+    }
+
+    void read(List<String> lines) {
+        hasSaidForgetting |= lines.stream().anyMatch(line -> line.startsWith("Tollgate forgets"));
+        hasSaidRefusing |= lines.stream().anyMatch(line -> line.startsWith("Tollgate refuses new producers"));
+    }
+
+    void stored(String partition, List<RawBatch> batches) {
+        for (RawBatch batch : batches) {
+            if (!batch.isMarker()) {
+                writtenMs.put(new Producer(partition, batch.producerId()), agent.uptimeMs());
+            }
+        }
+    }
+
+    /** Older entries come back, and they may be idle. */
+    void truncated(String partition) {
+        writtenMs.keySet().removeIf(producer -> producer.partition.equals(partition));
+    }
+
+    void checkRefusal(Answer answer, String partition, long producerId) {
+        boolean isFirst = refused.add(new Producer(partition, producerId));
+        if (answer == Answer.NOT_NEXT) {
+            check(!isFirst, "refuses a batch for its order, but has refused none before it");
+        } else {
+            check(enforces(), "refuses a request");
+            check(hasSaidRefusing, "refuses a request, and its log does not say so");
+            check(agent.usedBytes() >= NEARLY * share * heapBytes, "refuses a request below its budget");
+        }
+    }
+
+    /** @param removed the producers that the heap has cost in one step, by partition */
+    void checkForgetting(Map<String, Set<Long>> removed, boolean isStart) {
+        check(isStart || enforces(), "forgets entries");
+        check(hasSaidForgetting, "forgets entries, and its log does not say so");
+        if (agent.forgottenEarly() == early) {
+            check(agent.uptimeMs() >= minIdleMs, "takes the time before its start for idle time");
+            removed.forEach((partition, ids) -> ids.forEach(id -> checkIdle(new Producer(partition, id))));
+        }
+        early = agent.forgottenEarly();
+    }
+
+    private void checkIdle(Producer producer) {
+        long idleMs = agent.uptimeMs() - writtenMs.getOrDefault(producer, 0L);
+        check(idleMs >= minIdleMs, "takes " + producer + " for idle after " + idleMs + " ms");
+    }
+
+    private void check(boolean holds, String otherwise) {
+        if (!holds) {
+            throw new AssertionError("in mode " + mode + " with a share of " + share + ", the agent " + otherwise);
+        }
+    }
+}
