@@ -1,8 +1,11 @@
 package io.tollgate.kafka.config;
 
+import java.util.Set;
+
 /** The mode of a guarded broker, which an operator can change while the broker runs. */
 public final class CurrentMode {
     private volatile Mode mode;
+    private volatile Set<Capability> allowed;
     private volatile boolean hasEnforced;
 
     public CurrentMode(Mode mode) {
@@ -11,6 +14,7 @@ public final class CurrentMode {
 
     public void set(Mode mode) {
         hasEnforced |= mode == Mode.ENFORCE;
+        this.allowed = Capability.of(mode);
         this.mode = mode;
     }
 
@@ -18,8 +22,8 @@ public final class CurrentMode {
         return mode;
     }
 
-    public boolean enforces() {
-        return mode == Mode.ENFORCE;
+    public boolean allows(Capability capability) {
+        return allowed.contains(capability);
     }
 
     /** Whether a client may still come back with something that was refused. */

@@ -2,6 +2,7 @@ package io.tollgate.kafka.guard;
 
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.guard.ProducerIdQuota.Sender;
@@ -124,7 +125,7 @@ final class DelayedRequests implements AutoCloseable {
      * @return false if the request must not or need not wait; the caller charges the quota then
      */
     boolean add(Object request, String user, Client client, long producerId, long nowMs) {
-        if (maxDelayMs == 0 || !mode.enforces() || !broker.canResubmit(request)) {
+        if (maxDelayMs == 0 || !mode.allows(Capability.THROTTLE) || !broker.canResubmit(request)) {
             return false;
         }
         return enqueue(

@@ -3,9 +3,9 @@ package io.tollgate.kafka.guard;
 import io.tollgate.Tollgate;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
-import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.BudgetMember;
 import io.tollgate.kafka.heap.HeapBudget;
@@ -24,7 +24,7 @@ import java.util.function.LongSupplier;
  * Guards one broker. It puts the parts together, and shows each request to {@link ProduceGuard} or
  * {@link TransactionGuard}. If they fail, the request passes.
  */
-public final class Guard implements AutoCloseable {
+public final class Guard implements BrokerGuard {
     private final LongSupplier clock;
     private final Tollgate engine;
     private final LiveQuotas liveQuotas;
@@ -102,7 +102,7 @@ public final class Guard implements AutoCloseable {
         beans.addTotals(() -> engine.totals(clock.getAsLong()));
     }
 
-    /** Applies the settings that can change while the broker runs. */
+    @Override
     public void change(Settings settings) {
         Status.changeMode(mode, settings);
         liveQuotas.change(settings);
@@ -127,7 +127,7 @@ public final class Guard implements AutoCloseable {
 
     /** The same for a request that adds partitions or offsets to a transaction. */
     public boolean interceptAddToTransaction(Object request) {
-        return mode.get() != Mode.OFF && intercept(nowMs -> transactions.interceptAdd(request, nowMs));
+        return mode.allows(Capability.WATCH) && intercept(nowMs -> transactions.interceptAdd(request, nowMs));
     }
 
     /** The same for a request that commits or aborts a transaction. */
@@ -137,7 +137,7 @@ public final class Guard implements AutoCloseable {
 
     /** The same for a request for a producer ID. Its thread calls {@link #initHandled} after it. */
     public boolean interceptInit(Object request) {
-        return mode.get() != Mode.OFF && intercept(nowMs -> transactions.interceptInit(request, nowMs));
+        return mode.allows(Capability.WATCH) && intercept(nowMs -> transactions.interceptInit(request, nowMs));
     }
 
     public void initHandled() {

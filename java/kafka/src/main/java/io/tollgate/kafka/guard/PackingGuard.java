@@ -10,7 +10,7 @@ import io.tollgate.kafka.report.Context;
  * Guards a broker on which the native library does not load. Only the engine knows which producers
  * are new, so this guard sees no request. But the budget packs and forgets, which is plain Java.
  */
-public final class PackingGuard implements AutoCloseable {
+public final class PackingGuard implements BrokerGuard {
     private final Context context;
     private final BudgetMember heap;
 
@@ -27,7 +27,7 @@ public final class PackingGuard implements AutoCloseable {
         }
     }
 
-    /** Applies the settings that can change while the broker runs. */
+    @Override
     public void change(Settings settings) {
         Status.changeMode(context.mode(), settings);
         heap.change(settings);

@@ -4,8 +4,8 @@ import io.tollgate.kafka.broker.Batch;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.BrokerAdapter.Presence;
 import io.tollgate.kafka.broker.Opening;
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
-import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.guard.Produce.Write;
 import io.tollgate.kafka.guard.Verdict.Refuse;
@@ -118,7 +118,7 @@ final class ProduceGuard implements AutoCloseable {
         long nowMs = clock.getAsLong();
         String user = broker.user(request);
         boolean mayOvertake = producerId == BrokerAdapter.SEVERAL || refused.contains(user, producerId);
-        boolean isFree = hasWaited || mode.get() == Mode.OFF;
+        boolean isFree = hasWaited || !mode.allows(Capability.WATCH);
         if (!mayOvertake && (isFree || quota.isKnown(user, producerId, nowMs) && !needsRoomToOpen(request))) {
             return false;
         }

@@ -4,6 +4,7 @@ import io.tollgate.Decision;
 import io.tollgate.SourceCount;
 import io.tollgate.Tollgate;
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.Source;
 import io.tollgate.kafka.log.Faults;
@@ -80,7 +81,7 @@ final class ProducerIdQuota {
         if (!Decision.isKnown(decision)) {
             countClient(user, client, producerId, nowMs);
         }
-        if (Decision.isThrottled(decision) && !mode.enforces()) {
+        if (Decision.isThrottled(decision) && !mode.allows(Capability.THROTTLE)) {
             remember(user, producerId, nowMs);
             throttles.add(user, client, nowMs);
             return 0;

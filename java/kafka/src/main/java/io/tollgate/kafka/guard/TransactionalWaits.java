@@ -1,6 +1,7 @@
 package io.tollgate.kafka.guard;
 
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.guard.ProducerIdQuota.Sender;
 import io.tollgate.kafka.log.AgentLog;
@@ -73,7 +74,7 @@ final class TransactionalWaits {
     int charge(String user, Client client, long key, int timeoutMs, int leastMs, long nowMs) {
         Sender sender = quota.sender(user, client);
         long leftMs = longestMs(timeoutMs);
-        if (mode.enforces() && quota.timeToTokenMs(user, client, 0, nowMs) > 0) {
+        if (mode.allows(Capability.THROTTLE) && quota.timeToTokenMs(user, client, 0, nowMs) > 0) {
             leftMs = endMs(sender, key, nowMs + leftMs, nowMs) - nowMs;
             if (leftMs <= 0) {
                 end(sender, key);

@@ -56,7 +56,9 @@ public final class BudgetMember implements AutoCloseable {
     }
 
     public void start(Settings settings) {
-        if (broker != null) {
+        if (broker == null) {
+            budget.standBy(settings);
+        } else {
             budget.join(broker);
             budget.configure(settings);
             warnIfUnbounded(budget.planner.policy());

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.KafkaLimits;
 import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
@@ -37,7 +38,7 @@ public final class CleanerBuffer {
     /** Kafka begins to load a log, or a segment of it. */
     public synchronized void hold() {
         Policy policy = policyInForce.get();
-        if (isExpected && !isSettled && policy.enforces()) {
+        if (isExpected && !isSettled && policy.allows(Capability.PACK)) {
             isSettled = true;
             KafkaLimits kafka = policy.kafka();
             boolean fits = kafka.cleanerBytes() > 0 && kafka.cleanerBytes() + jvm.workingBytes() <= jvm.heapBytes();

@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.Coordinator.Bytes;
 import io.tollgate.kafka.broker.Coordinator.Count;
 import io.tollgate.kafka.broker.ObjectSizes;
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Misfit;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -72,7 +73,7 @@ final class Coordinators {
             }
             ids = count.ids();
             if (dueInMs(plan, nowMs) == 0 || nowMs - measuredMs >= ids / IDS_FOR_A_MS_OF_PAUSE) {
-                measure(all, plan.policy().enforces() && plan.isOverBudget());
+                measure(all, plan.policy().allows(Capability.PACK) && plan.isOverBudget());
                 measuredIds = ids;
                 measuredMs = nowMs;
             }

@@ -29,6 +29,7 @@ public final class Disks {
             "Check that disk and its free space. Further such errors are not logged";
 
     private final Jvm jvm;
+    private final Planner planner;
     private final TrackedLogs logs;
     private final DiskSpace space;
     private final BooleanSupplier canPack;
@@ -44,11 +45,16 @@ public final class Disks {
     private final Lasting unmoved = new Lasting();
     private final Lasting unmarked = new Lasting();
 
-    private volatile boolean hasPacked;
-
     /** @param canPack whether all hooks that packing needs fit this Kafka */
-    Disks(Jvm jvm, TrackedLogs logs, DiskSpace space, BooleanSupplier canPack, Consumer<Throwable> faults) {
+    Disks(
+            Jvm jvm,
+            Planner planner,
+            TrackedLogs logs,
+            DiskSpace space,
+            BooleanSupplier canPack,
+            Consumer<Throwable> faults) {
         this.jvm = jvm;
+        this.planner = planner;
         this.logs = logs;
         this.space = space;
         this.canPack = canPack;
@@ -57,15 +63,15 @@ public final class Disks {
 
     /** Whether these disks have held packed entries, which a load may then meet in any mode. */
     boolean hasPacked() {
-        return hasPacked;
+        return planner.conditions().hasPacked();
     }
 
     /** @return false if this Kafka cannot work with packed entries */
     boolean foundPacked() {
-        if (!hasPacked && canPack.getAsBoolean()) {
-            hasPacked = true;
+        if (!hasPacked() && canPack.getAsBoolean()) {
+            planner.foundPacked();
         }
-        return hasPacked;
+        return hasPacked();
     }
 
     /**
@@ -73,7 +79,7 @@ public final class Disks {
      * segment alone, so no packed file would tell of it.
      */
     public void willLoad(Path directory) {
-        if (!hasPacked && Files.exists(directory.resolveSibling(MARKER))) {
+        if (!hasPacked() && Files.exists(directory.resolveSibling(MARKER))) {
             foundPacked();
         }
         try {

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.Cut.Scope;
 import io.tollgate.kafka.heap.Plan.Room;
 import io.tollgate.kafka.heap.Plan.Rung;
@@ -65,7 +66,7 @@ final class Forgetter {
     void tick(Plan plan) {
         for (Rung rung : plan.ladder()) {
             // The settings may change during each rung.
-            if (plan.policy().enforces() && plan.policy() == planner.policy()) {
+            if (plan.policy().allows(Capability.FORGET) && plan.policy() == planner.policy()) {
                 cut(plan.policy(), rung, rung.room(), log -> !log.isLoading());
             }
         }
@@ -78,7 +79,7 @@ final class Forgetter {
      */
     void help(Plan plan, TrackedLog own) {
         Room room = plan.lastResort();
-        if (!plan.policy().enforces() || usage.packed() <= room.overdue() || !own.tryBeginHelp()) {
+        if (!plan.policy().allows(Capability.FORGET) || usage.packed() <= room.overdue() || !own.tryBeginHelp()) {
             return;
         }
         for (Rung rung : plan.ladder()) {
@@ -146,7 +147,7 @@ final class Forgetter {
     /** A verification that is idle belongs to a request that has long ended. */
     void removeIdleVerifications(Plan plan) {
         Policy policy = plan.policy();
-        if (!policy.enforces() || !plan.isOverBudget()) {
+        if (!policy.allows(Capability.FORGET) || !plan.isOverBudget()) {
             return;
         }
         for (TrackedLog log : logs.open()) {

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.Brokers.GuardedBroker;
 import io.tollgate.kafka.log.Faults;
@@ -9,16 +10,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * The budget of one JVM's heap. It puts the parts together, and runs them from the first broker's
- * settings until the last broker has left. So it leaves tools alone. It has no rule of its own, and
- * no part knows it.
+ * The budget of one JVM's heap. It puts the parts together, and runs its thread from the first
+ * broker's settings until the last broker has left. So it leaves tools alone. It has no rule of its
+ * own, and no part knows it.
  */
 public final class HeapBudget {
     // For BudgetMember and for tests:
     final Jvm jvm;
     final Faults faults = new Faults();
     final Usage usage = new Usage();
-    final Planner planner = new Planner(usage, this::wake);
+    final Planner planner;
     final Ledger ledger = new Ledger();
     final SnapshotShares shares = new SnapshotShares();
     final StepReporter steps;
@@ -39,7 +40,6 @@ public final class HeapBudget {
     private final CleanerBuffer cleanerBuffer;
 
     private volatile Ticker ticker;
-    private volatile boolean isInUse;
 
     /**
      * @param states reads the state of a log from Kafka's object that manages it
@@ -49,43 +49,49 @@ public final class HeapBudget {
     public HeapBudget(
             Jvm jvm, Function<Object, ProducerState> states, OldProducers oldProducers, BooleanSupplier canPack) {
         this.jvm = jvm;
+        planner = new Planner(jvm, usage, this::wake);
         TrackedLogs logs = new TrackedLogs(states, usage, jvm::pause);
         Situation situation = new Situation(jvm, planner, brokers, logs, usage, ledger);
         steps = new StepReporter(situation);
         coordinators = new Coordinators(brokers, logs, usage, this::wake);
         Counter counter = new Counter(jvm, brokers, logs, usage, ledger, coordinators, situation);
-        packer = new Packer(jvm, logs, usage, steps);
+        packer = new Packer(jvm, planner, logs, usage, steps);
         forgetter = new Forgetter(jvm, planner, logs, usage, steps, oldProducers::record);
         refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
         sensors = new Sensors(usage, jvm, steps, planner);
         space = new DiskSpace(jvm, logs, usage, shares);
-        disks = new Disks(jvm, logs, space, canPack, faults::add);
+        disks = new Disks(jvm, planner, logs, space, canPack, faults::add);
         events = new LogEvents(
                 jvm, planner, logs, usage, packer, forgetter, refuser, shares, disks, oldProducers, this::wake);
-        snapshots = new Snapshots(jvm, logs, usage, shares, disks, space);
+        snapshots = new Snapshots(jvm, planner, logs, usage, shares, disks, space);
         loads = new SnapshotLoads(logs, usage, shares, disks, events, forgetter);
         cleanerBuffer =
-                new CleanerBuffer(jvm, () -> planner.forLoad(disks.hasPacked()).policy());
+                new CleanerBuffer(jvm, () -> planner.latest(Phase.LOADING).policy());
         removal = new Removal(planner, logs, shares, snapshots);
         tick = new Tick(
                 jvm, planner, counter, packer, forgetter, refuser, sensors, snapshots, removal, steps, oldProducers);
-        prepareLoads(Settings.DEFAULTS);
-    }
-
-    /** Also for a broker without a guard. Its logs may have packed entries. */
-    public void prepareLoads(Settings settings) {
-        Policy policy = Policy.forLoads(settings, jvm.heapBytes(), jvm.workingBytes());
-        planner.useForLoads(policy);
-        shares.configure(policy.limits());
+        configured(Settings.DEFAULTS);
     }
 
     /** If a JVM has several brokers, the settings that came last hold for all. */
     public synchronized void configure(Settings settings) {
-        isInUse = true;
-        Policy policy = Policy.of(settings, jvm.heapBytes(), jvm.workingBytes());
-        prepareLoads(settings);
-        snapshots.configure(policy);
-        use(policy);
+        planner.guard(settings);
+        configured(settings);
+    }
+
+    /** A broker runs without this budget, although it may have configured it for its start. */
+    public synchronized void standBy(Settings settings) {
+        if (brokers.isEmpty()) {
+            stopThread();
+            planner.standBy(settings);
+            configured(settings);
+        }
+    }
+
+    private void configured(Settings settings) {
+        shares.configure(Policy.limitsForLoads(settings, jvm.heapBytes(), jvm.workingBytes()));
+        snapshots.resume();
+        wake();
     }
 
     public synchronized void startThread() {
@@ -107,27 +113,22 @@ public final class HeapBudget {
     synchronized void leave(GuardedBroker broker) {
         brokers.remove(broker);
         sensors.unwatch(broker.adapter().sensors());
-        stopIfUnused();
-    }
-
-    /** A broker runs without a guard, although it may have configured this budget for its start. */
-    public synchronized void stopIfUnused() {
         if (brokers.isEmpty()) {
-            if (isInUse) {
-                snapshots.stop();
-            }
-            isInUse = false;
-            use(Policy.OFF);
-            if (ticker != null) {
-                ticker.close();
-                ticker = null;
-            }
+            stop();
         }
     }
 
-    private void use(Policy policy) {
-        planner.use(policy);
-        wake();
+    /** The policy stays, because Kafka writes its last snapshots after this. */
+    synchronized void stop() {
+        snapshots.stop();
+        stopThread();
+    }
+
+    private void stopThread() {
+        if (ticker != null) {
+            ticker.close();
+            ticker = null;
+        }
     }
 
     private void wake() {
@@ -139,12 +140,9 @@ public final class HeapBudget {
 
     // What the hooks call:
 
-    /**
-     * Whether a broker has configured it, in any mode, or has packed. Only then does it hear of
-     * entries.
-     */
-    public boolean isInUse() {
-        return isInUse || disks.hasPacked();
+    /** Whether packing is known to work on this Kafka. Only then does it hear of entries. */
+    public boolean fits() {
+        return planner.conditions().fits();
     }
 
     public LogEvents events() {

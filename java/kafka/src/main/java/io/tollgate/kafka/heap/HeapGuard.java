@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
+import io.tollgate.kafka.config.Capability;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -83,7 +84,9 @@ public final class HeapGuard {
             return 0;
         }
         refusals.incrementAndGet();
-        return planner.policy().enforces() ? (int) Math.min(Math.max(waitMs, LEAST_WAIT_MS), maxThrottleMs) : 0;
+        return planner.policy().allows(Capability.REFUSE)
+                ? (int) Math.min(Math.max(waitMs, LEAST_WAIT_MS), maxThrottleMs)
+                : 0;
     }
 
     /**

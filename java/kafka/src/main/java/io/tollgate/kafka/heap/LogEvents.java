@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.BooleanSupplier;
@@ -56,7 +57,7 @@ public final class LogEvents {
         boolean isNew = logs.ifOpen(manager) == null;
         TrackedLog log = logs.opened(manager, lock, isCompacted);
         oldProducers.opened(manager, log);
-        packer.helpAfterLoad(planner.forLoad(disks.hasPacked()), log);
+        packer.helpAfterLoad(planner.current(Phase.LOADING), log);
         disks.opened(log);
         if (isNew && log.size().packedEntries() > 0) {
             AgentLog.info("Tollgate has loaded " + log.size().packedEntries() + " packed entries of "
@@ -70,9 +71,7 @@ public final class LogEvents {
 
     /** The one for what Kafka adds to this log now. */
     private Plan planFor(Object manager) {
-        return planner.policy().enforces() || logs.ifOpen(manager) != null
-                ? planner.current()
-                : planner.forLoad(disks.hasPacked());
+        return planner.current(logs.ifOpen(manager) != null ? Phase.RUNNING : Phase.LOADING);
     }
 
     public void closed(Object manager) {
@@ -127,13 +126,12 @@ public final class LogEvents {
     /** A part of a snapshot has brought so many packed entries. */
     void loadedPacked(TrackedLog log, long entries) {
         usage.addEntries(entries);
-        forgetter.help(planner.forLoad(disks.hasPacked()), log);
+        forgetter.help(planner.current(log.isLoading() ? Phase.LOADING : Phase.RUNNING), log);
     }
 
     /** @param newlyPacked the entries that were not packed on the disk, and are now */
     void loadedSnapshot(TrackedLog log, long newlyPacked) {
-        Policy policy = planner.forLoad(disks.hasPacked()).policy();
-        packer.report(policy, usage.all() + newlyPacked * Limits.ENTRY_BYTES, newlyPacked);
+        packer.report(usage.all() + newlyPacked * Limits.ENTRY_BYTES, newlyPacked);
         if (!log.isLoading()) {
             oldProducers.loaded(log);
         }

@@ -1,17 +1,20 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.StepReporter.Step;
 import io.tollgate.kafka.heap.TrackedLog.Packed;
 
 /** Packs the entries for which the {@link Plan} has no room. */
 final class Packer {
     private final Jvm jvm;
+    private final Planner planner;
     private final TrackedLogs logs;
     private final Usage usage;
     private final StepReporter steps;
 
-    Packer(Jvm jvm, TrackedLogs logs, Usage usage, StepReporter steps) {
+    Packer(Jvm jvm, Planner planner, TrackedLogs logs, Usage usage, StepReporter steps) {
         this.jvm = jvm;
+        this.planner = planner;
         this.logs = logs;
         this.usage = usage;
         this.steps = steps;
@@ -24,7 +27,7 @@ final class Packer {
         if (usage.held(Kind.UNPACKED) <= plan.unpacked().bytes()) {
             return;
         }
-        if (!plan.policy().enforces()) {
+        if (!plan.policy().allows(Capability.PACK)) {
             steps.needed(Step.PACK, plan.policy(), usage.all(), 0, jvm.nowMs());
             return;
         }
@@ -32,7 +35,7 @@ final class Packer {
                 .mapToLong(log -> log.size().unpackedEntries())
                 .toArray();
         long level = WaterLevel.of(held, plan.unpacked().target() / Limits.ENTRY_BYTES);
-        report(plan.policy(), usage.all(), packDownTo(level));
+        report(usage.all(), packDownTo(level));
     }
 
     /** @return how many entries it packed */
@@ -63,22 +66,23 @@ final class Packer {
     }
 
     private void help(Plan plan, TrackedLog own, long keepEntries) {
-        if (plan.policy().enforces()
+        if (plan.policy().allows(Capability.PACK)
                 && usage.held(Kind.UNPACKED) > plan.unpacked().overdue()) {
-            report(plan.policy(), usage.all(), measured(own.pack(keepEntries)));
+            report(usage.all(), measured(own.pack(keepEntries)));
         }
     }
 
     /** Whether Kafka must not hold so many further entries at once. */
     boolean isTooMuchAtOnce(Plan plan, long entries) {
         long bytes = usage.held(Kind.UNPACKED) + entries * Limits.ENTRY_BYTES;
-        return plan.policy().enforces() && bytes > plan.unpacked().bytes();
+        return plan.policy().allows(Capability.PACK) && bytes > plan.unpacked().bytes();
     }
 
     /** @param usedBytes the producer state before these entries were packed */
-    void report(Policy policy, long usedBytes, long entries) {
-        // The line for each loaded log speaks for the others.
-        if (entries > 0 && !policy.isOnlyForLoads()) {
+    void report(long usedBytes, long entries) {
+        Policy policy = planner.policy();
+        // If only a start packs, its line for each log says so.
+        if (entries > 0 && policy.allows(Capability.PACK)) {
             steps.needed(Step.PACK, policy, usedBytes, entries, jvm.nowMs());
         }
     }

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.Cut.Scope;
 import io.tollgate.kafka.heap.Kind.Remedy;
 import java.util.List;
@@ -207,9 +208,8 @@ record Plan(
     /** Whether something has to be packed, forgotten or expired. */
     boolean hasWork() {
         Amounts held = census.held();
-        return policy.enforces()
-                && (held.of(Kind.UNPACKED) > unpacked.bytes()
-                        || held.of(Kind.PACKED) > ladder.get(0).room().bytes()
-                        || held.of(Kind.SENSORS) > sensors.bytes());
+        boolean packs = held.of(Kind.UNPACKED) > unpacked.bytes() || held.of(Kind.SENSORS) > sensors.bytes();
+        boolean forgets = held.of(Kind.PACKED) > ladder.get(0).room().bytes();
+        return packs && policy.allows(Capability.PACK) || forgets && policy.allows(Capability.FORGET);
     }
 }

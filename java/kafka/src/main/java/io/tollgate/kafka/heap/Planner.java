@@ -1,63 +1,105 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.config.Conditions;
+import io.tollgate.kafka.config.Phase;
+import io.tollgate.kafka.config.Settings;
+
 /**
- * Keeps the {@link Plan} in force. Each tick makes a new one. Between two ticks, so does the thread
- * that first sees the state a step away from the plan's census, and it wakes the budget's thread if
- * there is work. This class takes no other lock while it holds its own.
+ * Keeps the {@link Conditions} of this JVM, and the {@link Plan} that follows from them for each
+ * {@link Phase}. Each tick makes new plans. Between two ticks, so does the thread that first sees
+ * the state a step away from their census, and it wakes the budget's thread if there is work. This
+ * class takes no other lock while it holds its own.
  */
 final class Planner {
+    private final Jvm jvm;
     private final Usage usage;
     private final Runnable wakeBudget;
 
-    private volatile Plan plan;
-    /** See {@link Policy#forLoads}. */
-    private volatile Policy ofLoads = Policy.OFF;
+    // They change only under this object's monitor.
+    private Settings settings;
+    private volatile Conditions conditions;
+    private volatile Plan running;
+    private volatile Plan loading;
 
-    Planner(Usage usage, Runnable wakeBudget) {
+    Planner(Jvm jvm, Usage usage, Runnable wakeBudget) {
+        this.jvm = jvm;
         this.usage = usage;
         this.wakeBudget = wakeBudget;
-        this.plan = Plan.of(Policy.OFF, usage.census());
+        use(Settings.DEFAULTS, Conditions.of(Settings.DEFAULTS, false, false).withoutGuard());
     }
 
-    /** New settings hold at once, before the next tick. */
-    synchronized void use(Policy policy) {
-        plan = Plan.of(policy, usage.census());
+    /** The settings of a broker that packing fits. They hold at once, before the next tick. */
+    synchronized void guard(Settings next) {
+        use(next, Conditions.of(next, true, conditions.hasPacked()));
     }
 
-    void useForLoads(Policy policy) {
-        ofLoads = policy;
+    /** Those of a broker without a budget. Its logs may have packed entries all the same. */
+    synchronized void standBy(Settings next) {
+        use(next, Conditions.of(next, conditions.fits(), conditions.hasPacked()).withoutGuard());
     }
 
+    /** Call it only if packing fits this Kafka. */
+    synchronized void foundPacked() {
+        use(settings, conditions.withPackedDisks());
+    }
+
+    private void use(Settings nextSettings, Conditions nextConditions) {
+        settings = nextSettings;
+        plan(policyOf(nextConditions, Phase.RUNNING), policyOf(nextConditions, Phase.LOADING));
+        // Last, so that a thread that finds the disks packed also finds the plan for that.
+        conditions = nextConditions;
+    }
+
+    private Policy policyOf(Conditions given, Phase phase) {
+        return Policy.of(settings, given, phase, jvm.heapBytes(), jvm.workingBytes());
+    }
+
+    private void plan(Policy ofRunning, Policy ofLoading) {
+        Census census = usage.census();
+        running = Plan.of(ofRunning, census);
+        loading = ofLoading.equals(ofRunning) ? running : Plan.of(ofLoading, census);
+    }
+
+    Conditions conditions() {
+        return conditions;
+    }
+
+    /** @return the plan for open logs */
     synchronized Plan renew() {
-        use(plan.policy());
-        return plan;
+        plan(running.policy(), loading.policy());
+        return running;
     }
 
     /** Call it when the state has changed. */
     void check() {
-        Plan latest = plan;
-        if (latest.policy().isOn() && usage.hasMoved(latest.census(), latest.stepBytes()) && renew().hasWork()) {
-            wakeBudget.run();
-        }
+        current();
     }
 
     /** A plan that fits the state as it is now. */
-    Plan current() {
-        check();
-        return plan;
+    Plan current(Phase phase) {
+        Plan latest = latest(phase);
+        if (latest.policy().isOn() && usage.hasMoved(latest.census(), latest.stepBytes()) && renew().hasWork()) {
+            wakeBudget.run();
+        }
+        return latest(phase);
     }
 
     /** Takes no lock and allocates nothing. */
+    Plan latest(Phase phase) {
+        return phase == Phase.LOADING ? loading : running;
+    }
+
+    // The same for open logs:
+
+    Plan current() {
+        return current(Phase.RUNNING);
+    }
+
     Plan latest() {
-        return plan;
+        return running;
     }
 
     Policy policy() {
-        return plan.policy();
-    }
-
-    /** @param hasPacked whether the broker has packed before */
-    Plan forLoad(boolean hasPacked) {
-        return hasPacked && !policy().enforces() ? Plan.of(ofLoads, usage.census()) : current();
+        return running.policy();
     }
 }

@@ -1,18 +1,17 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Conditions;
 import io.tollgate.kafka.config.KafkaLimits;
 import io.tollgate.kafka.config.Mode;
+import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
+import java.util.Set;
 
-/**
- * The settings in force, for one heap.
- *
- * @param enforces false in mode observe, which changes nothing in Kafka
- * @param isOnlyForLoads see {@link #forLoads}
- */
-record Policy(Limits limits, boolean enforces, boolean isOnlyForLoads, long minIdleMs, KafkaLimits kafka) {
-    static final Policy OFF = new Policy(Limits.NONE, false, false, 0, KafkaLimits.DEFAULTS);
+/** The settings in force, and what they allow, for one heap and one {@link Phase}. */
+record Policy(Limits limits, Mode mode, Set<Capability> allowed, long minIdleMs, KafkaLimits kafka) {
+    static final Policy OFF = new Policy(Limits.NONE, Mode.OFF, Set.of(), 0, KafkaLimits.DEFAULTS);
 
     private static final Long UNPACKED_IN_TESTS = Long.getLong("tollgate.test.unpacked.bytes");
 
@@ -20,34 +19,33 @@ record Policy(Limits limits, boolean enforces, boolean isOnlyForLoads, long minI
     private static final int MARKS_IN_MIN_IDLE = 16;
     private static final long LEAST_WINDOW_MS = 1_000;
 
-    static Policy of(Settings settings, long heapBytes, long workingBytes) {
-        Limits limits = limitsOf(settings.decimal(Setting.HEAP_SHARE), settings, heapBytes, workingBytes);
-        if (settings.mode() == Mode.OFF || limits.budget() == 0) {
+    static Policy of(Settings settings, Conditions conditions, Phase phase, long heapBytes, long workingBytes) {
+        Set<Capability> allowed = Capability.allowed(conditions, phase);
+        // A start that may do more than the running broker does so only to fit into the heap.
+        Limits limits = allowed.equals(Capability.allowed(conditions, Phase.RUNNING))
+                ? limitsOf(settings.decimal(Setting.HEAP_SHARE), settings, heapBytes, workingBytes)
+                : limitsForLoads(settings, heapBytes, workingBytes);
+        if (!allowed.contains(Capability.COUNT) || limits.budget() == 0) {
             return OFF;
         }
-        return new Policy(
-                limits, settings.mode() == Mode.ENFORCE, false, settings.whole(Setting.MIN_IDLE), settings.kafka());
+        return new Policy(limits, conditions.mode(), allowed, settings.whole(Setting.MIN_IDLE), settings.kafka());
     }
 
     /**
-     * For the loads of a broker that has packed before, while these settings do not protect it. Its
-     * disks may hold more than its heap can, and a stored mode arrives only after the loads.
-     *
-     * <p>Kafka's snapshots keep within these limits, too. A small share does not lower them,
-     * because it does not change what a broker without the agent can load.
+     * What a start can hold. Kafka's snapshots keep within these limits, too. A small share does
+     * not lower them, because it does not change what a broker without the agent can load.
      */
-    static Policy forLoads(Settings settings, long heapBytes, long workingBytes) {
+    static Limits limitsForLoads(Settings settings, long heapBytes, long workingBytes) {
         double share = Math.max(settings.decimal(Setting.HEAP_SHARE), LEAST_SHARE_FOR_LOADS);
-        return new Policy(
-                limitsOf(share, settings, heapBytes, workingBytes),
-                true,
-                true,
-                settings.whole(Setting.MIN_IDLE),
-                settings.kafka());
+        return limitsOf(share, settings, heapBytes, workingBytes);
     }
 
     private static Limits limitsOf(double share, Settings settings, long heapBytes, long workingBytes) {
         return Plan.limits(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
+    }
+
+    boolean allows(Capability capability) {
+        return allowed.contains(capability);
     }
 
     boolean isOn() {

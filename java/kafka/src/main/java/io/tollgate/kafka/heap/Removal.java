@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.pack.PackedEntry;
 import java.util.HashMap;
 import java.util.List;
@@ -40,7 +41,7 @@ final class Removal {
         Map<TrackedLog, Estimate> next = new HashMap<>();
         long leastMs = Long.MAX_VALUE;
         Map<TrackedLog, Long> rooms =
-                snapshots.keepsAll() ? Map.of() : shares.leastAtStop(logs.open(), snapshots.sharesRoom());
+                snapshots.keepsAll() ? Map.of() : shares.leastAtStop(logs.open(), snapshots.sharesRoom(Phase.RUNNING));
         for (Map.Entry<TrackedLog, Long> one : rooms.entrySet()) {
             TrackedLog log = one.getKey();
             Estimate estimate = estimate(log, one.getValue(), nowMs);

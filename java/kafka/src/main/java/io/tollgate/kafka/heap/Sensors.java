@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.QuotaSensors;
 import io.tollgate.kafka.broker.QuotaSensors.Swept;
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.heap.StepReporter.Step;
 import java.util.List;
@@ -63,8 +64,8 @@ final class Sensors {
         boolean isDue = isInRound ? usedBytes > plan.sensors().target() : isOver && jvm.nowMs() >= nextRoundMs;
         // A round that fails is over.
         isInRound = false;
-        long removed = isDue && policy.enforces() ? goOnWithRound() : 0;
-        if (removed > 0 || isOver && !policy.enforces()) {
+        long removed = isDue && policy.allows(Capability.PACK) ? goOnWithRound() : 0;
+        if (removed > 0 || isOver && !policy.allows(Capability.PACK)) {
             steps.needed(Step.EXPIRE_SENSORS, policy, usedBytes, removed, jvm.nowMs());
         }
     }

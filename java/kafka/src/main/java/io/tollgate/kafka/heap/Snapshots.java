@@ -1,6 +1,8 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.ProducerMap;
@@ -22,6 +24,7 @@ public final class Snapshots {
     private static final int LISTED_DIVISOR = 4;
 
     private final Jvm jvm;
+    private final Planner planner;
     private final TrackedLogs logs;
     private final Usage usage;
     private final SnapshotShares shares;
@@ -30,19 +33,21 @@ public final class Snapshots {
     /** Loads hold it while they write to a disk that is short of room. */
     private final Object turn = new Object();
 
-    /**
-     * By the latest settings. Kafka writes its last snapshots after the broker's guard has stopped.
-     */
-    private volatile Policy settings = Policy.OFF;
-
-    private volatile boolean hasEnforced;
     /** Null while a broker runs. Then the logs close one by one, so the usage no longer tells. */
     private volatile Boolean hadRoomAtStop;
     /** Only for the thread that ticks. */
     private boolean isMarked;
 
-    Snapshots(Jvm jvm, TrackedLogs logs, Usage usage, SnapshotShares shares, Disks disks, DiskSpace space) {
+    Snapshots(
+            Jvm jvm,
+            Planner planner,
+            TrackedLogs logs,
+            Usage usage,
+            SnapshotShares shares,
+            Disks disks,
+            DiskSpace space) {
         this.jvm = jvm;
+        this.planner = planner;
         this.logs = logs;
         this.usage = usage;
         this.shares = shares;
@@ -50,10 +55,9 @@ public final class Snapshots {
         this.space = space;
     }
 
-    void configure(Policy policy) {
-        settings = policy;
+    /** A broker runs. */
+    void resume() {
         hadRoomAtStop = null;
-        hasEnforced |= policy.enforces();
     }
 
     /** The last broker's guard has stopped. */
@@ -61,9 +65,9 @@ public final class Snapshots {
         hadRoomAtStop = hasRoom();
     }
 
-    /** If not, no log has packed entries, or can get some before the settings change. */
-    public boolean mayPack() {
-        return hasEnforced || disks.hasPacked();
+    /** Whether the log has packed entries, or can get some before the settings change. */
+    public boolean mayBePacked(ProducerMap<?> producers) {
+        return planner.policy().allows(Capability.PACK) || !producers.packed().isEmpty();
     }
 
     /** Whether nothing is packed, and a broker without the agent could load all state. */
@@ -74,12 +78,12 @@ public final class Snapshots {
 
     /** Whether each snapshot that is taken now has all entries of its log. */
     boolean keepsAll() {
-        return usage.packedEntries() == 0 && !sharesRoom();
+        return usage.packedEntries() == 0 && !sharesRoom(Phase.RUNNING);
     }
 
     /** Whether a log without packed entries may get a split snapshot. */
-    boolean sharesRoom() {
-        return settings.enforces() && !hasRoom();
+    boolean sharesRoom(Phase phase) {
+        return planner.latest(phase).policy().allows(Capability.PACK) && !hasRoom();
     }
 
     void tick(Policy policy) {
@@ -116,7 +120,7 @@ public final class Snapshots {
     public boolean write(Object manager, Path file, boolean sync) throws IOException {
         ProducerState state = logs.stateOf(manager);
         ProducerMap<?> producers = state.producers();
-        long most = logs.isLoading(manager) ? grantInLoad(logs.of(manager)) : grant(state, false);
+        long most = logs.isLoading(manager) ? grantInLoad(logs.of(manager)) : grant(state, Phase.RUNNING);
         if (producers.packed().isEmpty() && most >= producers.size()) {
             return false;
         }
@@ -174,19 +178,18 @@ public final class Snapshots {
      * If the disk has no room for that, it is better to forget entries than to lose the segments.
      */
     private long grantInLoad(TrackedLog log) {
-        long granted = grant(log.state(), true);
+        long granted = grant(log.state(), Phase.LOADING);
         boolean packs = disks.hasPacked() || usage.packedEntries() > 0;
         return packs ? Math.min(granted, space.mostEntriesInLoad(log)) : granted;
     }
 
-    private long grant(ProducerState state, boolean isLoading) {
-        // A load packs in any mode. Its logs may then fit one by one, but not together.
-        boolean isShared = sharesRoom() || isLoading && disks.hasPacked() && !hasRoom();
-        if (state.producers().packed().isEmpty() && !isShared) {
+    private long grant(ProducerState state, Phase phase) {
+        // Logs without packed entries may fit one by one, but not together.
+        if (state.producers().packed().isEmpty() && !sharesRoom(phase)) {
             shares.set(state, state.endOffset(), state.producers().size());
             return Long.MAX_VALUE;
         }
-        return shares.grant(state, isLoading && usage.packedEntries() > 0);
+        return shares.grant(state, phase == Phase.LOADING && usage.packedEntries() > 0);
     }
 
     private void writeWithoutFile(
@@ -236,7 +239,7 @@ public final class Snapshots {
         if (latest == null || !latest.needsFile(jvm.wallMs(), state.expirationMs())) {
             return;
         }
-        long most = grant(state, false);
+        long most = grant(state, Phase.RUNNING);
         if (most >= state.producers().size() || most > SnapshotShares.ENLARGE_FACTOR * latest.entriesInSnapshot()) {
             Selection selection = new Selection(state.producers().freeze(), most);
             Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());

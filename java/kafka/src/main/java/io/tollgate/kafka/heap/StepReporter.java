@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.AgentLog;
 import java.util.EnumMap;
@@ -12,19 +13,21 @@ import java.util.Map;
 final class StepReporter {
     /** Each has its value of the JMX attribute HeapStep. Those that harm nobody have 0. */
     enum Step {
-        PACK(0, "pack", "producers", "entries"),
-        EXPIRE_SENSORS(0, "expire", "idle sensors of client quotas", "sensors"),
-        FORGET_IDLE(1, "forget", "idle producers", "entries"),
-        REFUSE(2, "refuse", "new producers", "requests"),
-        LAST_RESORT(3, "forget", "active producers", "entries");
+        PACK(0, Capability.PACK, "pack", "producers", "entries"),
+        EXPIRE_SENSORS(0, Capability.PACK, "expire", "idle sensors of client quotas", "sensors"),
+        FORGET_IDLE(1, Capability.FORGET, "forget", "idle producers", "entries"),
+        REFUSE(2, Capability.REFUSE, "refuse", "new producers", "requests"),
+        LAST_RESORT(3, Capability.FORGET, "forget", "active producers", "entries");
 
         private final int number;
+        private final Capability needs;
         private final String verb;
         private final String whom;
         private final String unit;
 
-        Step(int number, String verb, String whom, String unit) {
+        Step(int number, Capability needs, String verb, String whom, String unit) {
             this.number = number;
+            this.needs = needs;
             this.verb = verb;
             this.whom = whom;
             this.unit = unit;
@@ -61,12 +64,12 @@ final class StepReporter {
      */
     synchronized void needed(Step step, Policy policy, long usedBytes, long count, long nowMs) {
         UnderWay underWay = steps.get(step);
-        if (underWay != null && underWay.enforces != policy.enforces()) {
+        if (underWay != null && underWay.enforces != policy.allows(step.needs)) {
             end(step, steps.remove(step));
             underWay = null;
         }
         if (underWay == null) {
-            underWay = new UnderWay(policy.enforces(), nowMs);
+            underWay = new UnderWay(policy.allows(step.needs), nowMs);
             steps.put(step, underWay);
             AgentLog.warn(beginning(step, policy, usedBytes));
         }
@@ -96,7 +99,7 @@ final class StepReporter {
     private String beginning(Step step, Policy policy, long usedBytes) {
         String why =
                 step == Step.EXPIRE_SENSORS ? situation.ofSensors(usedBytes) : situation.ofProducers(policy, usedBytes);
-        if (!policy.enforces()) {
+        if (!policy.allows(step.needs)) {
             return "Tollgate in mode observe would " + step.verb + " " + step.whom + ": " + why
                     + " Mode observe does not protect the heap. Set " + Setting.MODE.key + " = enforce";
         }

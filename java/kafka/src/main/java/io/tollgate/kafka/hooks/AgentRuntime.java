@@ -72,16 +72,17 @@ final class AgentRuntime {
             EngineLoader.load(properties);
         }
         oldProducers.configure(settings);
-        prepareLoads(kafka, properties, settings);
+        expectCleaner(kafka, properties);
         if (Feature.HEAP_BUDGET.fits(kafka, properties)) {
             budget.configure(settings);
             budget.startThread();
+        } else {
+            budget.standBy(settings);
         }
     }
 
     /** In any mode, because the broker may have packed before. */
-    void prepareLoads(ClassLoader kafka, Map<String, ?> properties, Settings settings) {
-        budget.prepareLoads(settings);
+    void expectCleaner(ClassLoader kafka, Map<String, ?> properties) {
         // Only its own hook counts here, so that a broker in mode off runs no proof unless it has
         // packed.
         if (Feature.CLEANER_BUFFER.lack(kafka, properties) == null) {
@@ -90,8 +91,8 @@ final class AgentRuntime {
     }
 
     /** A broker runs without a guard, although it may have started these for its logs. */
-    void stopIfUnused() {
+    void standBy(Settings settings) {
         oldProducers.stopIfUnused();
-        budget.stopIfUnused();
+        budget.standBy(settings);
     }
 }

@@ -4,13 +4,17 @@ import io.tollgate.Tollgate;
 import io.tollgate.TollgateNativeException;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Conditions;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.config.UserRoom;
+import io.tollgate.kafka.guard.BrokerGuard;
 import io.tollgate.kafka.guard.Guard;
 import io.tollgate.kafka.guard.PackingGuard;
 import io.tollgate.kafka.hooks.Feature.Group;
@@ -41,9 +45,7 @@ final class BrokerGuards {
         /** For the log: empty for the first broker of the JVM. */
         private final String node;
         /** Null while a broker that started in mode off has had no other mode. */
-        private volatile Guard guard;
-        /** Takes the guard's place if the native library does not load. */
-        private volatile PackingGuard withoutEngine;
+        private volatile BrokerGuard guard;
 
         Broker(Object apis, Object quotaManagers, BrokerAdapter adapter, String node) {
             this.apis = apis;
@@ -73,17 +75,19 @@ final class BrokerGuards {
             return;
         }
         String node = "";
+        Settings settings = Settings.DEFAULTS;
         try {
             BrokerAdapter adapter = adapters.of(apis);
             node = brokers.length == 0
                     ? ""
                     : "; node.id = " + adapter.properties().get("node.id");
+            settings = Settings.readLeniently(adapter.properties());
             refuseFork(apis.getClass());
-            Settings settings = Settings.readLeniently(adapter.properties());
             settings.warnings().forEach(AgentLog::warn);
             Broker broker = new Broker(apis, quotaManagers, adapter, node);
             if (settings.mode() == Mode.OFF) {
-                runtime.prepareLoads(apis.getClass().getClassLoader(), adapter.properties(), settings);
+                runtime.standBy(settings);
+                runtime.expectCleaner(apis.getClass().getClassLoader(), adapter.properties());
                 AgentLog.notice("Tollgate is off: " + Setting.MODE.key + " = off" + node);
                 reportWrong(broker, settings, false);
             } else {
@@ -93,7 +97,7 @@ final class BrokerGuards {
             listen(adapter, settings, changed -> change(broker, changed));
         } catch (Throwable e) {
             AgentLog.disabled(reason(e) + node);
-            disable(quotaManagers);
+            disable(quotaManagers, settings);
         }
     }
 
@@ -115,11 +119,12 @@ final class BrokerGuards {
         }
         LiveQuotas liveQuotas = liveQuotasOf(broker, settings);
         HeapAdapter heap = heapOf(broker.adapter, kafka);
-        broker.guard =
+        Guard guard =
                 new Guard(broker.adapter, engine, settings, liveQuotas, runtime.oldProducers, runtime.budget, heap);
+        broker.guard = guard;
         if (settings.hasQuotas()) {
             AgentLog.notice("Tollgate guards this broker: " + settings
-                    + (broker.node.isEmpty() ? ", " + runtime.budget : broker.node + ", JMX " + broker.guard.jmxName())
+                    + (broker.node.isEmpty() ? ", " + runtime.budget : broker.node + ", JMX " + guard.jmxName())
                     + ", version " + Version.NUMBER);
         }
         reportWrong(broker, settings, heap != null);
@@ -151,7 +156,8 @@ final class BrokerGuards {
     }
 
     private String whatGoesOn(Settings settings, boolean hasBudget) {
-        if (hasBudget && settings.mode() == Mode.ENFORCE && settings.decimal(Setting.HEAP_SHARE) > 0) {
+        Conditions conditions = Conditions.of(settings, hasBudget, false);
+        if (Capability.allowed(conditions, Phase.RUNNING).contains(Capability.FORGET)) {
             return "The heap stays protected (" + runtime.budget + ")";
         }
         return "Producer state can fill the heap (mode " + settings.mode().word() + ")";
@@ -163,7 +169,7 @@ final class BrokerGuards {
             throw why;
         }
         runtime.quotas.of(broker.quotaManagers).disable();
-        broker.withoutEngine = new PackingGuard(settings, runtime.budget, heap);
+        broker.guard = new PackingGuard(settings, runtime.budget, heap);
         AgentLog.withoutEngine(why.getMessage() + broker.node, runtime.budget + ", version " + Version.NUMBER);
         reportWrong(broker, settings, true);
     }
@@ -178,22 +184,20 @@ final class BrokerGuards {
         }
         if (broker.guard != null) {
             broker.guard.change(settings);
-        } else if (broker.withoutEngine != null) {
-            broker.withoutEngine.change(settings);
         } else if (settings.mode() != Mode.OFF) {
             try {
                 guard(broker, settings);
             } catch (Throwable e) {
                 AgentLog.error("Tollgate stays off: " + reason(e) + broker.node, null);
-                disable(broker.quotaManagers);
+                disable(broker.quotaManagers, settings);
                 remove(broker.apis);
             }
         }
     }
 
-    private void disable(Object quotaManagers) {
+    private void disable(Object quotaManagers, Settings settings) {
         runtime.quotas.of(quotaManagers).disable();
-        runtime.stopIfUnused();
+        runtime.standBy(settings);
     }
 
     private void remove(Object apis) {
@@ -241,8 +245,6 @@ final class BrokerGuards {
             remove(apis);
             if (broker != null && broker.guard != null) {
                 broker.guard.close();
-            } else if (broker != null && broker.withoutEngine != null) {
-                broker.withoutEngine.close();
             }
         } catch (Throwable e) {
             AgentLog.error("Tollgate failed to stop. The broker stops all the same. Please report this error", e);
@@ -256,7 +258,7 @@ final class BrokerGuards {
     boolean isHooked() throws ReflectiveOperationException {
         for (Broker one : brokers) {
             for (Method method : one.apis.getClass().getMethods()) {
-                if (one.guard != null && method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE)) {
+                if (one.guard instanceof Guard && method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE)) {
                     try {
                         method.invoke(one.apis, new Object[method.getParameterCount()]);
                     } catch (InvocationTargetException notHooked) {
@@ -288,7 +290,7 @@ final class BrokerGuards {
     /** Runs for each request, so it takes no lock and allocates nothing. */
     Guard guardOf(Object apis) {
         Broker broker = brokerOf(apis);
-        return broker == null ? null : broker.guard;
+        return broker != null && broker.guard instanceof Guard guard ? guard : null;
     }
 
     private Broker brokerOf(Object apis) {

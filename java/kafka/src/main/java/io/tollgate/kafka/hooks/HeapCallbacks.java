@@ -91,7 +91,7 @@ public final class HeapCallbacks {
 
     public static void added(Object manager, Object partition, long producerId) {
         OldProducers oldProducers = AgentRuntime.current().oldProducers;
-        if (budget().isInUse()) {
+        if (budget().fits()) {
             budget().events().added(manager, producerId);
         } else if (oldProducers.isOn()) {
             String topic = KafkaTopics.topicOf(partition);
@@ -108,7 +108,7 @@ public final class HeapCallbacks {
     }
 
     public static void expired(Object manager, Object entry) {
-        if (budget().isInUse() && !ProofRun.isCurrentThread()) {
+        if (budget().fits() && !ProofRun.isCurrentThread()) {
             budget().events().expired(manager, KafkaEntries.producerIdOf(entry));
         }
     }
@@ -146,12 +146,16 @@ public final class HeapCallbacks {
      * @return null if Kafka is to copy the entries
      */
     public static Object lastRecords(Object log, Object manager, Object lock) {
-        if (!budget().snapshots().mayPack()) {
+        if (!budget().fits()) {
             return null;
         }
         LastBatches entries;
         synchronized (lock) {
-            entries = budget().events().stateOf(manager).producers().lastBatches();
+            ProducerMap<?> producers = budget().events().stateOf(manager).producers();
+            if (!budget().snapshots().mayBePacked(producers)) {
+                return null;
+            }
+            entries = producers.lastBatches();
         }
         return LastRecords.of(entries, log);
     }

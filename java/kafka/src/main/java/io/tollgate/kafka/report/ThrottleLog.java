@@ -1,6 +1,7 @@
 package io.tollgate.kafka.report;
 
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
@@ -259,7 +260,7 @@ public final class ThrottleLog {
         String tried = who.isEmpty() ? "" : ". It tried " + who;
         String waiters = waiting.take(userName, clients.onlyClient(userName, nowMs));
         if (!waiters.isEmpty()) {
-            tried += (mode.enforces() ? ". Waiting: " : ". Would wait: ") + waiters;
+            tried += (mode.allows(Capability.THROTTLE) ? ". Waiting: " : ". Would wait: ") + waiters;
         }
         if (Double.isNaN(quota.perHour())) {
             write("user " + userName + counted + tried + ". Meanwhile its quota was removed");
@@ -289,7 +290,7 @@ public final class ThrottleLog {
 
     /** Not a warning when observing, because nobody is throttled then. */
     private void write(String whom) {
-        if (mode.enforces()) {
+        if (mode.allows(Capability.THROTTLE)) {
             AgentLog.warn("Tollgate throttled " + whom);
         } else {
             AgentLog.info("Tollgate in mode observe would have throttled " + whom);

@@ -1,8 +1,7 @@
 package io.tollgate.kafka.seen;
 
 import io.tollgate.kafka.broker.ProducerState;
-import io.tollgate.kafka.config.Mode;
-import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.Frozen;
@@ -87,9 +86,9 @@ public final class OldProducers {
 
     /** If a JVM has several brokers, the settings that came last hold for all. */
     public synchronized void configure(Settings settings) {
-        if (settings.mode() == Mode.OFF) {
+        if (!Capability.watches(settings)) {
             switchOff();
-        } else if (seen == null && !Part.ENGINE.isOff()) {
+        } else if (seen == null) {
             seen = new SeenProducers(heapBytes, seeds.getAsLong(), this::countDrop);
             backlog.addAll(open.values());
         }

@@ -24,7 +24,7 @@ class CleanerBufferTest {
                 "producer.id.quota.mode",
                 mode);
         buffer.expectCleaner();
-        policy = Policy.of(Simulation.settings(settings), machine.heapBytes(), 0);
+        policy = Simulation.policy(Simulation.settings(settings), machine.heapBytes(), 0);
         buffer.hold();
     }
 

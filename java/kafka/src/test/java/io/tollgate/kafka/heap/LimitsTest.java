@@ -13,7 +13,8 @@ class LimitsTest {
 
     private static Limits limits(long heapMb, String hasCleaner) {
         Settings settings = Simulation.settings(Map.of("log.cleaner.enable", hasCleaner));
-        return Policy.of(settings, heapMb * MB, Jvm.real().workingBytes()).limits();
+        return Simulation.policy(settings, heapMb * MB, Jvm.real().workingBytes())
+                .limits();
     }
 
     @Test

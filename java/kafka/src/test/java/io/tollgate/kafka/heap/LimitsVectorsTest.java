@@ -27,14 +27,13 @@ class LimitsVectorsTest {
                 Map.entry("producer.id.quota.heap.share", share),
                 Map.entry("log.cleaner.enable", "true"),
                 Map.entry("log.cleaner.dedupe.buffer.size", cleanerBytes)));
-        Policy policy = Policy.of(settings, heapBytes, Jvm.real().workingBytes());
+        Policy policy = Simulation.policy(settings, heapBytes, Jvm.real().workingBytes());
         assertEquals(new Limits(budgetBytes, refusalBytes, lastResortBytes), policy.limits());
         int entryBytes = (heapBytes < 32L << 30 ? ObjectSizes.COMPRESSED : ObjectSizes.UNCOMPRESSED).entry();
         assertEquals(packingEntries, policy.limits().budget() / entryBytes);
         assertEquals(
                 snapshotEntries,
-                Policy.forLoads(settings, heapBytes, Jvm.real().workingBytes())
-                                .limits()
+                Policy.limitsForLoads(settings, heapBytes, Jvm.real().workingBytes())
                                 .refuseAbove()
                         / entryBytes);
     }

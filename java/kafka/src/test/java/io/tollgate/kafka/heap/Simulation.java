@@ -2,6 +2,8 @@ package io.tollgate.kafka.heap;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import io.tollgate.kafka.config.Conditions;
+import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.log.Lines;
@@ -62,6 +64,11 @@ abstract class Simulation {
         // A request that waits for a token needs a real thread.
         all.put("producer.id.quota.max.delay.ms", "0");
         return assertDoesNotThrow(() -> Settings.read(all));
+    }
+
+    /** Of a running broker that lacks nothing. */
+    static Policy policy(Settings settings, long heapBytes, long workingBytes) {
+        return Policy.of(settings, Conditions.of(settings, true, false), Phase.RUNNING, heapBytes, workingBytes);
     }
 
     @AfterEach

@@ -74,7 +74,7 @@ class SnapshotSharesTest {
 
     /** The guard stops before Kafka closes its logs. */
     private void stop() throws IOException {
-        budget.stopIfUnused();
+        budget.stop();
         for (LogOnDisk log : logs) {
             log.close();
             checkBound("a close");
