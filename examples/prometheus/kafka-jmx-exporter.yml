@@ -36,7 +36,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Throttled:'
     name: tollgate_user_throttled_requests_total
     type: COUNTER
-    help: "Requests refused because the quota was used up. In mode observe: producer IDs that would have been refused."
+    help: "Requests refused because the quota was used up. In the modes pack and observe: producer IDs that would have been refused."
     labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Delayed:'
     name: tollgate_user_delayed_requests_total
@@ -56,7 +56,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Rate:'
     name: tollgate_user_admitted_producer_ids_per_hour
     type: GAUGE
-    help: "New producer IDs admitted per hour, over the last window. The quota caps it in mode observe, too."
+    help: "New producer IDs admitted per hour, over the last window. The quota caps it in the modes pack and observe, too."
     labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Tokens:'
     name: tollgate_user_tokens
@@ -104,7 +104,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>Throttled:'
     name: tollgate_throttled_requests_total
     type: COUNTER
-    help: "Requests refused because the quota was used up. In mode observe: producer IDs that would have been refused."
+    help: "Requests refused because the quota was used up. In the modes pack and observe: producer IDs that would have been refused."
   - pattern: '^kafka.server<type=ProducerIds><>Delayed:'
     name: tollgate_delayed_requests_total
     type: COUNTER
@@ -120,7 +120,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>Rate:'
     name: tollgate_admitted_producer_ids_per_hour
     type: GAUGE
-    help: "New producer IDs admitted per hour, over the last window. The quota caps it in mode observe, too."
+    help: "New producer IDs admitted per hour, over the last window. The quota caps it in the modes pack and observe, too."
   - pattern: '^kafka.server<type=ProducerIds><>Layers:'
     name: tollgate_filter_layers
     type: GAUGE
@@ -224,7 +224,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapStep:'
     name: tollgate_heap_step
     type: GAUGE
-    help: "The highest step under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. Mode observe never begins steps 1 and 3."
+    help: "The highest step under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. Mode pack shows the step that is due, and takes none. Mode observe never shows steps 1 and 3."
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER
@@ -244,7 +244,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapRefusals:'
     name: tollgate_heap_refused_requests_total
     type: COUNTER
-    help: "Requests refused because the heap was in danger. Throttled does not count them. In mode observe: the requests that would have been refused for transactions, transactional IDs or sensors."
+    help: "Requests refused because the heap was in danger. Throttled does not count them. In mode pack: the requests that would have been refused. In mode observe: only those for transactions, transactional IDs or sensors."
   - pattern: '^kafka.server<type=ProducerIds><>HeapSharedAccounts:'
     name: tollgate_heap_shared_accounts_total
     type: COUNTER
@@ -274,7 +274,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>Mode: (.*)'
     name: tollgate_mode
     type: GAUGE
-    help: "The mode in force: enforce, observe or off."
+    help: "The mode in force: enforce, pack, observe or off."
     labels: { mode: '$1' }
     value: 1
   - pattern: '^kafka.server<type=ProducerIds><>Version: (.*)'

@@ -209,6 +209,37 @@ tests:
               summary: "Tollgate forgets producers that were idle for 22m 0s on absorbs"
               description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be stored twice. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let them keep their producers open, or give the broker more heap (docs/heap.md)."
 
+  - name: mode pack in a heap of 1 GB
+    interval: 1m
+    input_series:
+      # Packing is enough for this leak, so mode enforce would do nothing else.
+      - { series: 'tollgate_mode{job="kafka", instance="leak", mode="pack"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="leak"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="leak"}', values: '255000000x60' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="leak"}', values: '0x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="leak"}', values: '3000000+70000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="leak"}', values: '15000000+350000x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="leak"}', values: '3500000+70000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="leak", area="heap"}', values: '1000000000x60' }
+      # All steps are due, and none is taken.
+      - { series: 'tollgate_mode{job="kafka", instance="beyond", mode="pack"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="beyond"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="beyond"}', values: '655000000x60' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="beyond"}', values: '3x60' }
+      - { series: 'tollgate_heap_refused_requests_total{job="kafka", instance="beyond"}', values: '0+100x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="beyond"}', values: '128000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="beyond"}', values: '640000000x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="beyond"}', values: '128035000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="beyond", area="heap"}', values: '1000000000x60' }
+    promql_expr_test:
+      - expr: 'max by (alertname, instance, severity) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
+        eval_time: 1h
+        exp_samples:
+          - { labels: '{alertname="TollgatePacksProducers", instance="leak", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgatePacksProducers", instance="beyond", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgateHeapUnprotected", instance="beyond", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="beyond", severity="critical"}', value: 1 }
+
   - name: packed state in a heap of 1 GB
     interval: 1m
     input_series:

@@ -6,7 +6,8 @@ groups:
     rules:
       # The first two alerts need only the exporter, and no agent. An entry takes up to 440 bytes,
       # less what packing saves. They leave out brokers whose heap the agent bounds: it limits the
-      # packed state itself, and keeps the rest below 2.5 budgets.
+      # packed state itself, and keeps the rest below 2.5 budgets. In mode pack, the second is
+      # silent while the packed entries fit into the budget.
       - alert: TollgateProducerIdsFillHeap
         expr: >-
           (440 * kafka_server_replicamanager_produceridcount
@@ -34,6 +35,9 @@ groups:
             (tollgate_heap_used_bytes - tollgate_packed_bytes or tollgate_heap_used_bytes)
               < 2.5 * tollgate_heap_budget_bytes
             and on (job, instance) tollgate_mode{mode="enforce"})
+          unless on (job, instance) (
+            tollgate_packed_bytes < tollgate_heap_budget_bytes
+            and on (job, instance) tollgate_mode{mode="pack"})
         # Twice the range, so that one step is no alert: a broker starts, or gets more partitions.
         for: 10m
         labels: { severity: warning }
@@ -43,7 +47,7 @@ groups:
 
       - alert: TollgatePacksProducers
         # Not the growth: a steady leak stops growing after a day, when Kafka expires as much as comes.
-        expr: tollgate_packed_entries > 0 and on (job, instance) tollgate_mode{mode="enforce"}
+        expr: tollgate_packed_entries > 0 and on (job, instance) tollgate_mode{mode=~"enforce|pack"}
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -82,7 +86,8 @@ groups:
         expr: >-
           tollgate_heap_budget_bytes == 0
           or (tollgate_heap_used_bytes > tollgate_heap_budget_bytes
-            unless on (job, instance) tollgate_mode{mode="enforce"})
+            unless on (job, instance) tollgate_mode{mode=~"enforce|pack"})
+          or (tollgate_heap_step > 0 and on (job, instance) tollgate_mode{mode="pack"})
         for: 5m
         labels: { severity: warning }
         annotations:

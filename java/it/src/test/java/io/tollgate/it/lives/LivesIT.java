@@ -44,6 +44,7 @@ class LivesIT {
             "answer NO_ROOM",
             "answer NOT_NEXT",
             "start without a guard",
+            "request beyond the heap in mode pack",
             "unpacked",
             "loaded packed",
             "compaction beside packed entries",

@@ -329,8 +329,9 @@ class UnguardedIT {
             assertTrue(
                     line.contains(UNGUARDED
                             + "producer.id.quota.cache.layer.count = 65: must be 3 to 64 (layers); "
-                            + "producer.id.quota.default.rate = 0: must be above 0 (new producer IDs per hour for each"
-                            + " user, on each broker); producer.id.quota.mode = on: must be enforce, observe or off"),
+                            + "producer.id.quota.default.rate = 0: must be above 0"
+                            + " (new producer IDs per hour for each user, on each broker);"
+                            + " producer.id.quota.mode = on: must be enforce, pack, observe or off"),
                     line);
         }
     }

@@ -26,6 +26,7 @@ public enum Capability {
     static Set<Capability> of(Mode mode) {
         return switch (mode) {
             case ENFORCE -> EnumSet.allOf(Capability.class);
+            case PACK -> EnumSet.of(WATCH, COUNT, PACK);
             case OBSERVE -> EnumSet.of(WATCH, COUNT);
             case OFF -> EnumSet.noneOf(Capability.class);
         };

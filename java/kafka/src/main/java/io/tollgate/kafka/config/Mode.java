@@ -1,10 +1,12 @@
 package io.tollgate.kafka.config;
 
-/** What happens to a producer ID over the quota. */
+/** How much the agent may do. {@link Capability} has the details. */
 public enum Mode {
-    /** It is refused until the quota has room again. */
+    /** It bounds the heap, and refuses producer IDs over the quota. */
     ENFORCE,
-    /** It is counted as throttled, once, and passes. */
+    /** It does all that loses nothing, and says what else mode enforce would do. */
+    PACK,
+    /** It changes nothing. A producer ID over the quota is counted as throttled, once. */
     OBSERVE,
     /** Nothing is counted or refused. */
     OFF;

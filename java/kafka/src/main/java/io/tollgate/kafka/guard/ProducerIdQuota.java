@@ -61,8 +61,8 @@ final class ProducerIdQuota {
     }
 
     /**
-     * Charges the user for a new producer ID. In mode observe an ID over the quota is counted and
-     * logged, and then remembered, so that each one is counted once.
+     * Charges the user for a new producer ID. If the mode throttles nobody, an ID over the quota is
+     * counted and logged, and then remembered, so that each one is counted once.
      *
      * @return 0 if the producer ID may pass; otherwise how long its client has to wait, in
      *     milliseconds

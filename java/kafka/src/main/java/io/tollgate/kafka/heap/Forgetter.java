@@ -64,11 +64,29 @@ final class Forgetter {
 
     /** The caller must hold no log's lock. */
     void tick(Plan plan) {
+        if (!plan.policy().allows(Capability.FORGET)) {
+            sayWhatIsDue(plan);
+            return;
+        }
         for (Rung rung : plan.ladder()) {
             // The settings may change during each rung.
-            if (plan.policy().allows(Capability.FORGET) && plan.policy() == planner.policy()) {
+            if (plan.policy() == planner.policy()) {
                 cut(plan.policy(), rung, rung.room(), log -> !log.isLoading());
             }
+        }
+    }
+
+    /** Only a mode that packs knows the packed size. A start forgets, and speaks for itself. */
+    private void sayWhatIsDue(Plan plan) {
+        Policy policy = plan.policy();
+        if (!policy.allows(Capability.PACK) || !logs.loading().isEmpty()) {
+            return;
+        }
+        if (usage.packed() > plan.ladder().get(0).room().bytes()) {
+            steps.needed(Step.FORGET_IDLE, policy, usage.all(), 0, jvm.nowMs());
+        }
+        if (usage.packed() > plan.lastResort().bytes()) {
+            steps.needed(Step.LAST_RESORT, policy, usage.all(), 0, jvm.nowMs());
         }
     }
 

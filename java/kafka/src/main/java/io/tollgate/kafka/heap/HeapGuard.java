@@ -78,7 +78,7 @@ public final class HeapGuard {
         return throttleMs(refuser.openInCoordinator(applicant, openings, nowMs));
     }
 
-    /** Mode observe counts a refusal, and lets the request pass. */
+    /** The modes pack and observe count a refusal, and let the request pass. */
     private int throttleMs(long waitMs) {
         if (waitMs == 0) {
             return 0;

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.AgentLog;
 import java.util.EnumMap;
@@ -35,15 +36,22 @@ final class StepReporter {
     }
 
     private static final long LEAST_QUIET_MS = 10_000;
+    private static final String ADVICE_IF_OBSERVING =
+            " Mode observe does not protect the heap. Set " + Setting.MODE.key + " = enforce";
+    private static final String ADVICE_IF_PACKING = " Mode pack harms no client, but this state can fill the heap."
+            + " Stop the flood, or give the broker more heap. Or set " + Setting.MODE.key + " = enforce, which"
+            + " bounds it at the price that docs/heap.md names, and forgets idle producers before active ones";
 
     private static final class UnderWay {
-        private final boolean enforces;
+        /** Null if the step is really taken. Otherwise the mode that only announces it. */
+        private final Mode heldBackBy;
+
         private final long sinceMs;
         private long neededMs;
         private long count;
 
-        UnderWay(boolean enforces, long sinceMs) {
-            this.enforces = enforces;
+        UnderWay(Mode heldBackBy, long sinceMs) {
+            this.heldBackBy = heldBackBy;
             this.sinceMs = sinceMs;
         }
     }
@@ -64,12 +72,13 @@ final class StepReporter {
      */
     synchronized void needed(Step step, Policy policy, long usedBytes, long count, long nowMs) {
         UnderWay underWay = steps.get(step);
-        if (underWay != null && underWay.enforces != policy.allows(step.needs)) {
+        Mode heldBackBy = policy.allows(step.needs) ? null : policy.mode();
+        if (underWay != null && underWay.heldBackBy != heldBackBy) {
             end(step, steps.remove(step));
             underWay = null;
         }
         if (underWay == null) {
-            underWay = new UnderWay(policy.allows(step.needs), nowMs);
+            underWay = new UnderWay(heldBackBy, nowMs);
             steps.put(step, underWay);
             AgentLog.warn(beginning(step, policy, usedBytes));
         }
@@ -83,7 +92,8 @@ final class StepReporter {
      * @param idleMs of the youngest entry that was forgotten
      */
     synchronized void forgotIdle(Policy policy, long usedBytes, long count, long idleMs, long nowMs) {
-        boolean isFirst = !steps.containsKey(Step.FORGET_IDLE);
+        UnderWay underWay = steps.get(Step.FORGET_IDLE);
+        boolean isFirst = underWay == null || underWay.heldBackBy != null;
         boolean hasChanged = idleMs > 2 * toldIdleMs || 2 * idleMs < toldIdleMs;
         if (isFirst || hasChanged && nowMs - toldMs >= quietMs(policy)) {
             toldIdleMs = idleMs;
@@ -100,8 +110,8 @@ final class StepReporter {
         String why =
                 step == Step.EXPIRE_SENSORS ? situation.ofSensors(usedBytes) : situation.ofProducers(policy, usedBytes);
         if (!policy.allows(step.needs)) {
-            return "Tollgate in mode observe would " + step.verb + " " + step.whom + ": " + why
-                    + " Mode observe does not protect the heap. Set " + Setting.MODE.key + " = enforce";
+            return "Tollgate in mode " + policy.mode().word() + " would " + step.verb + " " + step.whom + ": " + why
+                    + (policy.allows(Capability.PACK) ? ADVICE_IF_PACKING : ADVICE_IF_OBSERVING);
         }
         String meaning = switch (step) {
             case PACK ->
@@ -142,11 +152,11 @@ final class StepReporter {
     private static void end(Step step, UnderWay underWay) {
         String lasted = StepMessages.time(Math.max(1_000, underWay.neededMs - underWay.sinceMs));
         AgentLog.info(
-                underWay.enforces
+                underWay.heldBackBy == null
                         ? "Tollgate no longer " + step.verb + "s " + step.whom + ": " + underWay.count + " " + step.unit
                                 + " in " + lasted
-                        : "Tollgate in mode observe would no longer " + step.verb + " " + step.whom + ", after "
-                                + lasted);
+                        : "Tollgate in mode " + underWay.heldBackBy.word() + " would no longer " + step.verb + " "
+                                + step.whom + ", after " + lasted);
     }
 
     private static long quietMs(Policy policy) {

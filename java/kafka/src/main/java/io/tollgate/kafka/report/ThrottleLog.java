@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
@@ -102,7 +103,7 @@ public final class ThrottleLog {
     private final AtomicInteger linesLeft = new AtomicInteger(LINES);
     private long minuteEndsMs = MINUTE_MS;
 
-    /** In mode observe nobody is throttled, and the lines say who would have been. */
+    /** In the modes pack and observe nobody is throttled, and the lines say who would have been. */
     public ThrottleLog(Context context, LiveQuotas quotas, TopClients clients, RaiseCommand raise) {
         this.mode = context.mode();
         this.quotas = quotas;
@@ -288,12 +289,14 @@ public final class ThrottleLog {
         }
     }
 
-    /** Not a warning when observing, because nobody is throttled then. */
+    /** Not a warning in the other modes, because nobody is throttled then. */
     private void write(String whom) {
         if (mode.allows(Capability.THROTTLE)) {
             AgentLog.warn("Tollgate throttled " + whom);
         } else {
-            AgentLog.info("Tollgate in mode observe would have throttled " + whom);
+            // A line about the last minute may come after a switch to off.
+            Mode named = mode.get() == Mode.PACK ? Mode.PACK : Mode.OBSERVE;
+            AgentLog.info("Tollgate in mode " + named.word() + " would have throttled " + whom);
         }
     }
 }

@@ -77,7 +77,7 @@ class SettingsTest {
                 "producer.id.quota.burst | -0.1 | 0 to 1 (share of a window's worth of the rate)",
                 "producer.id.quota.limiter | token_bucket | token-bucket or windowed",
                 "producer.id.quota.limiter | sliding | token-bucket or windowed",
-                "producer.id.quota.mode | on | enforce, observe or off",
+                "producer.id.quota.mode | on | enforce, pack, observe or off",
                 "producer.id.quota.max.throttle.ms | 0 | 1 to 86400000 (milliseconds)",
                 "producer.id.quota.max.throttle.ms | 86400001 | 1 to 86400000 (milliseconds)",
                 "producer.id.quota.max.delay.ms | -1 | 0 to 10000 (milliseconds)",
@@ -102,7 +102,7 @@ class SettingsTest {
                 assertThrows(Settings.Refused.class, () -> Settings.read(both)).getMessage();
         assertEquals(
                 "producer.id.quota.cache.layer.count = 65: must be 3 to 64 (layers); "
-                        + "producer.id.quota.mode = on: must be enforce, observe or off",
+                        + "producer.id.quota.mode = on: must be enforce, pack, observe or off",
                 message);
     }
 

@@ -31,6 +31,8 @@ import java.util.stream.IntStream;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Which requests wait, for how long, and how that ends, with a real engine and at times that the
@@ -347,9 +349,10 @@ class DelayedRequestsTest {
         assertFalse(thread.isAlive());
     }
 
-    @Test
-    void no_request_waits_in_mode_observe() throws Exception {
-        properties.put(Setting.MODE.key, "observe");
+    @ParameterizedTest
+    @ValueSource(strings = {"pack", "observe"})
+    void no_request_waits_in_a_mode_that_refuses_nobody(String mode) throws Exception {
+        properties.put(Setting.MODE.key, mode);
         open();
         assertFalse(add("first", "alice", 0));
     }

@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Set;
 import javax.management.ObjectName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The guard's decisions on produce requests, with a real engine and a fake broker. Here are also
@@ -238,9 +240,10 @@ class GuardTest extends ProduceRig {
         }
     }
 
-    @Test
-    void the_log_names_who_would_have_been_throttled() throws Exception {
-        guard(1, "observe");
+    @ParameterizedTest
+    @ValueSource(strings = {"pack", "observe"})
+    void the_log_names_who_would_have_been_throttled(String mode) throws Exception {
+        guard(1, mode);
         try (Lines lines = new Lines()) {
             for (long producerId = 0; producerId < 5; producerId++) {
                 assertTrue(passes(request(batch(0, producerId, 0))));
@@ -248,7 +251,7 @@ class GuardTest extends ProduceRig {
             assertEquals(1, throttles(lines).size());
             assertTrue(throttles(lines)
                     .get(0)
-                    .startsWith("Tollgate in mode observe would have throttled user alice (1 request)."
+                    .startsWith("Tollgate in mode " + mode + " would have throttled user alice (1 request)."
                             + " It exceeded its quota"));
         }
     }

@@ -175,7 +175,7 @@ final class FloodRun implements AutoCloseable {
         bystanders();
     }
 
-    /** Modes observe and off change nothing. */
+    /** The other modes neither refuse nor forget. */
     private void stepInPause() {
         long refused = broker.refused();
         long forgotten = forgotten();
@@ -222,7 +222,7 @@ final class FloodRun implements AutoCloseable {
             }
             case PAUSE -> {
                 pausedUntil = step + 1 + random.nextInt(STEPS_IN_WINDOW / 4);
-                change(MODE, random.nextBoolean() ? "observe" : "off");
+                change(MODE, List.of("pack", "observe", "off").get(random.nextInt(3)));
             }
         }
     }

@@ -256,6 +256,28 @@ class ForgettingTest extends Simulation {
     }
 
     @Test
+    void mode_pack_keeps_every_entry_and_says_which_steps_are_due() {
+        change(settings(Map.of(Setting.MODE.key, "pack")));
+        run(2 * MIN_IDLE, second -> atRate(second, 2 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
+        assertEquals(4 * BUDGET, held());
+        assertTrue(budget.usage.packedEntries() >= 4 * BUDGET - UNPACKED);
+        assertEquals(
+                List.of(
+                        "Tollgate packs producers",
+                        "Tollgate in mode pack would forget idle producers",
+                        "Tollgate in mode pack would refuse new producers",
+                        "Tollgate in mode pack would forget active producers"),
+                lines("").stream().map(line -> line.split(":")[0]).toList());
+        assertEquals(3, broker.jmx("HeapStep"));
+
+        change(settings(Map.of()));
+        idle(MINUTE);
+        assertTrue(held() <= 2.5 * BUDGET);
+        assertEquals(0, broker.jmx("ForgottenEarly"), "the time in mode pack is idle time, too");
+        assertEquals(1, lines("Tollgate forgets idle producers").size());
+    }
+
+    @Test
     void a_share_of_0_switches_all_off_and_both_settings_hold_at_once() {
         change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
         run(MIN_IDLE, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));

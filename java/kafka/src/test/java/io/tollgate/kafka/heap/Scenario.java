@@ -64,7 +64,7 @@ record Scenario(
         RESTART,
         SMALLER_SHARE,
         LONGER_IDLE_TIME,
-        /** Mode observe or off, for a while. */
+        /** Another mode than enforce, for a while. */
         PAUSE
     }
 

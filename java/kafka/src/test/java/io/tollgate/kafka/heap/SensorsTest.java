@@ -79,6 +79,16 @@ class SensorsTest extends Simulation {
     }
 
     @Test
+    void mode_pack_removes_the_idle_ones_and_refuses_nobody() {
+        change(settings(Map.of("producer.id.quota.mode", "pack")));
+        run(2 * MINUTE, second -> assertEquals(0, flood(SENSORS / 8)));
+        idle(MINUTE);
+        assertTrue(machine.sensors.count() <= SENSORS / 4, machine.sensors.count() + " sensors");
+        assertEquals(
+                1, lines("Tollgate in mode pack would refuse new producers").size());
+    }
+
+    @Test
     void mode_observe_removes_none_and_says_so() {
         change(settings(Map.of("producer.id.quota.mode", "observe")));
         run(MINUTE, second -> assertEquals(0, flood(SENSORS / 8)));

@@ -160,7 +160,7 @@ class SnapshotsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"mode, observe", "mode, off", "heap.share, 0"})
+    @CsvSource({"mode, pack", "mode, observe", "mode, off", "heap.share, 0"})
     void a_start_reads_the_file_whatever_the_settings(String setting, String value) throws IOException {
         writeSplit();
         budget = new FakeMachine().budget();
@@ -204,6 +204,25 @@ class SnapshotsTest {
         assertEquals(ENTRIES, disk.entriesInSnapshot());
         assertArrayEquals(
                 new String[] {"orders"}, disk.log.directory.getParent().toFile().list());
+    }
+
+    @Test
+    void in_mode_pack_only_a_start_forgets_and_only_what_does_not_fit() throws IOException {
+        // A load keeps only the last batch of each, which is much smaller.
+        int entries = 20 * Simulation.BUDGET;
+        start("pack");
+        disk.write(0, entries);
+        budget.tick.run();
+        disk.roll();
+        disk.log.clear();
+        synchronized (disk.log) {
+            budget.loads().begin(disk.log, 0).read(disk.snapshot);
+        }
+        assertEquals(entries, disk.log.entries(), "after a truncation");
+
+        start("pack");
+        double budgets = (double) budget.usage.packed() / Simulation.BUDGET_BYTES;
+        assertTrue(budgets > 2 && budgets < 2.75, budgets + " budgets");
     }
 
     @Test

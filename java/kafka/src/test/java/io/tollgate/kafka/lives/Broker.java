@@ -108,6 +108,11 @@ final class Broker {
         if (agent != null) {
             agent.tick();
             compare(List.of());
+            long closedEntries = 0;
+            for (Partition one : partitions) {
+                closedEntries += one.guarded.producerIdCount() - one.guarded.openTransactions();
+            }
+            harm.checkPacking(closedEntries);
         }
     }
 
@@ -190,6 +195,7 @@ final class Broker {
             harm.checkRefusal(ofGuard, partition.name, batch.producerId());
             return ofGuard + " by the guard";
         }
+        twins.saw("request beyond the heap in mode pack", agent != null && harm.isSparing() ? 1 : 0);
         partition.willWrite(List.of(batch));
         boolean isFetched = partition.differsFor(batch.producerId());
         twins.saw("excused request", isFetched ? 1 : 0);

@@ -10,8 +10,10 @@ import java.util.Set;
 /** Checks that one run of the agent refuses and forgets only where its settings allow that. */
 final class Harm {
     private static final String PREFIX = "producer.id.quota.";
-    private static final Set<String> MODES = Set.of("enforce", "observe", "off");
+    private static final Set<String> MODES = Set.of("enforce", "pack", "observe", "off");
     private static final double DEFAULT_SHARE = 0.25;
+    /** That is where step 2 begins. */
+    private static final int MOST_UNPACKED_BUDGETS = 2;
     /** A plan may lag a little behind the state. */
     private static final double NEARLY = 0.9;
 
@@ -54,6 +56,22 @@ final class Harm {
 
     private boolean enforces() {
         return mode.equals("enforce") && share > 0;
+    }
+
+    /** Whether only its mode keeps the agent from harming anybody now. */
+    boolean isSparing() {
+        return mode.equals("pack") && share > 0 && agent.usedBytes() > heapBytes;
+    }
+
+    /**
+     * Call it after a tick.
+     *
+     * @param closedEntries all entries without an open transaction
+     */
+    void checkPacking(long closedEntries) {
+        boolean packs = (mode.equals("enforce") || mode.equals("pack")) && share > 0;
+        long unpackedBytes = (closedEntries - agent.packedEntries()) * Life.ENTRY_BYTES;
+        check(!packs || unpackedBytes <= MOST_UNPACKED_BUDGETS * share * heapBytes, "leaves too much unpacked");
     }
 
     void read(List<String> lines) {

@@ -20,8 +20,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * event comes, and leaves some kinds out, so that rare mixes get lives of their own.
  */
 final class Life {
+    static final int ENTRY_BYTES = 440;
+
     private static final int STEPS = 40;
-    private static final int ENTRY_BYTES = 440;
     private static final int EMPTY_FILE_BYTES = 62;
     private static final long HOUR_MS = 3_600_000;
     private static final String PREFIX = "producer.id.quota.";
@@ -74,6 +75,7 @@ final class Life {
     private final boolean hasSecondThread;
     private final boolean hasZooKeeper;
     private final int minIdleMinutes;
+    private final String usualMode;
     /** That of server.properties. */
     private final int expirationInFileMs;
 
@@ -95,6 +97,7 @@ final class Life {
         hasSecondThread = random.nextInt(8) == 0;
         hasZooKeeper = chance(30) && twins.agents.hasZooKeeper();
         minIdleMinutes = oneOf(2, 2, 15);
+        usualMode = chance(25) ? "pack" : "enforce";
         expirationInFileMs = oneOf(Log.DAY_MS, Log.DAY_MS, Log.DAY_MS, Log.DAY_MS / 4);
         storedExpirationMs = expirationInFileMs;
         for (Event event : Event.values()) {
@@ -238,6 +241,7 @@ final class Life {
     private Map<String, String> usualSettings() {
         Map<String, String> settings = new HashMap<>();
         settings.put("log.cleaner.enable", "false");
+        settings.put(PREFIX + "mode", usualMode);
         settings.put("process.roles", hasZooKeeper ? "" : "broker");
         settings.put(PREFIX + "min.idle.ms", "" + minIdleMinutes * 60_000);
         return settings;
@@ -247,6 +251,8 @@ final class Life {
         Map<String, String> settings = usualSettings();
         if (chance(otherSettings)) {
             String[] other = List.of(
+                            "mode=enforce",
+                            "mode=pack",
                             "mode=observe",
                             "mode=observe",
                             "mode=off",
@@ -256,7 +262,7 @@ final class Life {
                             "heap.share=0.5",
                             "heap.share=25%",
                             "max.throttle.ms=30s")
-                    .get(random.nextInt(9))
+                    .get(random.nextInt(11))
                     .split("=");
             settings.put(PREFIX + other[0], other[1]);
         }

@@ -68,6 +68,8 @@ public interface Log {
     /** As the metric ProducerIdCount. */
     int producerIdCount();
 
+    int openTransactions() throws Exception;
+
     /** Unpacks nothing. */
     Map<Long, Entry> entries() throws Exception;
 

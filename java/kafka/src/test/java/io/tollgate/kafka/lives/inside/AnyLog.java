@@ -281,6 +281,13 @@ public final class AnyLog implements Log {
         return manager.producerIdCount();
     }
 
+    @Override
+    public int openTransactions() throws ReflectiveOperationException {
+        return ((Map<?, ?>)
+                        Calls.field(ProducerStateManager.class, "ongoingTxns").get(manager))
+                .size();
+    }
+
     @SuppressWarnings("unchecked")
     private Map<Long, Object> producers() throws ReflectiveOperationException {
         return (Map<Long, Object>)
