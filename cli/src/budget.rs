@@ -147,6 +147,8 @@ pub struct Outlook {
     pub refuses_transactional_ids: bool,
     /// What keeps the agent from bounding the heap, such as `producer.id.quota.mode=observe`.
     pub switched_off_by: Option<String>,
+    /// In mode `pack`, the steps only show what mode `enforce` would do.
+    pub only_packs: bool,
 }
 
 impl Budget {
@@ -277,9 +279,14 @@ impl Budget {
             refuses_bursts: step == Some(Step::ForgetIdle) && step_in_burst == Some(Step::Refuse),
             refuses_transactional_ids: self.transactional_id_bytes >= self.budget_bytes.max(1),
             switched_off_by: None,
+            only_packs: false,
         }
     }
 }
+
+pub const ONLY_PACKS: &str =
+    "With producer.id.quota.mode=pack in server.properties, a running agent only packs, so \
+    the state can outgrow the heap. All beyond packing holds only in mode enforce.";
 
 /// Says that this `setting` switches the budget off.
 pub fn switched_off(setting: &str) -> String {
@@ -305,6 +312,8 @@ impl Outlook {
         ));
         if let Some(setting) = &self.switched_off_by {
             report.paragraph(format!("{} These figures hold only without that line.", switched_off(setting)));
+        } else if self.only_packs {
+            report.paragraph(ONLY_PACKS.to_owned());
         }
         let entries = |entries| format!("{} entries", thousands(entries));
         let absorbed = format!(

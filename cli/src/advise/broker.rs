@@ -26,6 +26,8 @@ pub struct Broker {
     pub budget_settings: Settings,
     /// The setting that keeps the agent from bounding the heap.
     pub budget_off: Option<String>,
+    /// Whether the running agent takes none of the three steps.
+    pub only_packs: bool,
 }
 
 impl Broker {
@@ -64,6 +66,7 @@ impl Broker {
                 min_idle_ms: settings.min_idle_ms.unwrap_or(Settings::DEFAULT.min_idle_ms),
             },
             budget_off: settings.budget_off,
+            only_packs: settings.only_packs,
         })
     }
 }

@@ -18,6 +18,7 @@ pub struct Census<'a> {
     pub expiration_ms: u64,
     /// See [`Broker::budget_off`].
     pub budget_off: Option<&'a str>,
+    pub only_packs: bool,
     /// The broker still keeps the IDs that were used after this second.
     pub alive_after_s: i64,
     /// The number of IDs that each partition keeps, added up.
@@ -58,6 +59,7 @@ impl<'a> Census<'a> {
             as_of_ms,
             expiration_ms,
             budget_off: broker.budget_off.as_deref(),
+            only_packs: broker.only_packs,
             alive_after_s,
             entries: scan.partitions.iter().map(|it| it.last_uses.after(alive_after_s).0).sum(),
             all: Summary::new(scan.producers.iter(), log_s, one_in, alive_after_s),
@@ -93,6 +95,7 @@ impl<'a> Census<'a> {
     pub fn outlook(&self, budget: Budget) -> Outlook {
         let demand = self.scan.activity.demand(self.entries, self.as_of_ms, self.expiration_ms, &budget);
         let mut outlook = budget.outlook(self.partitions_per_id(), Some(&demand));
+        outlook.only_packs = self.only_packs;
         if let Some(setting) = self.budget_off {
             outlook.switch_off(setting);
         }

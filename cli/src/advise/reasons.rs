@@ -3,7 +3,7 @@
 use super::census::Census;
 use super::clients::{Application, Clients};
 use super::period::Period;
-use crate::budget::switched_off;
+use crate::budget::{switched_off, ONLY_PACKS};
 use crate::text::{count, duration, number, share, thousands};
 
 /// Topics of each kind that get a reason of their own. The others are counted.
@@ -16,6 +16,8 @@ pub fn reasons(census: &Census<'_>, clients: &Clients, rate: f64) -> Vec<String>
             "{} What follows about the agent holds only without that line.",
             switched_off(setting)
         ));
+    } else if census.only_packs {
+        reasons.push(ONLY_PACKS.to_owned());
     }
     if clients.leaks.is_empty() {
         reasons.push(

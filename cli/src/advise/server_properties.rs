@@ -32,6 +32,8 @@ pub struct ServerProperties {
     pub min_idle_ms: Option<u64>,
     /// The setting that keeps the agent from bounding the heap.
     pub budget_off: Option<String>,
+    /// Whether the mode is `pack`.
+    pub only_packs: bool,
 }
 
 impl ServerProperties {
@@ -70,6 +72,7 @@ impl ServerProperties {
             heap_share: heap_share(text(HEAP_SHARE)).filter(|share| *share > 0.0),
             min_idle_ms: min_idle_ms(text(MIN_IDLE)),
             budget_off: budget_off(&by_key),
+            only_packs: text(MODE).eq_ignore_ascii_case("pack"),
         })
     }
 }
@@ -89,7 +92,7 @@ fn min_idle_ms(text: &str) -> Option<u64> {
 fn budget_off(by_key: &HashMap<String, Property>) -> Option<String> {
     let value = |key: &str| by_key.get(key).map(|property| &property.value);
     let by_mode = value(MODE).and_then(|mode| match mode.to_ascii_lowercase().as_str() {
-        "enforce" => None,
+        "enforce" | "pack" => None,
         "observe" | "off" => Some(format!("{MODE}={mode}")),
         _ => Some(format!("the wrong value {} for {MODE}", quoted(mode))),
     });

@@ -107,6 +107,21 @@ fn no_part_counts_on_a_budget_that_is_switched_off() {
 }
 
 #[test]
+fn mode_pack_packs_and_starts_like_enforce_but_bounds_nothing() {
+    let (answer, reports) = advise("pack", &format!("{NO_CLEANER}\nproducer.id.quota.mode = Pack"), "4m");
+    let agent = &answer["agent"];
+    assert_eq!(
+        json!([agent["switched_off_by"], agent["packs"], agent["only_packs"]]),
+        json!([null, true, true])
+    );
+    assert_eq!(answer["restart"]["with_agent"]["fits"], true);
+    for report in reports {
+        // In the summary, for the agent and for the quota.
+        assert_eq!(report.matches("a running agent only packs").count(), 3, "{report}");
+    }
+}
+
+#[test]
 fn a_wrong_share_or_idle_time_leaves_the_heap_protected_by_the_default() {
     for setting in ["producer.id.quota.heap.share=25", "producer.id.quota.min.idle.ms=1h"] {
         let agent = advise("wrong", &format!("{NO_CLEANER}\n{setting}"), "4m").0["agent"].take();

@@ -6,7 +6,7 @@ use super::Answer;
 use crate::advise::forecast::Forecast;
 use crate::advise::recommend::Leak;
 use crate::advise::times::HOUR_MS;
-use crate::budget::{cleaner_fits, switched_off, Outlook};
+use crate::budget::{cleaner_fits, switched_off, Outlook, ONLY_PACKS};
 use crate::report::Report;
 use crate::text::{about, count, heap_size, number, share, thousands, time};
 
@@ -118,6 +118,9 @@ impl Answer {
             Some(in_ms) => format!("it packs entries {}, which loses nothing.", when(in_ms)),
             None => "the entries stay within its budget, so it packs none.".to_owned(),
         }];
+        if agent.only_packs {
+            sentences.push(ONLY_PACKS.to_owned());
+        }
         for (in_ms, step, what) in [
             (forgets_idle_in_ms, 1, "forgets idle producers"),
             (refuses_in_ms, 2, "refuses new producers of the clients that add most"),
