@@ -25,15 +25,26 @@ public final class KafkaProducerState implements ProducerState {
 
     private final Field directory;
 
-    /** {@code ProducerStateHook} has checked that the fields are there. */
-    public KafkaProducerState(Object manager) throws ReflectiveOperationException {
+    /**
+     * Makes a map for a new manager, which has yet to take it. {@code ProducerStateHook} has
+     * checked that the fields are there.
+     */
+    public static ProducerState create(Object manager, ProducerMap.Owner owner) {
+        try {
+            return new KafkaProducerState(manager, KafkaEntries.newMap(owner));
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private KafkaProducerState(Object manager, ProducerMap<?> producers) throws ReflectiveOperationException {
         this.manager = (ProducerStateManager) manager;
         this.partition = (TopicPartition) field("topicPartition").get(manager);
         this.directory = field("logDir");
         this.disk = ((File) directory.get(manager)).getParent();
         this.config =
                 (ProducerStateManagerConfig) field("producerStateManagerConfig").get(manager);
-        this.producers = (ProducerMap<?>) field("producers").get(manager);
+        this.producers = producers;
         this.openTransactions = (Map<?, ?>) field("ongoingTxns").get(manager);
         this.verifications = verificationsOf(manager);
         this.count = field("producerIdCount");

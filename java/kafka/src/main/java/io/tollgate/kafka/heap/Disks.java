@@ -132,10 +132,9 @@ public final class Disks {
     }
 
     /** Kafka is about to sync a log, and then to move its recovery point to the offset. */
-    public void flush(Object manager, long offset) {
-        TrackedLog log = logs.ifOpen(manager);
+    public void flush(TrackedLog log, long offset) {
         try {
-            if (log != null && log.folder().sync(offset)) {
+            if (log.isOpen() && log.folder().sync(offset)) {
                 tidy(log);
             }
         } catch (IOException e) {
@@ -148,15 +147,8 @@ public final class Disks {
     }
 
     /** Kafka has deleted a snapshot, or let entries expire. */
-    public void tidy(Object manager) {
-        TrackedLog log = logs.ifOpen(manager);
-        if (log != null) {
-            tidy(log);
-        }
-    }
-
-    void tidy(TrackedLog log) {
-        if (log.folder().mayHaveFiles() && waiting.add(log)) {
+    public void tidy(TrackedLog log) {
+        if (log.isOpen() && log.folder().mayHaveFiles() && waiting.add(log)) {
             inBackground(() -> tidyNow(log));
         }
     }

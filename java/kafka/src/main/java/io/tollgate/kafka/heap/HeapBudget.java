@@ -1,13 +1,11 @@
 package io.tollgate.kafka.heap;
 
-import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.Brokers.GuardedBroker;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 
 /**
  * The budget of one JVM's heap. It puts the parts together, and runs its thread from the first
@@ -42,15 +40,13 @@ public final class HeapBudget {
     private volatile Ticker ticker;
 
     /**
-     * @param states reads the state of a log from Kafka's object that manages it
      * @param oldProducers is shown the logs, and each entry that is added or forgotten
      * @param canPack whether all hooks that packing needs fit this Kafka
      */
-    public HeapBudget(
-            Jvm jvm, Function<Object, ProducerState> states, OldProducers oldProducers, BooleanSupplier canPack) {
+    public HeapBudget(Jvm jvm, OldProducers oldProducers, BooleanSupplier canPack) {
         this.jvm = jvm;
         planner = new Planner(jvm, usage, this::wake);
-        TrackedLogs logs = new TrackedLogs(states, usage, jvm::pause);
+        TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
         Situation situation = new Situation(jvm, planner, brokers, logs, usage, ledger);
         steps = new StepReporter(situation);
         coordinators = new Coordinators(brokers, logs, usage, this::wake);
@@ -62,9 +58,9 @@ public final class HeapBudget {
         space = new DiskSpace(jvm, logs, usage, shares);
         disks = new Disks(jvm, planner, logs, space, canPack, faults::add);
         events = new LogEvents(
-                jvm, planner, logs, usage, packer, forgetter, refuser, shares, disks, oldProducers, this::wake);
+                jvm, planner, logs, usage, packer, forgetter, refuser, shares, disks, oldProducers, this::wake, faults);
         snapshots = new Snapshots(jvm, planner, logs, usage, shares, disks, space);
-        loads = new SnapshotLoads(logs, usage, shares, disks, events, forgetter);
+        loads = new SnapshotLoads(logs, usage, shares, disks, planner, packer, forgetter, oldProducers);
         cleanerBuffer =
                 new CleanerBuffer(jvm, () -> planner.latest(Phase.LOADING).policy());
         removal = new Removal(planner, logs, shares, snapshots);

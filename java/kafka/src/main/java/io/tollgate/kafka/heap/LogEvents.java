@@ -3,17 +3,20 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.log.Faults;
+import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * What Kafka's logs tell the budget, on Kafka's own threads. Each event is counted at once, and
- * may bring a new plan. A log is named by Kafka's object that manages its producer state.
+ * may bring a new plan.
  *
  * <p>The budget's thread does nearly all the work. But a log that is being loaded or replicated can
  * fill the heap faster than that. Then the thread that adds the entries helps.
  */
-public final class LogEvents {
+public final class LogEvents implements TrackedLog.Listener {
     private final Jvm jvm;
     private final Planner planner;
     private final TrackedLogs logs;
@@ -25,6 +28,9 @@ public final class LogEvents {
     private final Disks disks;
     private final OldProducers oldProducers;
     private final Runnable wakeBudget;
+    private final Faults faults;
+    /** Set while a thread answers DescribeProducers. */
+    private final ThreadLocal<Boolean> describes = new ThreadLocal<>();
 
     LogEvents(
             Jvm jvm,
@@ -37,7 +43,8 @@ public final class LogEvents {
             SnapshotShares shares,
             Disks disks,
             OldProducers oldProducers,
-            Runnable wakeBudget) {
+            Runnable wakeBudget,
+            Faults faults) {
         this.jvm = jvm;
         this.planner = planner;
         this.logs = logs;
@@ -49,17 +56,25 @@ public final class LogEvents {
         this.disks = disks;
         this.oldProducers = oldProducers;
         this.wakeBudget = wakeBudget;
+        this.faults = faults;
+    }
+
+    /** @param newState makes the log's map for its owner, and reads Kafka's state around it */
+    public TrackedLog created(Function<ProducerMap.Owner, ProducerState> newState) {
+        return logs.create(newState, this);
     }
 
     /** Kafka has loaded a log's state, and guards it with this lock from now on. */
-    public void opened(Object manager, Object lock, BooleanSupplier isCompacted) {
+    public void opened(TrackedLog log, Object lock, BooleanSupplier isCompacted) {
         // A constructor that calls another constructor gets here twice.
-        boolean isNew = logs.ifOpen(manager) == null;
-        TrackedLog log = logs.opened(manager, lock, isCompacted);
-        oldProducers.opened(manager, log);
+        if (log.isOpen()) {
+            return;
+        }
+        logs.opened(log, lock, isCompacted);
+        oldProducers.opened(log);
         packer.helpAfterLoad(planner.current(Phase.LOADING), log);
         disks.opened(log);
-        if (isNew && log.size().packedEntries() > 0) {
+        if (log.size().packedEntries() > 0) {
             AgentLog.info("Tollgate has loaded " + log.size().packedEntries() + " packed entries of "
                     + log.state().topic() + "-" + log.state().partition() + ". The broker now has "
                     + usage.packedEntries() + ", in " + StepMessages.megabytes(usage.packed()));
@@ -69,32 +84,29 @@ public final class LogEvents {
         }
     }
 
-    /** The one for what Kafka adds to this log now. */
-    private Plan planFor(Object manager) {
-        return planner.current(logs.ifOpen(manager) != null ? Phase.RUNNING : Phase.LOADING);
-    }
-
-    public void closed(Object manager) {
-        logs.closed(manager);
-        oldProducers.closed(manager);
+    public void closed(TrackedLog log) {
+        logs.closed(log);
+        oldProducers.closed(log);
     }
 
     /** Kafka truncates a log. It holds the log's lock. */
-    public void truncated(Object manager, long endOffset) {
-        TrackedLog log = logs.ifOpen(manager);
-        if (log != null) {
+    public void truncated(TrackedLog log, long endOffset) {
+        if (log.isOpen()) {
             log.truncated(endOffset);
         }
     }
 
-    /** Kafka has added an entry. It holds the log's lock, unless it is still loading the log. */
-    public void added(Object manager, long producerId) {
-        assert holdsLock(manager);
-        Plan plan = planFor(manager);
+    /**
+     * Kafka has added an entry. It holds the log's lock, unless it is still loading the log.
+     * Packing is safe only if Kafka holds that lock from its look-up of an entry to its change.
+     */
+    public void added(TrackedLog log, long producerId) {
+        assert log.mayChange();
+        Plan plan = planner.current(log.phase());
         if (!oldProducers.isOn() && !plan.policy().isOn()) {
             return;
         }
-        TrackedLog log = logs.of(manager);
+        logs.touch(log);
         long entries = log.countAdded();
         oldProducers.added(log, producerId);
         if (!plan.policy().isOn() || entries == 0) {
@@ -106,64 +118,60 @@ public final class LogEvents {
         forgetter.help(plan, log);
     }
 
-    /**
-     * Kafka looks up a packed entry, with the same lock as in {@link #added}.
-     *
-     * @return whether that makes room for the entry
-     */
-    public boolean willUnpack(Object manager) {
-        assert holdsLock(manager);
-        usage.addUnpacking();
-        Plan plan = planFor(manager);
-        if (plan.policy().isOn()) {
-            TrackedLog log = logs.of(manager);
-            log.count();
-            packer.help(plan, log);
+    /** Kafka looks up a packed entry, with the same lock as in {@link #added}. */
+    @Override
+    public boolean willUnpack(TrackedLog log) {
+        try {
+            assert log.mayChange();
+            usage.addUnpacking();
+            Plan plan = planner.current(log.phase());
+            if (plan.policy().isOn()) {
+                logs.touch(log);
+                log.count();
+                packer.help(plan, log);
+            }
+            return plan.growsWithUse();
+        } catch (Throwable e) {
+            // The map calls this within Kafka's own code, so no advice would catch it.
+            faults.add(e);
+            return false;
         }
-        return plan.growsWithUse();
     }
 
-    /** A part of a snapshot has brought so many packed entries. */
-    void loadedPacked(TrackedLog log, long entries) {
-        usage.addEntries(entries);
-        forgetter.help(planner.current(log.isLoading() ? Phase.LOADING : Phase.RUNNING), log);
+    /** This thread answers DescribeProducers, or is done with that. */
+    public void describes(boolean isAnswering) {
+        if (isAnswering) {
+            describes.set(true);
+        } else {
+            describes.remove();
+        }
     }
 
-    /** @param newlyPacked the entries that were not packed on the disk, and are now */
-    void loadedSnapshot(TrackedLog log, long newlyPacked) {
-        packer.report(usage.all() + newlyPacked * Limits.ENTRY_BYTES, newlyPacked);
-        if (!log.isLoading()) {
-            oldProducers.loaded(log);
-        }
+    @Override
+    public int mostListed() {
+        return describes.get() == null ? Integer.MAX_VALUE : shares.mostListed();
     }
 
     /**
      * Kafka takes an entry for expired, by the time of its record. At a start it then never adds
      * the entry, although its producer may be running.
      */
-    public void expired(Object manager, long producerId) {
-        if (oldProducers.isOn()) {
-            expiredAtLoad(logs.of(manager), producerId);
-        }
-    }
-
-    void expiredAtLoad(TrackedLog log, long producerId) {
+    public void expired(TrackedLog log, long producerId) {
         if (log.isLoading()) {
             oldProducers.record(log, producerId);
         }
     }
 
     /** Kafka is about to remove a log's expired entries. It holds the log's lock. */
-    public void willExpire(Object manager, long nowMs) {
-        assert holdsLock(manager);
-        ProducerState state = logs.stateOf(manager);
-        state.producers().beginExpiry(nowMs, state.expirationMs());
+    public void willExpire(TrackedLog log, long nowMs) {
+        assert log.mayChange();
+        log.state().producers().beginExpiry(nowMs, log.state().expirationMs());
     }
 
     /** Kafka has removed a log's expired entries. It holds the log's lock. */
-    public void hasExpired(Object manager) {
-        TrackedLog log = logs.ifOpen(manager);
-        if (log == null) {
+    public void hasExpired(TrackedLog log) {
+        log.state().producers().endExpiry();
+        if (!log.isOpen()) {
             return;
         }
         long entries = log.count().entries();
@@ -179,10 +187,9 @@ public final class LogEvents {
      *
      * @param isNew false if an earlier request has left it
      */
-    public void verifies(Object manager, long producerId, boolean isNew) {
-        assert holdsLock(manager);
-        TrackedLog log = logs.ifOpen(manager);
-        if (log == null || !planner.policy().isOn()) {
+    public void verifies(TrackedLog log, long producerId, boolean isNew) {
+        assert log.mayChange();
+        if (!log.isOpen() || !planner.policy().isOn()) {
             return;
         }
         if (isNew) {
@@ -194,10 +201,9 @@ public final class LogEvents {
     }
 
     /** A transaction has begun in a log. Kafka holds its lock, unless it is still loading it. */
-    public void began(Object manager) {
-        assert holdsLock(manager);
-        TrackedLog log = logs.ifOpen(manager);
-        if (log != null && planner.policy().isOn()) {
+    public void began(TrackedLog log) {
+        assert log.mayChange();
+        if (log.isOpen() && planner.policy().isOn()) {
             countTransactions(log);
         }
     }
@@ -208,22 +214,8 @@ public final class LogEvents {
         planner.check();
     }
 
-    /**
-     * Packing is safe only if Kafka holds this lock from its look-up of an entry to its change. A
-     * log that is not open has none.
-     */
-    private boolean holdsLock(Object manager) {
-        TrackedLog log = logs.ifOpen(manager);
-        return log == null || log.mayChange();
-    }
-
     /** Whether Kafka must not hold so many further entries at once. */
-    public boolean isTooMuchAtOnce(Object manager, long entries) {
-        return packer.isTooMuchAtOnce(planFor(manager), entries);
-    }
-
-    /** Also of a log that is being loaded or closed. */
-    public ProducerState stateOf(Object manager) {
-        return logs.stateOf(manager);
+    public boolean isTooMuchAtOnce(TrackedLog log, long entries) {
+        return packer.isTooMuchAtOnce(log, entries);
     }
 }

@@ -73,7 +73,8 @@ final class Packer {
     }
 
     /** Whether Kafka must not hold so many further entries at once. */
-    boolean isTooMuchAtOnce(Plan plan, long entries) {
+    boolean isTooMuchAtOnce(TrackedLog log, long entries) {
+        Plan plan = planner.current(log.phase());
         long bytes = usage.held(Kind.UNPACKED) + entries * Limits.ENTRY_BYTES;
         return plan.policy().allows(Capability.PACK) && bytes > plan.unpacked().bytes();
     }

@@ -8,6 +8,7 @@ import io.tollgate.kafka.pack.DamagedException;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import io.tollgate.kafka.pack.UnusableFileException;
+import io.tollgate.kafka.seen.OldProducers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,35 +36,46 @@ public final class SnapshotLoads {
     private final Usage usage;
     private final SnapshotShares shares;
     private final Disks disks;
-    private final LogEvents events;
+    private final Planner planner;
+    private final Packer packer;
     private final Forgetter forgetter;
+    private final OldProducers oldProducers;
     /** The bytes that loads have reserved to sort their snapshots. */
     private final AtomicLong buffers = new AtomicLong();
     /** A recovery may load one snapshot several times in a row, and loses its entries only once. */
     private final ThreadLocal<SplitSnapshot> lostAtStart = new ThreadLocal<>();
 
     SnapshotLoads(
-            TrackedLogs logs, Usage usage, SnapshotShares shares, Disks disks, LogEvents events, Forgetter forgetter) {
+            TrackedLogs logs,
+            Usage usage,
+            SnapshotShares shares,
+            Disks disks,
+            Planner planner,
+            Packer packer,
+            Forgetter forgetter,
+            OldProducers oldProducers) {
         this.logs = logs;
         this.usage = usage;
         this.shares = shares;
         this.disks = disks;
-        this.events = events;
+        this.planner = planner;
+        this.packer = packer;
         this.forgetter = forgetter;
+        this.oldProducers = oldProducers;
     }
 
     /** @param nowMs entries that have expired by then are left out */
-    public Search begin(Object manager, long nowMs) {
-        return new Search(manager, nowMs);
+    public Search begin(TrackedLog log, long nowMs) {
+        return new Search(log, nowMs);
     }
 
     /** Kafka tries a log's snapshots, the latest first, until one of them loads. */
     public final class Search {
-        private final Object manager;
+        private final TrackedLog log;
         private final long nowMs;
 
-        private Search(Object manager, long nowMs) {
-            this.manager = manager;
+        private Search(TrackedLog log, long nowMs) {
+            this.log = log;
             this.nowMs = nowMs;
         }
 
@@ -81,18 +93,19 @@ public final class SnapshotLoads {
             if (snapshot == null) {
                 return null;
             }
-            ProducerState state = logs.stateOf(manager);
+            ProducerState state = log.state();
             shares.set(state, snapshot.offset(), snapshot.entriesInSnapshot());
             boolean needsFile = snapshot.needsFile(nowMs, state.expirationMs());
             if (needsFile && !disks.foundPacked()) {
-                reportLoss(manager, snapshot, "its file", "this Kafka version lacks what packing needs");
+                reportLoss(log, snapshot, "its file", "this Kafka version lacks what packing needs");
                 return null;
             }
-            if (!needsFile && !events.isTooMuchAtOnce(manager, snapshot.entriesInSnapshot())) {
+            if (!needsFile && !packer.isTooMuchAtOnce(log, snapshot.entriesInSnapshot())) {
                 return null;
             }
             snapshot.checkSnapshot();
-            Load load = new Load(logs.of(manager), nowMs);
+            logs.touch(log);
+            Load load = new Load(log, nowMs);
             try {
                 if (needsFile) {
                     readPacked(file.getParent(), snapshot, load);
@@ -102,25 +115,29 @@ public final class SnapshotLoads {
                 load.discard();
                 throw e;
             }
-            events.loadedSnapshot(load.log, needsFile ? 0 : load.log.size().packedEntries());
+            long newlyPacked = needsFile ? 0 : log.size().packedEntries();
+            packer.report(usage.all() + newlyPacked * Limits.ENTRY_BYTES, newlyPacked);
+            if (!log.isLoading()) {
+                oldProducers.loaded(log);
+            }
             return load.open;
         }
 
         private void readPacked(Path directory, SplitSnapshot snapshot, Load load) {
-            synchronized (load.log.folder()) {
+            synchronized (log.folder()) {
                 try {
                     new Chains(directory).read(snapshot, load);
                 } catch (UnusableFileException e) {
                     load.discard();
-                    load.log.state().producers().noteMissing(snapshot.newestPackedMs(nowMs));
-                    reportLoss(manager, snapshot, e.file().toString(), e.getMessage());
+                    log.state().producers().noteMissing(snapshot.newestPackedMs(nowMs));
+                    reportLoss(log, snapshot, e.file().toString(), e.getMessage());
                 }
             }
         }
 
         /** Kafka has loaded a snapshot, or found none. */
         public void end() {
-            ProducerState state = logs.stateOf(manager);
+            ProducerState state = log.state();
             shares.expired(state, state.producers().size());
         }
     }
@@ -150,14 +167,14 @@ public final class SnapshotLoads {
         return state.topic() + "-" + state.partition();
     }
 
-    private void reportLoss(Object manager, SplitSnapshot snapshot, String file, String why) {
-        if (logs.ifOpen(manager) == null) {
+    private void reportLoss(TrackedLog log, SplitSnapshot snapshot, String file, String why) {
+        if (!log.isOpen()) {
             if (snapshot.isSameAs(lostAtStart.get())) {
                 return;
             }
             lostAtStart.set(snapshot);
         }
-        ProducerState state = logs.stateOf(manager);
+        ProducerState state = log.state();
         forgetter.addLost(snapshot.entriesOnlyPacked());
         AgentLog.warn("Tollgate has lost packed producers of " + nameOf(state) + ": it cannot use " + file
                 + ", because " + why + ". Kafka's own snapshot has the open transactions and the newest producers,"
@@ -201,7 +218,10 @@ public final class SnapshotLoads {
             } else if (entry.isTombstone()) {
                 hide(entry.producerId());
             } else if (entry.isExpired(nowMs, expirationMs)) {
-                events.expiredAtLoad(log, entry.producerId());
+                if (log.isLoading()) {
+                    // Its producer may be running, although the time of its record is old.
+                    oldProducers.record(log, entry.producerId());
+                }
                 hide(entry.producerId());
             } else {
                 part.add(entry);
@@ -221,7 +241,8 @@ public final class SnapshotLoads {
         public void flush() {
             long entries = log.addLoaded(blocks, part, hidden);
             clear();
-            events.loadedPacked(log, entries);
+            usage.addEntries(entries);
+            forgetter.help(planner.current(log.phase()), log);
         }
 
         void discard() {

@@ -26,6 +26,11 @@ final class SnapshotShares {
     /** The same while logs load, of one budget. Nobody knows yet how many will follow. */
     private static final int FREE_DIVISOR_AT_LOAD = 64;
 
+    /** DescribeProducers shows no more packed entries of a partition. */
+    private static final int MOST_LISTED = 10_000;
+    /** All partitions together show this part of what their snapshots may hold. */
+    private static final int LISTED_DIVISOR = 4;
+
     /** A partition that moves to another disk has a log on each. */
     private record Partition(String topic, int number, String disk) {
         static Partition of(ProducerState state) {
@@ -91,8 +96,9 @@ final class SnapshotShares {
         return held.size();
     }
 
-    long level() {
-        return level;
+    /** How many packed entries of a partition DescribeProducers shows. */
+    int mostListed() {
+        return (int) Math.min(MOST_LISTED, level / LISTED_DIVISOR);
     }
 
     /**

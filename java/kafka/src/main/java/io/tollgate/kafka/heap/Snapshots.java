@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Phase;
+import io.tollgate.kafka.heap.TrackedLog.Stage;
 import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.ProducerMap;
@@ -18,11 +19,6 @@ import java.util.List;
  * lock, unless it is still loading the log. {@link SnapshotLoads} reads them again.
  */
 public final class Snapshots {
-    /** DescribeProducers shows no more packed entries of a partition. */
-    private static final int MOST_LISTED = 10_000;
-    /** All partitions together show this part of what their snapshots may hold. */
-    private static final int LISTED_DIVISOR = 4;
-
     private final Jvm jvm;
     private final Planner planner;
     private final TrackedLogs logs;
@@ -66,8 +62,9 @@ public final class Snapshots {
     }
 
     /** Whether the log has packed entries, or can get some before the settings change. */
-    public boolean mayBePacked(ProducerMap<?> producers) {
-        return planner.policy().allows(Capability.PACK) || !producers.packed().isEmpty();
+    public boolean mayBePacked(TrackedLog log) {
+        return planner.policy().allows(Capability.PACK)
+                || !log.state().producers().packed().isEmpty();
     }
 
     /** Whether nothing is packed, and a broker without the agent could load all state. */
@@ -106,9 +103,9 @@ public final class Snapshots {
         }
     }
 
-    /** How many packed entries of a partition DescribeProducers shows. */
+    /** See {@link SnapshotShares#mostListed}. */
     public int mostListed() {
-        return (int) Math.min(MOST_LISTED, shares.level() / LISTED_DIVISOR);
+        return shares.mostListed();
     }
 
     /**
@@ -117,29 +114,29 @@ public final class Snapshots {
      * @throws IOException only if not even Kafka's part of a split snapshot can be written. Kafka
      *     takes it for its own: it fails the log's directory, or in a recovery it empties a segment
      */
-    public boolean write(Object manager, Path file, boolean sync) throws IOException {
-        ProducerState state = logs.stateOf(manager);
+    public boolean write(TrackedLog log, Path file, boolean sync) throws IOException {
+        ProducerState state = log.state();
         ProducerMap<?> producers = state.producers();
-        long most = logs.isLoading(manager) ? grantInLoad(logs.of(manager)) : grant(state, Phase.RUNNING);
+        Stage stage = log.stage();
+        long most = stage == Stage.LOADING ? grantInLoad(log) : grant(state, Phase.RUNNING);
         if (producers.packed().isEmpty() && most >= producers.size()) {
             return false;
         }
-        TrackedLog log = logs.ifOpen(manager);
-        if (log != null) {
+        if (stage == Stage.OPEN) {
             writeSplit(state, log.folder(), file, most, sync);
             if (sync) {
                 disks.tidy(log);
             }
-        } else if (!logs.isLoading(manager)) {
+        } else if (stage != Stage.LOADING) {
             // Nobody will flush a log that is closed.
             writeSplit(state, new PackedFolder(state::directory), file, most, true);
         } else if (space.isShort(file.getParent())) {
             // Each load gives its room back, so one after the other they may all find enough.
             synchronized (turn) {
-                writeInLoad(logs.of(manager), file, most);
+                writeInLoad(log, file, most);
             }
         } else {
-            writeInLoad(logs.of(manager), file, most);
+            writeInLoad(log, file, most);
         }
         return true;
     }
@@ -219,9 +216,8 @@ public final class Snapshots {
      * latest one may have got little room, in a flood or at a start. A start without the agent
      * would then forget more than it must.
      */
-    public void closing(Object manager) {
-        TrackedLog log = logs.ifOpen(manager);
-        if (log == null || !log.folder().mayHaveFiles()) {
+    public void closing(TrackedLog log) {
+        if (!log.isOpen() || !log.folder().mayHaveFiles()) {
             return;
         }
         log.withLock(() -> {

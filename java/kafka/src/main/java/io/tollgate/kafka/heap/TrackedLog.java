@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.Cut.Scope;
 import io.tollgate.kafka.heap.IdleClock.Mark;
 import io.tollgate.kafka.pack.Block;
@@ -19,15 +20,35 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
- * One log, and the only code that packs or removes something in it. The log's writers need the same
- * lock, so this class holds it for one slice of the entries at a time.
+ * All that the agent keeps for one log. It is made with the log's map of entries and owns that map,
+ * so Kafka's own objects lead to it. It is also the only code that packs or removes something in
+ * the log. The log's writers need the same lock, so it holds that for one slice at a time.
  */
-final class TrackedLog implements OldProducers.Log, Tidying.Log {
+public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Tidying.Log {
+    /** Only a log that is loading or open counts against the budget. */
+    enum Stage {
+        /** Nobody fills it. A recovery drops one log for each segment, which ends here again. */
+        CREATED,
+        /** Kafka has no lock for it yet, so only the thread that fills it may change it. */
+        LOADING,
+        OPEN,
+        /** Kafka may still use it for a moment, and takes its last snapshot. */
+        CLOSED
+    }
+
+    /** Answers for the map. See {@link ProducerMap.Owner}. */
+    interface Listener {
+        boolean willUnpack(TrackedLog log);
+
+        int mostListed();
+    }
+
     static final int SLICE = 1_024;
 
     private static final int LOADED_AT_ONCE = 128;
@@ -57,16 +78,24 @@ final class TrackedLog implements OldProducers.Log, Tidying.Log {
         }
     }
 
-    private final ProducerState state;
-    private final Usage usage;
-    private final PackedFolder folder;
-    /** Null while the log is being loaded. */
-    private final BooleanSupplier isCompacted;
+    /** Rises in the order in which the logs were made. */
+    final long number;
 
+    private final Usage usage;
+    private final Listener listener;
     private final Runnable pause;
-    private final Object lock;
-    /** Means something only while the log is being loaded. */
-    private final Thread loader = Thread.currentThread();
+    private final ProducerState state;
+    private final PackedFolder folder;
+
+    /** It changes under this object's monitor, and after the three fields below. */
+    private volatile Stage stage = Stage.CREATED;
+    /** Kafka's own from when the log is open. */
+    private volatile Object lock = new Object();
+
+    private volatile BooleanSupplier isCompacted;
+    /** Null unless the log is loading. */
+    private volatile Thread loader;
+
     /** Guarded by the lock. */
     private final IdleClock clock = new IdleClock();
 
@@ -78,35 +107,86 @@ final class TrackedLog implements OldProducers.Log, Tidying.Log {
 
     /** As {@link #usage} has it. It changes only under this object's monitor. */
     private volatile Size size = Size.NOTHING;
-    /** As {@link #size}. */
-    private volatile boolean isReleased;
 
     private final AtomicLong packedBytesAtHelp = new AtomicLong();
     /** Only for the thread that adds entries. */
     private long uncounted;
 
-    private TrackedLog(ProducerState state, Usage usage, Object lock, BooleanSupplier isCompacted, Runnable pause) {
-        this.state = state;
+    /** @param newState makes the log's map for this owner, and reads Kafka's state around it */
+    TrackedLog(
+            long number,
+            Function<ProducerMap.Owner, ProducerState> newState,
+            Usage usage,
+            Listener listener,
+            Runnable pause) {
+        this.number = number;
         this.usage = usage;
-        this.folder = new PackedFolder(state::directory);
-        this.lock = lock;
-        this.isCompacted = isCompacted;
+        this.listener = listener;
         this.pause = pause;
+        this.state = newState.apply(this);
+        this.folder = new PackedFolder(state::directory);
     }
 
-    /** @param lock the one that Kafka holds while it changes the state */
-    static TrackedLog open(ProducerState state, Usage usage, Object lock, BooleanSupplier isCompacted, Runnable pause) {
-        return new TrackedLog(state, usage, lock, isCompacted, pause);
+    /** This thread begins to fill it. */
+    synchronized void beginLoad() {
+        loader = Thread.currentThread();
+        stage = Stage.LOADING;
     }
 
-    /** Kafka has no lock for it yet, so only the loading thread may change it. */
-    static TrackedLog loading(ProducerState state, Usage usage) {
-        return new TrackedLog(state, usage, new Object(), null, null);
+    /** The thread that filled it has gone on to another log, or has ended. */
+    synchronized void abandonLoad() {
+        if (stage == Stage.LOADING) {
+            enter(Stage.CREATED);
+        }
+    }
+
+    /** @param kafkasLock the one that Kafka holds while it changes the state */
+    synchronized void open(Object kafkasLock, BooleanSupplier hasCompaction) {
+        lock = kafkasLock;
+        isCompacted = hasCompaction;
+        packedBytesAtHelp.set(0);
+        enter(Stage.OPEN);
+    }
+
+    /** Its files stay as they are. */
+    void close() {
+        folder.close();
+        enter(Stage.CLOSED);
+    }
+
+    private synchronized void enter(Stage next) {
+        loader = null;
+        stage = next;
+        count();
+    }
+
+    Stage stage() {
+        return stage;
+    }
+
+    boolean isOpen() {
+        return stage == Stage.OPEN;
+    }
+
+    /** Whether Kafka has yet to open it. */
+    @Override
+    public boolean isLoading() {
+        Stage now = stage;
+        return now == Stage.CREATED || now == Stage.LOADING;
+    }
+
+    Phase phase() {
+        return isLoading() ? Phase.LOADING : Phase.RUNNING;
     }
 
     @Override
-    public boolean isLoading() {
-        return isCompacted == null;
+    public boolean willUnpack() {
+        return listener.willUnpack(this);
+    }
+
+    @Override
+    public int mostListed() {
+        return listener.mostListed();
     }
 
     @Override
@@ -153,12 +233,13 @@ final class TrackedLog implements OldProducers.Log, Tidying.Log {
         }
     }
 
-    /**
-     * For assertions. Kafka has no lock for a log that is being loaded, and the agent no longer
-     * knows the lock of one that is closed.
-     */
+    /** For assertions. Nothing is packed in a log that does not count. */
     boolean mayChange() {
-        return isLoading() ? Thread.currentThread() == loader : Thread.holdsLock(lock) || isReleased;
+        return switch (stage) {
+            case LOADING -> Thread.currentThread() == loader;
+            case OPEN -> Thread.holdsLock(lock);
+            case CREATED, CLOSED -> true;
+        };
     }
 
     /** Each change of the state goes through here, except {@link #expire}. */
@@ -174,7 +255,8 @@ final class TrackedLog implements OldProducers.Log, Tidying.Log {
 
     /** Reports the log's size to the usage. Does not need the log's lock. */
     synchronized Size count() {
-        Size counted = isReleased ? Size.NOTHING : Size.of(state, reverifiedMs.size());
+        boolean counts = stage == Stage.LOADING || stage == Stage.OPEN;
+        Size counted = counts ? Size.of(state, reverifiedMs.size()) : Size.NOTHING;
         usage.replace(size, counted);
         size = counted;
         return counted;
@@ -195,15 +277,6 @@ final class TrackedLog implements OldProducers.Log, Tidying.Log {
         long counted = uncounted;
         uncounted = 0;
         return counted;
-    }
-
-    /** The log no longer counts, and its files stay as they are. */
-    void release() {
-        folder.close();
-        synchronized (this) {
-            isReleased = true;
-            count();
-        }
     }
 
     /** See {@link IdleClock#observe}. */

@@ -1,119 +1,89 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.pack.ProducerMap;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * All producer state in this JVM, by Kafka's object that manages it.
+ * Lists the logs that count against the budget, and takes each log from stage to stage.
  *
- * <p>Kafka loads a log's state before the log and its lock exist. Only the loading thread may touch
- * the state until then. That thread fills one state at a time. After a crash it first fills and
- * drops one for each segment.
+ * <p>Kafka loads a log's state before the log and its lock exist. A thread fills one state at a
+ * time. After a crash it first fills and drops one for each segment, and never closes those. So a
+ * load ends when its thread begins the next.
  *
  * <p>Bounded: one item for each open log and each living thread.
  */
 final class TrackedLogs {
-    private record Loading(Object manager, TrackedLog log) {}
-
-    private final Function<Object, ProducerState> states;
     private final Usage usage;
     private final Runnable pause;
-    private final Map<Object, TrackedLog> open = new ConcurrentHashMap<>();
-    private final Map<Thread, Loading> loading = new ConcurrentHashMap<>();
-    /** Kafka may still use a log for a moment while it closes it. That is no load. */
-    private final Set<Object> closed = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+    private final AtomicLong made = new AtomicLong();
+    /** In a fixed order, so that a simulation repeats. */
+    private final Set<TrackedLog> open = new ConcurrentSkipListSet<>(Comparator.comparingLong(log -> log.number));
+
+    private final Map<Thread, TrackedLog> loading = new ConcurrentHashMap<>();
 
     /** @param pause see {@link Jvm#pause} */
-    TrackedLogs(Function<Object, ProducerState> states, Usage usage, Runnable pause) {
-        this.states = states;
+    TrackedLogs(Usage usage, Runnable pause) {
         this.usage = usage;
         this.pause = pause;
     }
 
-    TrackedLog opened(Object manager, Object lock, BooleanSupplier isCompacted) {
-        TrackedLog log = TrackedLog.open(states.apply(manager), usage, lock, isCompacted, pause);
-        endLoading(Thread.currentThread());
-        log.count();
-        // A constructor that calls another constructor gets here twice.
-        release(open.put(manager, log));
-        return log;
+    TrackedLog create(Function<ProducerMap.Owner, ProducerState> newState, TrackedLog.Listener listener) {
+        return new TrackedLog(made.incrementAndGet(), newState, usage, listener, pause);
     }
 
-    void closed(Object manager) {
-        closed.add(manager);
-        release(open.remove(manager));
-    }
-
-    private void endLoading(Thread thread) {
-        Loading ended = loading.remove(thread);
-        if (ended != null) {
-            ended.log.release();
+    /** This thread changes the log's entries. Before Kafka opens the log, that is a load. */
+    void touch(TrackedLog log) {
+        if (log.stage() == TrackedLog.Stage.CREATED) {
+            abandonLoad(Thread.currentThread());
+            log.beginLoad();
+            loading.put(Thread.currentThread(), log);
         }
     }
 
-    private static void release(TrackedLog log) {
+    void opened(TrackedLog log, Object lock, BooleanSupplier isCompacted) {
+        log.open(lock, isCompacted);
+        // Before the log is listed again, so that no list has it twice.
+        abandonLoad(Thread.currentThread());
+        open.add(log);
+    }
+
+    void closed(TrackedLog log) {
+        open.remove(log);
+        log.close();
+    }
+
+    private void abandonLoad(Thread thread) {
+        TrackedLog log = loading.remove(thread);
         if (log != null) {
-            log.release();
+            log.abandonLoad();
         }
-    }
-
-    /** @return null unless the log is open */
-    TrackedLog ifOpen(Object manager) {
-        return open.get(manager);
-    }
-
-    /** The open log, or else the one that this thread is loading. A closed one holds nothing. */
-    TrackedLog of(Object manager) {
-        TrackedLog log = open.get(manager);
-        if (log != null) {
-            return log;
-        }
-        if (!isLoading(manager)) {
-            if (closed.contains(manager)) {
-                TrackedLog uncounted = TrackedLog.open(states.apply(manager), usage, new Object(), () -> true, pause);
-                uncounted.release();
-                return uncounted;
-            }
-            endLoading(Thread.currentThread());
-            loading.put(Thread.currentThread(), new Loading(manager, TrackedLog.loading(states.apply(manager), usage)));
-        }
-        return loading.get(Thread.currentThread()).log;
-    }
-
-    boolean isLoading(Object manager) {
-        Loading current = loading.get(Thread.currentThread());
-        return current != null && current.manager == manager;
-    }
-
-    /** Also of a log that is being closed. */
-    ProducerState stateOf(Object manager) {
-        TrackedLog log = open.get(manager);
-        return log != null ? log.state() : states.apply(manager);
     }
 
     /** The logs that any thread may change, if it holds no log's lock. */
     Collection<TrackedLog> open() {
-        return open.values();
+        return open;
     }
 
     List<TrackedLog> loading() {
         // A load that fails never ends with an open log.
-        loading.keySet().stream().filter(thread -> !thread.isAlive()).forEach(this::endLoading);
-        return loading.values().stream().map(Loading::log).toList();
+        loading.keySet().stream().filter(thread -> !thread.isAlive()).forEach(this::abandonLoad);
+        return List.copyOf(loading.values());
     }
 
     /** Also those that are being loaded. */
     List<TrackedLog> all() {
-        List<TrackedLog> all = new ArrayList<>(open.values());
+        List<TrackedLog> all = new ArrayList<>(open);
         all.addAll(loading());
         return all;
     }

@@ -1,7 +1,5 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.broker.KafkaProducerState;
-import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.HeapBudget;
@@ -24,14 +22,12 @@ final class AgentRuntime {
     final HeapBudget budget;
     final BrokerGuards guards = new BrokerGuards(this);
     final NodeQuotas quotas = new NodeQuotas();
-    /** Set while a thread answers DescribeProducers. */
-    final ThreadLocal<Boolean> describes = new ThreadLocal<>();
     /** Kafka's reader of snapshots is static, and tools call it, too. This names its log. */
     final ThreadLocal<SnapshotLoads.Search> search = new ThreadLocal<>();
 
     AgentRuntime(Jvm jvm) {
         oldProducers = new OldProducers(jvm.heapBytes(), jvm::nowMs, jvm::secret);
-        budget = new HeapBudget(jvm, AgentRuntime::stateOf, oldProducers, AgentRuntime::canPack);
+        budget = new HeapBudget(jvm, oldProducers, AgentRuntime::canPack);
     }
 
     static AgentRuntime current() {
@@ -41,14 +37,6 @@ final class AgentRuntime {
     /** The callbacks go to this runtime from now on. A simulation starts a new JVM that way. */
     void install() {
         current = this;
-    }
-
-    private static ProducerState stateOf(Object manager) {
-        try {
-            return new KafkaProducerState(manager);
-        } catch (ReflectiveOperationException e) {
-            throw new IllegalStateException(e);
-        }
     }
 
     /**

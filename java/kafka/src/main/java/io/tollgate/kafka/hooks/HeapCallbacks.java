@@ -1,13 +1,14 @@
 package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.KafkaEntries;
+import io.tollgate.kafka.broker.KafkaProducerState;
 import io.tollgate.kafka.broker.KafkaSettings;
 import io.tollgate.kafka.broker.KafkaTopics;
 import io.tollgate.kafka.broker.LastRecords;
 import io.tollgate.kafka.broker.SlicedRecords;
 import io.tollgate.kafka.heap.HeapBudget;
+import io.tollgate.kafka.heap.TrackedLog;
 import io.tollgate.kafka.pack.LastBatches;
-import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.seen.OldProducers;
 import java.io.File;
 import java.nio.ByteBuffer;
@@ -16,31 +17,12 @@ import java.util.Map;
 
 /**
  * Called by Kafka's logs and their producer state. Public only because Kafka's packages call it. No
- * method runs for a producer whose entry is unpacked, except at the start of a transaction.
+ * method runs for a producer whose entry is unpacked, except at the start of a transaction. Each
+ * leaves a manager alone that has Kafka's own map.
  */
 public final class HeapCallbacks {
     /** The header of a record batch. */
     private static final int SMALLEST_BATCH_BYTES = 61;
-
-    /** Ties a map to the manager that has it. */
-    record MapOwner(Object manager) implements ProducerMap.Owner {
-        @Override
-        public boolean willUnpack() {
-            try {
-                return budget().events().willUnpack(manager);
-            } catch (Throwable e) {
-                budget().addFault(e);
-                return false;
-            }
-        }
-
-        @Override
-        public int mostListed() {
-            return AgentRuntime.current().describes.get() == null
-                    ? Integer.MAX_VALUE
-                    : budget().snapshots().mostListed();
-        }
-    }
 
     private HeapCallbacks() {}
 
@@ -70,7 +52,8 @@ public final class HeapCallbacks {
             // The log must get its map all the same, or it could not load packed entries.
             failed(e);
         }
-        return KafkaEntries.newMap(new MapOwner(manager));
+        TrackedLog log = budget().events().created(owner -> KafkaProducerState.create(manager, owner));
+        return log.state().producers();
     }
 
     /** @return null if the log cleaner is to allocate its buffer */
@@ -78,21 +61,25 @@ public final class HeapCallbacks {
         return budget().cleanerBuffer().take(bytes);
     }
 
-    public static void opened(Object log, Object manager, Object lock) {
-        // A log's state is loaded before the log, so its hook is settled by now.
-        if (Feature.HEAP_BUDGET.isApplied(ProducerStateHook.class)) {
-            budget().events().opened(manager, lock, () -> LastRecords.isCompacted(log));
+    public static void opened(Object kafkasLog, Object manager, Object lock) {
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            budget().events().opened(log, lock, () -> LastRecords.isCompacted(kafkasLog));
         }
     }
 
     public static void closed(Object manager) {
-        budget().events().closed(manager);
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            budget().events().closed(log);
+        }
     }
 
     public static void added(Object manager, Object partition, long producerId) {
+        TrackedLog log = budget().fits() ? Managers.logOf(manager) : null;
         OldProducers oldProducers = AgentRuntime.current().oldProducers;
-        if (budget().fits()) {
-            budget().events().added(manager, producerId);
+        if (log != null) {
+            budget().events().added(log, producerId);
         } else if (oldProducers.isOn()) {
             String topic = KafkaTopics.topicOf(partition);
             oldProducers.addedWithoutBudget(manager, topic, KafkaTopics.isInternal(topic), producerId);
@@ -100,43 +87,53 @@ public final class HeapCallbacks {
     }
 
     public static void began(Object manager) {
-        budget().events().began(manager);
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            budget().events().began(log);
+        }
     }
 
     public static void verifies(Object manager, long producerId, boolean isNew) {
-        budget().events().verifies(manager, producerId, isNew);
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            budget().events().verifies(log, producerId, isNew);
+        }
     }
 
     public static void expired(Object manager, Object entry) {
-        if (budget().fits() && !ProofRun.isCurrentThread()) {
-            budget().events().expired(manager, KafkaEntries.producerIdOf(entry));
+        TrackedLog log = budget().fits() ? Managers.logOf(manager) : null;
+        if (log != null) {
+            budget().events().expired(log, KafkaEntries.producerIdOf(entry));
         }
     }
 
     public static void truncated(Object manager, long endOffset) {
-        budget().events().truncated(manager, endOffset);
-    }
-
-    /** @param producers the manager's map */
-    public static void willExpire(Object manager, Object producers, long nowMs) {
-        if (producers instanceof ProducerMap) {
-            budget().events().willExpire(manager, nowMs);
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            budget().events().truncated(log, endOffset);
         }
     }
 
-    public static void hasExpired(Object manager, Object producers) {
-        if (producers instanceof ProducerMap<?> map) {
-            map.endExpiry();
-            budget().events().hasExpired(manager);
+    public static void willExpire(Object manager, long nowMs) {
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            budget().events().willExpire(log, nowMs);
+        }
+    }
+
+    public static void hasExpired(Object manager) {
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            budget().events().hasExpired(log);
         }
     }
 
     public static void willDescribe() {
-        AgentRuntime.current().describes.set(true);
+        budget().events().describes(true);
     }
 
     public static void hasDescribed() {
-        AgentRuntime.current().describes.remove();
+        budget().events().describes(false);
     }
 
     /**
@@ -145,19 +142,16 @@ public final class HeapCallbacks {
      *
      * @return null if Kafka is to copy the entries
      */
-    public static Object lastRecords(Object log, Object manager, Object lock) {
-        if (!budget().fits()) {
+    public static Object lastRecords(Object kafkasLog, Object manager, Object lock) {
+        TrackedLog log = Managers.logOf(manager);
+        if (log == null || !budget().snapshots().mayBePacked(log)) {
             return null;
         }
         LastBatches entries;
         synchronized (lock) {
-            ProducerMap<?> producers = budget().events().stateOf(manager).producers();
-            if (!budget().snapshots().mayBePacked(producers)) {
-                return null;
-            }
-            entries = producers.lastBatches();
+            entries = log.state().producers().lastBatches();
         }
-        return LastRecords.of(entries, log);
+        return LastRecords.of(entries, kafkasLog);
     }
 
     /**
@@ -166,7 +160,8 @@ public final class HeapCallbacks {
      */
     public static Object willReplay(Object manager, Object records, Class<?> type) throws ReflectiveOperationException {
         int bytes = (Integer) type.getMethod("sizeInBytes").invoke(records);
-        return budget().events().isTooMuchAtOnce(manager, bytes / SMALLEST_BATCH_BYTES)
+        TrackedLog log = Managers.logOf(manager);
+        return log != null && budget().events().isTooMuchAtOnce(log, bytes / SMALLEST_BATCH_BYTES)
                 ? SlicedRecords.of(type, records)
                 : records;
     }

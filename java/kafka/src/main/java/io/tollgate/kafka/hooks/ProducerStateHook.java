@@ -27,10 +27,10 @@ import net.bytebuddy.matcher.ElementMatcher;
 final class ProducerStateHook implements Hook {
     static final String MANAGER = "org.apache.kafka.storage.internals.log.ProducerStateManager";
     static final String ENTRY = "org.apache.kafka.storage.internals.log.ProducerStateEntry";
+    static final String PRODUCERS = "producers";
     private static final String BATCH = "org.apache.kafka.storage.internals.log.BatchMetadata";
     private static final String APPEND = "org.apache.kafka.storage.internals.log.ProducerAppendInfo";
     private static final String TRANSACTIONS = "ongoingTxns";
-    private static final String PRODUCERS = "producers";
     private static final String VERIFICATIONS = "verificationStates";
     private static final String VERIFY = "maybeCreateVerificationStateEntry";
 
@@ -111,16 +111,13 @@ final class ProducerStateHook implements Hook {
 
     private static final class ExpireAdvice {
         @Advice.OnMethodEnter(suppress = Throwable.class)
-        static void enter(
-                @Advice.This Object manager,
-                @Advice.FieldValue(PRODUCERS) Object producers,
-                @Advice.Argument(0) long nowMs) {
-            HeapCallbacks.willExpire(manager, producers, nowMs);
+        static void enter(@Advice.This Object manager, @Advice.Argument(0) long nowMs) {
+            HeapCallbacks.willExpire(manager, nowMs);
         }
 
         @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
-        static void exit(@Advice.This Object manager, @Advice.FieldValue(PRODUCERS) Object producers) {
-            HeapCallbacks.hasExpired(manager, producers);
+        static void exit(@Advice.This Object manager) {
+            HeapCallbacks.hasExpired(manager);
         }
     }
 

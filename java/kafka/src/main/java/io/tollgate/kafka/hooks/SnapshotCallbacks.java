@@ -4,11 +4,10 @@ import static io.tollgate.kafka.hooks.HeapCallbacks.budget;
 
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.heap.SnapshotLoads;
-import io.tollgate.kafka.hooks.HeapCallbacks.MapOwner;
+import io.tollgate.kafka.heap.TrackedLog;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.DamagedException;
 import io.tollgate.kafka.pack.PackedEntry;
-import io.tollgate.kafka.pack.ProducerMap;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,16 +24,18 @@ public final class SnapshotCallbacks {
 
     /** @return the entries that Kafka is to write; null if the agent has written the snapshot */
     public static Map<?, ?> write(File file, Map<?, ?> entries, boolean sync) throws IOException {
-        if (!(entries instanceof ProducerMap<?> map && map.owner() instanceof MapOwner owner)) {
+        TrackedLog log = Managers.ownerOf(entries);
+        if (log == null) {
             return entries;
         }
         try {
             boolean syncsNow = sync || !Feature.BACKGROUND_SYNC.isApplied(FlushHook.class);
-            return budget().snapshots().write(owner.manager(), file.toPath(), syncsNow) ? null : entries;
+            return budget().snapshots().write(log, file.toPath(), syncsNow) ? null : entries;
         } catch (RuntimeException | LinkageError e) {
             budget().addFault(e);
             // This snapshot misses most packed entries, but the log can go on.
-            Map<Long, ?> listed = map.copy(budget().snapshots().mostListed());
+            Map<Long, ?> listed =
+                    log.state().producers().copy(budget().snapshots().mostListed());
             if (listed.size() < entries.size()) {
                 AgentLog.warn("Tollgate has lost packed producers in " + file + ": it could not write them (" + e
                         + "). They are forgotten if Kafka loads this snapshot. Please report this error");
@@ -46,13 +47,18 @@ public final class SnapshotCallbacks {
     }
 
     public static void willLoad(Object manager, long nowMs) {
-        AgentRuntime.current().search.set(budget().loads().begin(manager, nowMs));
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            AgentRuntime.current().search.set(budget().loads().begin(log, nowMs));
+        }
     }
 
     public static void hasLoaded() {
         SnapshotLoads.Search search = AgentRuntime.current().search.get();
         AgentRuntime.current().search.remove();
-        search.end();
+        if (search != null) {
+            search.end();
+        }
     }
 
     /** @return the entries that Kafka still has to add; null if Kafka is to read the snapshot */
@@ -75,14 +81,23 @@ public final class SnapshotCallbacks {
     }
 
     public static void willFlush(Object manager, long offset) {
-        budget().disks().flush(manager, offset);
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            budget().disks().flush(log, offset);
+        }
     }
 
     public static void deleted(Object manager) {
-        budget().disks().tidy(manager);
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            budget().disks().tidy(log);
+        }
     }
 
     public static void willClose(Object manager) {
-        budget().snapshots().closing(manager);
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            budget().snapshots().closing(log);
+        }
     }
 }

@@ -55,8 +55,7 @@ public final class OldProducers {
     private final LongSupplier nowMs;
     private final LongSupplier seeds;
     private final AtomicLong drops = new AtomicLong();
-    /** By Kafka's object that manages their state. */
-    private final Map<Object, Log> open = new ConcurrentHashMap<>();
+    private final Set<Log> open = ConcurrentHashMap.newKeySet();
     /** Open logs with entries that were not recorded. */
     private final Set<Log> backlog = ConcurrentHashMap.newKeySet();
     /** The topics of other logs. Weak, because nobody says when one closes. Guarded by itself. */
@@ -90,7 +89,7 @@ public final class OldProducers {
             switchOff();
         } else if (seen == null) {
             seen = new SeenProducers(heapBytes, seeds.getAsLong(), this::countDrop);
-            backlog.addAll(open.values());
+            backlog.addAll(open);
         }
     }
 
@@ -133,11 +132,9 @@ public final class OldProducers {
         return seen != null;
     }
 
-    public void opened(Object manager, Log log) {
-        // A constructor that calls another constructor gets here twice.
-        Log replaced = open.put(manager, log);
+    public void opened(Log log) {
+        open.add(log);
         loaded(log);
-        dropFromBacklog(replaced);
     }
 
     /** An open log has loaded its entries. */
@@ -149,14 +146,9 @@ public final class OldProducers {
         }
     }
 
-    public void closed(Object manager) {
-        dropFromBacklog(open.remove(manager));
-    }
-
-    private void dropFromBacklog(Log log) {
-        if (log != null) {
-            backlog.remove(log);
-        }
+    public void closed(Log log) {
+        open.remove(log);
+        backlog.remove(log);
     }
 
     /** Kafka has added an entry. */
@@ -247,7 +239,7 @@ public final class OldProducers {
     }
 
     private Stream<String> topics() {
-        Stream<String> ofOpen = open.values().stream().map(log -> log.state().topic());
+        Stream<String> ofOpen = open.stream().map(log -> log.state().topic());
         synchronized (otherTopics) {
             return Stream.concat(ofOpen, List.copyOf(otherTopics.values()).stream());
         }

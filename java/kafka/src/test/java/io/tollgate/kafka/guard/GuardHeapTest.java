@@ -32,10 +32,10 @@ class GuardHeapTest extends ProduceRig {
         FakeLog log = new FakeLog("t");
         for (long id = 0; id < 3 * FakeMachine.BUDGET; id++) {
             log.append(id, 0);
-            budget.events().added(log, id);
+            budget.events().added(log.in(budget), id);
         }
         assertFalse(log.has(FORGOTTEN));
-        budget.events().opened(log, log, () -> false);
+        budget.events().opened(log.in(budget), log, () -> false);
     }
 
     /** @return the first producer ID that was refused */

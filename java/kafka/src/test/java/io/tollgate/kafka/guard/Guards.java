@@ -15,7 +15,6 @@ public final class Guards {
     public static Guard withoutBudget(BrokerAdapter broker, Tollgate engine, Settings settings) {
         Jvm jvm = Jvm.real();
         OldProducers old = new OldProducers(jvm.heapBytes(), jvm::nowMs);
-        return new Guard(
-                broker, engine, settings, new LiveQuotas(), old, new HeapBudget(jvm, null, old, () -> true), null);
+        return new Guard(broker, engine, settings, new LiveQuotas(), old, new HeapBudget(jvm, old, () -> true), null);
     }
 }

@@ -53,7 +53,7 @@ class DiskSpaceTest {
         }
         for (int id = 0; id < entries; id++) {
             log.append(id, 0);
-            budget.events().added(log, id);
+            budget.events().added(log.in(budget), id);
         }
         return log;
     }
@@ -132,9 +132,9 @@ class DiskSpaceTest {
         machine.freeBytes = () -> 3 * MB;
         FakeLog log = recovering(100, 400);
         // They take 18 kB each.
-        assertFalse(budget.snapshots().write(log, snapshotOf(log), true));
+        assertFalse(budget.snapshots().write(log.in(budget), snapshotOf(log), true));
         assertThrows(IOException.class, () -> budget.space.claim(disk, MB));
-        budget.events().opened(log, log, () -> false);
+        budget.events().opened(log.in(budget), log, () -> false);
         budget.space.claim(disk, MB);
     }
 
@@ -142,9 +142,9 @@ class DiskSpaceTest {
     void on_a_broker_that_has_packed_the_snapshots_of_a_recovery_share_what_is_free() throws IOException {
         machine.freeBytes = () -> MB;
         FakeLog log = recovering(100, 400);
-        assertFalse(budget.snapshots().write(log, snapshotOf(log), true), "another broker stays as it is");
+        assertFalse(budget.snapshots().write(log.in(budget), snapshotOf(log), true), "another broker stays as it is");
         budget.disks().foundPacked();
-        assertTrue(budget.snapshots().write(log, snapshotOf(log), true));
+        assertTrue(budget.snapshots().write(log.in(budget), snapshotOf(log), true));
         long bytes = Files.size(snapshotOf(log));
         assertTrue(bytes <= MB / 100 && bytes > MB / 200, bytes + " bytes");
     }

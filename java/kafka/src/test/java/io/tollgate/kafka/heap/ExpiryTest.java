@@ -30,7 +30,7 @@ class ExpiryTest extends Simulation {
     private void replay(FakeLog log, int entries, long ageMs) {
         for (int id = 0; id < entries; id++) {
             log.append(id, machine.wallMs() - ageMs);
-            budget.events().added(log, id);
+            budget.events().added(log.in(budget), id);
         }
     }
 

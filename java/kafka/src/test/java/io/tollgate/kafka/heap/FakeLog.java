@@ -17,7 +17,7 @@ import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
 /**
- * A log's producer state. It is its own manager and its own lock. Its entries pack badly, and all
+ * A log's producer state. It is its own lock. Its entries pack badly, and all
  * alike, so that tests can reckon in entries and need few of them.
  */
 public final class FakeLog implements ProducerState, ProducerMap.Owner, ProducerMap.Codec<PackedEntry> {
@@ -48,6 +48,11 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     /** Gets each producer ID that was forgotten, unless it is null. */
     LongConsumer afterRemoval;
 
+    /** The budget of the latest start, and its object for this log. */
+    private HeapBudget budget;
+
+    private TrackedLog tracked;
+
     private final String topic;
     private final int partition;
     private final ProducerMap<PackedEntry> entries = new ProducerMap<>(this, this);
@@ -65,15 +70,17 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
         this.partition = partition;
     }
 
-    /** The budget visits the logs in the order of this number, and a seed has to decide that. */
-    @Override
-    public int hashCode() {
-        return partition;
+    public TrackedLog in(HeapBudget current) {
+        if (budget != current) {
+            loadAgain(current);
+        }
+        return tracked;
     }
 
-    @Override
-    public boolean equals(Object other) {
-        return this == other;
+    /** Kafka makes a new manager for each load. */
+    void loadAgain(HeapBudget current) {
+        budget = current;
+        tracked = current.events().created(owner -> this);
     }
 
     /** @return whether the entry is new */

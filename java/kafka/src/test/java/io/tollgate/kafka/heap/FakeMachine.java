@@ -63,7 +63,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     }
 
     public HeapBudget budget() {
-        return new HeapBudget(this, manager -> (FakeLog) manager, oldProducers, () -> true);
+        return new HeapBudget(this, oldProducers, () -> true);
     }
 
     @Override

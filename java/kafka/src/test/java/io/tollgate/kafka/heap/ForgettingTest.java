@@ -127,7 +127,7 @@ class ForgettingTest extends Simulation {
         idle(HOUR);
         log.clear();
         log.endOffset = 0;
-        budget.events().truncated(log, 0);
+        budget.events().truncated(log.in(budget), 0);
         fill(log, 0, 2 * BUDGET - 1);
         idle(2 * MIN_IDLE);
         assertTrue(held() <= BUDGET);
@@ -139,7 +139,7 @@ class ForgettingTest extends Simulation {
         run(2 * HOUR, second -> atRate(second, 0.8 * BUDGET, () -> write(log, log.endOffset)));
         long endOffset = log.endOffset - 10;
         log.afterRemoval = null;
-        budget.events().truncated(log, endOffset);
+        budget.events().truncated(log.in(budget), endOffset);
         log.clear();
         log.endOffset = 0;
         fill(log, 0, endOffset);
@@ -222,7 +222,7 @@ class ForgettingTest extends Simulation {
         FakeLog deleted = log("deleted");
         fill(deleted, 0, BUDGET);
         fill(log, 0, BUDGET);
-        budget.events().closed(deleted);
+        budget.events().closed(deleted.in(budget));
         idle(HOUR);
         assertEquals(0, budget.forgetter.entries());
     }
@@ -245,7 +245,7 @@ class ForgettingTest extends Simulation {
         change(settings(Map.of(Setting.MODE.key, "observe")));
         run(MIN_IDLE, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
         assertEquals(3 * BUDGET, held());
-        assertFalse(budget.events().isTooMuchAtOnce(log, 100 * BUDGET));
+        assertFalse(budget.events().isTooMuchAtOnce(log.in(budget), 100 * BUDGET));
         assertEquals(0, budget.usage.packedEntries());
         assertEquals(1, lines("Tollgate in mode observe would pack producers").size());
         assertEquals(1, lines("").size());

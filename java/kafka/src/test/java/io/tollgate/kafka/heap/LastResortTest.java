@@ -106,7 +106,7 @@ class LastResortTest extends Simulation {
             } else {
                 log.put(offset, offset, 0, PackedEntry.NONE, PackedEntry.NONE);
             }
-            broker.budget.events().added(log, offset);
+            broker.budget.events().added(log.in(broker.budget), offset);
             if (offset % 100 == 0) {
                 long entries = loaded.stream().mapToLong(FakeLog::entries).sum();
                 assertTrue(entries < 3.5 * BUDGET, entries + " entries");
@@ -117,7 +117,7 @@ class LastResortTest extends Simulation {
     }
 
     private FakeLog open(FakeLog log) {
-        broker.budget.events().opened(log, log, () -> false);
+        broker.budget.events().opened(log.in(broker.budget), log, () -> false);
         return log;
     }
 

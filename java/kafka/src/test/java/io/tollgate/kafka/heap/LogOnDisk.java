@@ -31,9 +31,10 @@ final class LogOnDisk {
     void load(HeapBudget next) throws IOException {
         budget = next;
         log.clear();
-        log.beforeUnpacking = budget.events()::willUnpack;
+        log.loadAgain(budget);
+        log.beforeUnpacking = same -> budget.events().willUnpack(log.in(budget));
         budget.disks().willLoad(log.directory);
-        SnapshotLoads.Search search = budget.loads().begin(log, 0);
+        SnapshotLoads.Search search = budget.loads().begin(log.in(budget), 0);
         if (Files.exists(snapshot)) {
             List<PackedEntry> forKafka = search.read(snapshot);
             if (forKafka == null) {
@@ -47,7 +48,7 @@ final class LogOnDisk {
         search.end();
         sinceSnapshot.forEach(this::apply);
         roll();
-        budget.events().opened(log, log, () -> false);
+        budget.events().opened(log.in(budget), log, () -> false);
     }
 
     private void add(PackedEntry entry) {
@@ -56,7 +57,7 @@ final class LogOnDisk {
         } else {
             log.append(entry.producerId(), entry.lastTimeMs());
         }
-        budget.events().added(log, entry.producerId());
+        budget.events().added(log.in(budget), entry.producerId());
     }
 
     void write(long firstId, long count) {
@@ -69,13 +70,13 @@ final class LogOnDisk {
     private void apply(long producerId) {
         synchronized (log) {
             if (log.append(producerId, 0)) {
-                budget.events().added(log, producerId);
+                budget.events().added(log.in(budget), producerId);
             }
         }
     }
 
     void roll() throws IOException {
-        if (!sinceSnapshot.isEmpty() && !budget.snapshots().write(log, snapshot, false)) {
+        if (!sinceSnapshot.isEmpty() && !budget.snapshots().write(log.in(budget), snapshot, false)) {
             new PackedFolder(log::directory)
                     .writeWhole(snapshot, log.producers().freeze(), false);
         }
@@ -83,7 +84,7 @@ final class LogOnDisk {
     }
 
     void close() throws IOException {
-        budget.events().closed(log);
+        budget.events().closed(log.in(budget));
         roll();
     }
 

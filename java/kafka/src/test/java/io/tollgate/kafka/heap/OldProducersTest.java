@@ -18,7 +18,7 @@ class OldProducersTest {
     private static final long UNPACKED_ID = 1_000_000;
 
     private final FakeMachine machine = new FakeMachine();
-    private final TrackedLogs logs = new TrackedLogs(manager -> (FakeLog) manager, new Usage(), () -> {});
+    private final HeapBudget budget = machine.budget();
     /** Its filter has room for all these producers. */
     private final OldProducers old = new OldProducers(1L << 30, machine::nowMs);
 
@@ -30,7 +30,8 @@ class OldProducersTest {
         FakeLog log = new FakeLog(topic);
         log.producers().addPacked(Entries.plainOnes(0, packed));
         log.append(UNPACKED_ID, 0);
-        old.opened(log, logs.opened(log, log, () -> false));
+        log.in(budget).open(log, () -> false);
+        old.opened(log.in(budget));
         return log;
     }
 
@@ -87,7 +88,7 @@ class OldProducersTest {
     void without_the_budget_the_same_topics_count() {
         switchOn();
         old.addedWithoutBudget(machine, "payments", false, 5);
-        old.addedWithoutBudget(logs, "__consumer_offsets", true, 15);
+        old.addedWithoutBudget(budget, "__consumer_offsets", true, 15);
         assertFalse(knows(5));
         assertTrue(old.contains(5, List.of("orders"), "payments"::equals));
         assertFalse(old.contains(15, List.of("__consumer_offsets"), topic -> true));
@@ -107,7 +108,7 @@ class OldProducersTest {
     @Test
     void a_closed_log_is_no_longer_asked() {
         switchOn();
-        old.closed(loaded("orders", 10));
+        old.closed(loaded("orders", 10).in(budget));
         assertFalse(knows(5));
         assertFalse(old.catchUp());
     }

@@ -116,7 +116,7 @@ class PackingTest extends Simulation {
     @Test
     void a_write_that_races_with_the_closing_of_its_log_does_not_make_it_count_again() {
         fill(log, 0, BUDGET / 2);
-        budget.events().closed(log);
+        budget.events().closed(log.in(budget));
         write(log, 0);
         write(log, BUDGET);
         assertEquals(0, budget.usage.all());

@@ -46,7 +46,7 @@ class RemovalTest extends Simulation {
     private SplitSnapshot snapshot(FakeLog log) throws IOException {
         Path file = log.directory.resolve("%020d.snapshot".formatted(log.endOffset));
         synchronized (log) {
-            return budget.snapshots().write(log, file, true) ? SplitSnapshot.open(file) : null;
+            return budget.snapshots().write(log.in(budget), file, true) ? SplitSnapshot.open(file) : null;
         }
     }
 
@@ -55,7 +55,7 @@ class RemovalTest extends Simulation {
         broker.close();
         long leastMs = Long.MAX_VALUE;
         for (FakeLog log : logs) {
-            budget.events().closed(log);
+            budget.events().closed(log.in(budget));
             SplitSnapshot snapshot = snapshot(log);
             if (snapshot != null) {
                 Consumer<PackedEntry> kept = entry -> usedMs.get(log).remove(entry.producerId());
@@ -102,7 +102,7 @@ class RemovalTest extends Simulation {
         FakeLog loading = new FakeLog("flooded");
         for (int id = 0; id < BUDGET; id++) {
             loading.append(id, machine.wallMs());
-            budget.events().added(loading, id);
+            budget.events().added(loading.in(budget), id);
         }
         idle(2 * MINUTE);
         assertEquals(0, budget.removal.idleMs());
@@ -133,7 +133,7 @@ class RemovalTest extends Simulation {
         idle(2 * MINUTE);
         assertEquals(Removal.FORGETS_NOBODY, budget.removal.idleMs());
         broker.close();
-        budget.snapshots().closing(quiet);
+        budget.snapshots().closing(quiet.in(budget));
         SplitSnapshot last = SplitSnapshot.open(quiet.directory.resolve("%020d.snapshot".formatted(5)));
         assertFalse(last.isSplit());
         assertEquals(5, last.entriesInSnapshot());

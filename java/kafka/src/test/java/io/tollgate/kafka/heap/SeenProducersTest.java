@@ -33,7 +33,7 @@ class SeenProducersTest extends Simulation {
         FakeLog flooded = log("flooded");
         // Neighbouring IDs would all fit.
         synchronized (flooded) {
-            LongStream.range(1_000, 1_000_000).forEach(id -> budget.events().added(flooded, 64 * id));
+            LongStream.range(1_000, 1_000_000).forEach(id -> budget.events().added(flooded.in(budget), 64 * id));
         }
         assertFalse(
                 machine.oldProducers.contains(64 * 2_000, List.of("flooded"), topic -> true),

@@ -83,13 +83,13 @@ final class SimulatedBroker implements AutoCloseable {
     private void open(FakeLog log) {
         // As a load does.
         budget.usage.addEntries(log.entries());
-        budget.events().opened(log, log, () -> log.isCompacted);
+        budget.events().opened(log.in(budget), log, () -> log.isCompacted);
     }
 
     /** The logs keep their entries, as with a clean stop. */
     void restart() {
         close();
-        logs.forEach(budget.events()::closed);
+        logs.forEach(log -> budget.events().closed(log.in(budget)));
         logs.forEach(log -> log.verifications.clear());
         machine.sensors.clear();
         start();
@@ -104,10 +104,9 @@ final class SimulatedBroker implements AutoCloseable {
     List<FakeLog> addPartition(String topic, int copies) {
         List<FakeLog> all = new ArrayList<>();
         for (int i = 0; i < copies; i++) {
-            // The number also decides in which order the budget visits the logs.
-            FakeLog log = new FakeLog(topic, logs.size() + 1_024 * (int) (machine.secret() & 0xffff));
+            FakeLog log = new FakeLog(topic, logs.size());
             log.replicas = i == 0 ? copies : 0;
-            log.beforeUnpacking = same -> budget.events().willUnpack(log);
+            log.beforeUnpacking = same -> budget.events().willUnpack(log.in(budget));
             logs.add(log);
             all.add(log);
             replicas.put(log, all);
@@ -153,9 +152,9 @@ final class SimulatedBroker implements AutoCloseable {
         long wallMs = machine.wallMs();
         for (FakeLog log : logs) {
             synchronized (log) {
-                budget.events().willExpire(log, wallMs);
+                budget.events().willExpire(log.in(budget), wallMs);
                 log.expireUnpacked(wallMs);
-                budget.events().hasExpired(log);
+                budget.events().hasExpired(log.in(budget));
             }
         }
     }
@@ -194,7 +193,7 @@ final class SimulatedBroker implements AutoCloseable {
             for (FakeLog log : replicas.get(led)) {
                 write(log, producerId, () -> log.beginTransaction(producerId));
                 synchronized (log) {
-                    budget.events().began(log);
+                    budget.events().began(log.in(budget));
                 }
             }
         }
@@ -214,7 +213,7 @@ final class SimulatedBroker implements AutoCloseable {
     void verify(FakeLog log, long producerId) {
         synchronized (log) {
             boolean isNew = log.verifications.putIfAbsent(producerId, machine.wallMs()) == null;
-            budget.events().verifies(log, producerId, isNew);
+            budget.events().verifies(log.in(budget), producerId, isNew);
         }
     }
 
@@ -276,7 +275,7 @@ final class SimulatedBroker implements AutoCloseable {
         synchronized (log) {
             beforeWrite.accept(log, producerId);
             if (change.getAsBoolean()) {
-                budget.events().added(log, producerId);
+                budget.events().added(log.in(budget), producerId);
             }
         }
     }

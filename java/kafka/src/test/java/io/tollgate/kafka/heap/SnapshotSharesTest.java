@@ -183,7 +183,7 @@ class SnapshotSharesTest {
     void a_partition_that_has_left_gives_its_share_back() throws IOException {
         fillSnapshots();
         List<LogOnDisk> leaving = logs.subList(0, LOGS / 2);
-        leaving.forEach(log -> budget.events().closed(log.log));
+        leaving.forEach(log -> budget.events().closed(log.log.in(budget)));
         leaving.clear();
         addProducers(logs.get(0), Simulation.UNPACKED / 2);
         roll(logs.get(0));

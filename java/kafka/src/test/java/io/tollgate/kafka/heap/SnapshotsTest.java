@@ -79,7 +79,7 @@ class SnapshotsTest {
     @Test
     void a_log_that_fits_is_left_to_kafka() throws IOException {
         disk.write(0, Simulation.UNPACKED);
-        assertFalse(budget.snapshots().write(disk.log, disk.snapshot, false));
+        assertFalse(budget.snapshots().write(disk.log.in(budget), disk.snapshot, false));
         disk.roll();
         start("enforce");
         assertEquals(Simulation.UNPACKED, disk.log.producers().unpackedCount());
@@ -112,7 +112,7 @@ class SnapshotsTest {
         disk.roll();
         disk.log.clear();
         synchronized (disk.log) {
-            budget.loads().begin(disk.log, 0).read(disk.snapshot);
+            budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot);
         }
         assertEquals(ENTRIES, disk.log.entries());
     }
@@ -131,7 +131,7 @@ class SnapshotsTest {
         Files.delete(disk.packedFile);
         budget = new FakeMachine().budget();
         disk.log.clear();
-        budget.loads().begin(disk.log, 0).read(disk.snapshot);
+        budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot);
         disk.load(budget);
         assertLost(inSnapshot, " and " + (ENTRIES - inSnapshot) + " other entries are forgotten");
     }
@@ -216,7 +216,7 @@ class SnapshotsTest {
         disk.roll();
         disk.log.clear();
         synchronized (disk.log) {
-            budget.loads().begin(disk.log, 0).read(disk.snapshot);
+            budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot);
         }
         assertEquals(entries, disk.log.entries(), "after a truncation");
 
@@ -246,7 +246,9 @@ class SnapshotsTest {
     @Test
     void an_error_of_the_snapshot_itself_reaches_kafka() throws IOException {
         disk.write(0, ENTRIES);
-        assertThrows(IOException.class, () -> budget.loads().begin(disk.log, 0).read(disk.snapshot));
+        assertThrows(
+                IOException.class,
+                () -> budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot));
         Files.createDirectory(disk.snapshot);
         assertThrows(IOException.class, disk::roll);
         assertFalse(Files.exists(disk.packedFile));

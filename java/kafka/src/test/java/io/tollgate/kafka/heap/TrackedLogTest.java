@@ -17,11 +17,12 @@ class TrackedLogTest {
     private static final long MIN_IDLE_MS = 1_000;
 
     private final FakeLog log = new FakeLog("t");
-    private final TrackedLog tracked = TrackedLog.open(log, new Usage(), log, () -> false, () -> {});
+    private final TrackedLog tracked = log.in(new FakeMachine().budget());
     private boolean hasBegun;
 
     @BeforeEach
     void all_are_idle() {
+        tracked.open(log, () -> false);
         LongStream.range(0, ENTRIES).forEach(id -> log.append(id, 0));
         tracked.observe(0, 1, 0, MIN_IDLE_MS);
         tracked.observe(MIN_IDLE_MS, 1, 0, MIN_IDLE_MS);

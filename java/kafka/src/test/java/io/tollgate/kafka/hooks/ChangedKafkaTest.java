@@ -192,8 +192,7 @@ class ChangedKafkaTest {
             }
             List<?> before = List.copyOf(manager.activeProducers().get(7L).batchMetadata());
             assertEquals(20, before.size());
-            ProducerMap<?> map =
-                    HeapCallbacks.budget().events().stateOf(manager).producers();
+            ProducerMap<?> map = Managers.logOf(manager).state().producers();
             assertEquals(producers, map.pack(producers));
 
             assertEquals(producers, new HashMap<>(manager.activeProducers()).size());
