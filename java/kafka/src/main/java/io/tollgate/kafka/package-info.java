@@ -14,10 +14,8 @@
  *   <li>Cost nothing measurable for known producer IDs: one native call, without allocation.
  * </ol>
  *
- * <p>This package starts the agent. Each of the others uses only later ones of this list:
- * {@code hooks}, {@code guard}, {@code heap}, {@code seen}, {@code report}, {@code broker},
- * {@code pack}, {@code config}, {@code log}. Their public classes are internal, and may change with
- * any release.
+ * <p>This package starts the agent. docs/design.md lists the others, and which may use which.
+ * Their public classes are internal, and may change with any release.
  *
  * <p>docs/quotas.md says what is charged, and what gets past the quota.
  */

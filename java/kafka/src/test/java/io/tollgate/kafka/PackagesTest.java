@@ -15,8 +15,22 @@ import org.junit.jupiter.api.Test;
 /** Reads the sources, because class files do not show each use of a constant. */
 class PackagesTest {
     private static final Path SOURCES = Path.of("src/main/java/io/tollgate/kafka");
-    private static final List<String> ORDER =
-            List.of("kafka", "hooks", "guard", "heap", "seen", "report", "broker", "pack", "config", "log");
+    private static final List<String> ORDER = List.of(
+            "kafka",
+            "hooks",
+            "guard",
+            "heap",
+            "snapshot",
+            "steps",
+            "state",
+            "policy",
+            "seen",
+            "report",
+            "broker",
+            "pack",
+            "jvm",
+            "config",
+            "log");
 
     @Test
     void each_package_has_a_place_in_the_order() throws IOException {
@@ -26,7 +40,7 @@ class PackagesTest {
     @Test
     void a_package_is_used_only_by_those_before_it() throws IOException {
         for (String used : ORDER) {
-            Set<String> users = packagesWith("io.tollgate.(kafka.)?" + used + "\\.[A-Z*]");
+            Set<String> users = packagesWith("io.tollgate.(kafka.)?(heap.)?" + used + "\\.[A-Z*]");
             users.removeAll(ORDER.subList(0, ORDER.indexOf(used) + 1));
             assertEquals(Set.of(), users, "must not use " + used);
         }

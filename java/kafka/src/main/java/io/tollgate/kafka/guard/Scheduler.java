@@ -1,7 +1,7 @@
 package io.tollgate.kafka.guard;
 
-import io.tollgate.kafka.heap.Jvm;
-import io.tollgate.kafka.heap.Ticker;
+import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.jvm.Ticker;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

@@ -4,8 +4,8 @@ import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.BrokerAdapter.Presence;
 import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.TransactionAdapter;
-import io.tollgate.kafka.heap.Applicant;
 import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.heap.policy.Applicant;
 import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.seen.OldProducers;
 

@@ -2,6 +2,8 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.KafkaLimits;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.jvm.Jvm;
 import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

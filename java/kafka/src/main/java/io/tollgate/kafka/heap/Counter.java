@@ -1,6 +1,18 @@
 package io.tollgate.kafka.heap;
 
-import io.tollgate.kafka.heap.Usage.Findings;
+import io.tollgate.kafka.heap.policy.Ledger;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.Coordinators;
+import io.tollgate.kafka.heap.state.Growth;
+import io.tollgate.kafka.heap.state.IdleClock;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLogs;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.state.Usage.Findings;
+import io.tollgate.kafka.heap.steps.Situation;
+import io.tollgate.kafka.jvm.Jvm;
 
 /** Keeps the {@link Usage} up to date where Kafka reports no change. For the thread that ticks. */
 final class Counter {

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.log.Lasting;
 import java.util.function.Supplier;
 
 /** Says once that the heap stays nearly full of something that the agent does not bound. */

@@ -5,6 +5,12 @@ import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Applicant;
+import io.tollgate.kafka.heap.policy.Kind;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.state.Coordinators;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.steps.Refuser;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 

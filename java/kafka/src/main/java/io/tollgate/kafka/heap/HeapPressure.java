@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.jvm.Jvm;
 import java.util.ArrayDeque;
 import java.util.Deque;
 

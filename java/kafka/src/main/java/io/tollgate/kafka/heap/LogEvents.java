@@ -2,6 +2,18 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Phase;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.snapshot.Disks;
+import io.tollgate.kafka.heap.snapshot.SnapshotShares;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLogs;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.Forgetter;
+import io.tollgate.kafka.heap.steps.Packer;
+import io.tollgate.kafka.heap.steps.Refuser;
+import io.tollgate.kafka.heap.steps.StepMessages;
+import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.pack.ProducerMap;

@@ -1,5 +1,16 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.snapshot.Removal;
+import io.tollgate.kafka.heap.snapshot.Snapshots;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.steps.Forgetter;
+import io.tollgate.kafka.heap.steps.Packer;
+import io.tollgate.kafka.heap.steps.Refuser;
+import io.tollgate.kafka.heap.steps.Sensors;
+import io.tollgate.kafka.heap.steps.StepReporter;
+import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.seen.OldProducers;
 
 /**

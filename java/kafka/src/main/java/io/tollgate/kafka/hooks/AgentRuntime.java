@@ -3,8 +3,8 @@ package io.tollgate.kafka.hooks;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.Jvm;
-import io.tollgate.kafka.heap.SnapshotLoads;
+import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
+import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.Map;
 

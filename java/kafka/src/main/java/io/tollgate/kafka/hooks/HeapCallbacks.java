@@ -7,7 +7,7 @@ import io.tollgate.kafka.broker.KafkaTopics;
 import io.tollgate.kafka.broker.LastRecords;
 import io.tollgate.kafka.broker.SlicedRecords;
 import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.pack.LastBatches;
 import io.tollgate.kafka.seen.OldProducers;
 import java.io.File;

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.heap.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.pack.ProducerMap;
 import java.lang.reflect.Field;
 import java.util.Optional;

@@ -3,8 +3,8 @@ package io.tollgate.kafka.hooks;
 import static io.tollgate.kafka.hooks.HeapCallbacks.budget;
 
 import io.tollgate.kafka.broker.KafkaEntries;
-import io.tollgate.kafka.heap.SnapshotLoads;
-import io.tollgate.kafka.heap.TrackedLog;
+import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
+import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.DamagedException;
 import io.tollgate.kafka.pack.PackedEntry;

@@ -5,7 +5,7 @@ import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.Jvm;
+import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.seen.OldProducers;
 
 public final class Guards {

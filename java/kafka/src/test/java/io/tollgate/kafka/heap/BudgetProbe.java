@@ -1,5 +1,7 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.steps.Forgetter;
 import java.lang.reflect.Field;
 import java.util.function.ObjLongConsumer;
 

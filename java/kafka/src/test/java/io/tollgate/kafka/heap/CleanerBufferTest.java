@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.tollgate.kafka.heap.policy.Policy;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;

@@ -4,6 +4,8 @@ import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.QuotaSensors;
+import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.jvm.Ticker;
 import io.tollgate.kafka.seen.OldProducers;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.jvm.Ticker;
 import java.util.function.LongSupplier;
 
 /** A thread of the agent in simulated time. It ticks only when the agent has asked for that. */

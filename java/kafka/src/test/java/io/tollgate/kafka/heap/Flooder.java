@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.heap.Scenario.Flood;
 import io.tollgate.kafka.heap.Scenario.Habit;
+import io.tollgate.kafka.heap.policy.Limits;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.heap.policy.Limits;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;

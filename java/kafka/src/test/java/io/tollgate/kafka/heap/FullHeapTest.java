@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.jvm.Jvm;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

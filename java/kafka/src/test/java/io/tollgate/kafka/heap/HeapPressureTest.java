@@ -3,7 +3,7 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.Jvm.Reading;
+import io.tollgate.kafka.jvm.Jvm.Reading;
 import org.junit.jupiter.api.Test;
 
 class HeapPressureTest {

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.jvm.Jvm;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

@@ -4,6 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.jvm.Jvm;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;

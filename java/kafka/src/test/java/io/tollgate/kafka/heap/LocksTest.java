@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.pack.Entries;
 import java.util.List;
 import java.util.Map;

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.SplitSnapshot;

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.FakeRequests.Sender;
+import io.tollgate.kafka.heap.policy.Applicant;
+import io.tollgate.kafka.heap.policy.Ledger;
+import io.tollgate.kafka.jvm.Jvm;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;

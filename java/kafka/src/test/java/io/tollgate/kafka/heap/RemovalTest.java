@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.heap.snapshot.Removal;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import java.io.IOException;

@@ -9,6 +9,7 @@ import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.guard.Guard;
 import io.tollgate.kafka.heap.FakeRequests.Request;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
+import io.tollgate.kafka.heap.state.Size;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

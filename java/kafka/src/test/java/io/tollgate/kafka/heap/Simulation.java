@@ -6,6 +6,8 @@ import io.tollgate.kafka.config.Conditions;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
+import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.log.Lines;
 import java.util.HashMap;
 import java.util.HashSet;

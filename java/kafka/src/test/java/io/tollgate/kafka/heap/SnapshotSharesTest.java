@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.log.Lines;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.pack.DamagedException;
 import java.io.IOException;

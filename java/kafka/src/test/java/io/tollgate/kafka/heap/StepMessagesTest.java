@@ -2,6 +2,14 @@ package io.tollgate.kafka.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tollgate.kafka.heap.policy.Amounts;
+import io.tollgate.kafka.heap.policy.Applicant;
+import io.tollgate.kafka.heap.policy.Kind;
+import io.tollgate.kafka.heap.policy.Ledger;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.report.TopClients;
 import org.junit.jupiter.api.Test;
 

@@ -3,7 +3,8 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.Cut.Scope;
+import io.tollgate.kafka.heap.policy.Cut.Scope;
+import io.tollgate.kafka.heap.state.TrackedLog;
 import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
+import io.tollgate.kafka.heap.policy.Kind;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

@@ -5,7 +5,7 @@ import static net.bytebuddy.matcher.ElementMatchers.named;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tollgate.kafka.heap.BudgetProbe;
-import io.tollgate.kafka.heap.Jvm;
+import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.Lines;
 import java.util.function.LongUnaryOperator;
 import net.bytebuddy.ByteBuddy;

@@ -2,7 +2,7 @@ package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.Jvm;
+import io.tollgate.kafka.jvm.Jvm;
 import java.util.Map;
 import java.util.function.Supplier;
 

@@ -1,10 +1,10 @@
 package io.tollgate.kafka.lives.inside;
 
 import io.tollgate.kafka.heap.BudgetProbe;
-import io.tollgate.kafka.heap.Jvm;
-import io.tollgate.kafka.heap.Ticker;
 import io.tollgate.kafka.hooks.BrokerCallbacks;
 import io.tollgate.kafka.hooks.Runtimes;
+import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.jvm.Ticker;
 import io.tollgate.kafka.lives.Agent;
 import io.tollgate.kafka.lives.Log;
 import io.tollgate.kafka.lives.RawBatch;

@@ -1,0 +1,226 @@
+package io.tollgate.kafka.heap.policy;
+
+import io.tollgate.kafka.report.ClientBytes;
+import io.tollgate.kafka.report.Member;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/**
+ * Counts what each user and address holds, which is what it added within each kind's window. While
+ * the {@link Plan} limits some kinds, only those count, and all of them share one reserve:
+ *
+ * <ol>
+ *   <li>A user passes if it holds little, compared with what is left of the users' pool.
+ *   <li>An address of another user passes by the same rule, from the pool of addresses.
+ *   <li>A transactional producer passes while a third pool lasts, because it can lose most.
+ *   <li>All others take turns, at the rate that uses up a fourth pool in one window.
+ * </ol>
+ *
+ * <p>The first two rules are the dynamic thresholds with which network switches share a buffer.
+ * Those who hold most stop first, however many they are, and some room always stays for those who
+ * hold less. Only admissions use up the pools. State from other leaders or a start does not.
+ *
+ * <p>Bounded: {@value #ACCOUNTS} users and addresses, and half of that for one user. Further users
+ * share one account, and so do further addresses of a user. Each call takes one lock.
+ */
+public final class Ledger {
+    public static final int ACCOUNTS = 16_384;
+
+    /** A user and what it holds. The user is null for all those that share one account. */
+    public record Share(String user, long bytes) {}
+
+    private static final class Account {
+        /** By kind; null until it has some of that kind. */
+        private final SlidingSum[] sums = new SlidingSum[Kind.ALL.size()];
+
+        void add(Amounts amounts, List<Kind> kinds, ToLongFunction<Kind> windowMs, long nowMs) {
+            for (Kind kind : kinds) {
+                if (amounts.of(kind) > 0) {
+                    if (sums[kind.ordinal()] == null) {
+                        sums[kind.ordinal()] = new SlidingSum();
+                    }
+                    sums[kind.ordinal()].add(amounts.of(kind), nowMs, windowMs.applyAsLong(kind));
+                }
+            }
+        }
+
+        long held(List<Kind> kinds, ToLongFunction<Kind> windowMs, long nowMs) {
+            long bytes = 0;
+            for (Kind kind : kinds) {
+                SlidingSum sum = sums[kind.ordinal()];
+                bytes += sum == null ? 0 : sum.get(nowMs, windowMs.applyAsLong(kind));
+            }
+            return bytes;
+        }
+    }
+
+    private static final class User {
+        private final Account account = new Account();
+        private final Map<Long, Account> addresses = new HashMap<>(2);
+        private final Account furtherAddresses = new Account();
+    }
+
+    private final Map<String, User> users = new HashMap<>();
+    private final User furtherUsers = new User();
+    private final Account poolOfUsers = new Account();
+    private final Account poolOfAddresses = new Account();
+    private final Account poolOfTransactions = new Account();
+    /** By kind. One turn for a transactional ID can take hours, and must hold up no entry. */
+    private final double[] nextTurnMs = new double[Kind.ALL.size()];
+
+    /** Only for the log. Clients choose their IDs, so no refusal depends on those. */
+    private final ClientBytes clients = new ClientBytes();
+
+    private boolean hasHeavyTransactions;
+    private int accounts;
+    private long withoutAccount;
+
+    /** @return 0 if the client may add that now; otherwise the time to its turn */
+    public long waitMs(Applicant who, Amounts amounts, Plan plan, long nowMs) {
+        return amounts.of(plan.limited()) == 0 ? 0 : waitMsIfLimited(who, amounts, plan, nowMs);
+    }
+
+    private synchronized long waitMsIfLimited(Applicant who, Amounts amounts, Plan plan, long nowMs) {
+        if (poolFor(who, amounts, plan, nowMs) != null) {
+            return 0;
+        }
+        double waitMs = 0;
+        for (Kind kind : plan.limited()) {
+            if (amounts.of(kind) > 0) {
+                waitMs = Math.max(waitMs, nextTurnMs(kind, plan, nowMs) - nowMs);
+            }
+        }
+        return (long) Math.ceil(waitMs);
+    }
+
+    /** @param client null if it is no longer known */
+    public synchronized void charge(Applicant who, Member client, Amounts amounts, Plan plan, long nowMs) {
+        if (amounts.of(plan.limited()) > 0) {
+            Account pool = poolFor(who, amounts, plan, nowMs);
+            if (pool != null) {
+                pool.add(amounts, plan.limited(), plan::poolMs, nowMs);
+            } else {
+                takeTurn(amounts, plan, nowMs);
+            }
+        }
+        User user = user(who.user());
+        user.account.add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
+        address(user, who.source()).add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
+        for (Kind kind : Kind.ALL) {
+            if (amounts.of(kind) > 0) {
+                long periodMs = SlidingSum.longestMs(plan.policy().windowMs(kind));
+                clients.add(kind.name(), who.user(), client, amounts.of(kind), periodMs, nowMs);
+            }
+        }
+    }
+
+    /** @return null if the client needs a turn */
+    private Account poolFor(Applicant who, Amounts amounts, Plan plan, long nowMs) {
+        User user = user(who.user());
+        if (isLittle(user.account, amounts, poolOfUsers, plan, nowMs)) {
+            return poolOfUsers;
+        }
+        if (isLittle(address(user, who.source()), amounts, poolOfAddresses, plan, nowMs)) {
+            return poolOfAddresses;
+        }
+        if (!who.isTransactional()) {
+            return null;
+        }
+        hasHeavyTransactions = true;
+        long spent = poolOfTransactions.held(plan.limited(), plan::poolMs, nowMs);
+        return spent + amounts.of(plan.limited()) <= plan.poolBytes() ? poolOfTransactions : null;
+    }
+
+    private static boolean isLittle(Account account, Amounts amounts, Account pool, Plan plan, long nowMs) {
+        List<Kind> limited = plan.limited();
+        long held = account.held(limited, plan.policy()::windowMs, nowMs) + amounts.of(limited);
+        return plan.isLittle(held, pool.held(limited, plan::poolMs, nowMs));
+    }
+
+    private void takeTurn(Amounts amounts, Plan plan, long nowMs) {
+        for (Kind kind : plan.limited()) {
+            if (amounts.of(kind) > 0) {
+                double fromMs = Math.max(nextTurnMs(kind, plan, nowMs), nowMs);
+                nextTurnMs[kind.ordinal()] = fromMs + plan.turnMs(kind, amounts.of(kind));
+            }
+        }
+    }
+
+    /** Within a window, all that was added in turns has gone, however much it was. */
+    private double nextTurnMs(Kind kind, Plan plan, long nowMs) {
+        nextTurnMs[kind.ordinal()] = Math.min(nextTurnMs[kind.ordinal()], nowMs + plan.poolMs(kind));
+        return nextTurnMs[kind.ordinal()];
+    }
+
+    /** Whether a transactional producer that holds much has asked since the last call. */
+    public synchronized boolean takeHeavyTransactions() {
+        boolean hasHad = hasHeavyTransactions;
+        hasHeavyTransactions = false;
+        return hasHad;
+    }
+
+    private User user(String name) {
+        User user = users.get(name);
+        if (user == null && tryOpenAccount(true)) {
+            user = new User();
+            users.put(name, user);
+        }
+        return user == null ? furtherUsers : user;
+    }
+
+    private Account address(User user, long source) {
+        Account address = user.addresses.get(source);
+        if (address == null && tryOpenAccount(user != furtherUsers && user.addresses.size() < ACCOUNTS / 2)) {
+            address = new Account();
+            user.addresses.put(source, address);
+        }
+        return address == null ? user.furtherAddresses : address;
+    }
+
+    /** Counts a new account, or that there is no room for it. */
+    private boolean tryOpenAccount(boolean isAllowed) {
+        if (isAllowed && accounts < ACCOUNTS) {
+            accounts++;
+            return true;
+        }
+        withoutAccount++;
+        return false;
+    }
+
+    /** Removes the accounts that hold nothing. */
+    public synchronized void sweep(Policy policy, long nowMs) {
+        clients.sweep(nowMs);
+        users.values().removeIf(user -> user.account.held(Kind.ALL, policy::windowMs, nowMs) == 0);
+        accounts = users.size();
+        for (User user : users.values()) {
+            user.addresses.values().removeIf(address -> address.held(Kind.ALL, policy::windowMs, nowMs) == 0);
+            accounts += user.addresses.size();
+        }
+    }
+
+    /** What each user holds of a kind, the heaviest first. */
+    public synchronized List<Share> shares(Kind kind, Policy policy, long nowMs) {
+        List<Kind> kinds = List.of(kind);
+        Stream<Share> named = users.entrySet().stream()
+                .map(user -> new Share(user.getKey(), user.getValue().account.held(kinds, policy::windowMs, nowMs)));
+        return Stream.concat(
+                        named, Stream.of(new Share(null, furtherUsers.account.held(kinds, policy::windowMs, nowMs))))
+                .filter(share -> share.bytes > 0)
+                .sorted(Comparator.comparingLong(Share::bytes).reversed())
+                .toList();
+    }
+
+    /** See {@link ClientBytes#describe}. */
+    public synchronized String clients(Kind kind, String user, long nowMs) {
+        return clients.describe(kind.name(), user, nowMs);
+    }
+
+    /** Times that a user or an address had to share an account. */
+    public synchronized long withoutAccount() {
+        return withoutAccount;
+    }
+}

@@ -1,0 +1,215 @@
+package io.tollgate.kafka.heap.policy;
+
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Cut.Scope;
+import io.tollgate.kafka.heap.policy.Kind.Remedy;
+import java.util.List;
+
+/**
+ * Decides how much is packed, what is forgotten, and who has to wait. {@link #of} is a pure
+ * function of the settings and a {@link Census}, and all its numbers stand below. docs/design.md
+ * explains the policy as a whole.
+ *
+ * @param unpacked the room of unpacked entries
+ * @param growsWithUse whether an entry that a look-up unpacks makes that room larger
+ * @param ladder the ways to forget packed entries, in the order of harm
+ * @param sensors their room, beyond which idle ones go
+ * @param limited the kinds of which those who hold much get more only in turns
+ * @param poolBytes the size of each of the {@link Ledger}'s pools
+ */
+public record Plan(
+        Policy policy,
+        Census census,
+        Room unpacked,
+        boolean growsWithUse,
+        List<Rung> ladder,
+        Room sensors,
+        List<Kind> limited,
+        long poolBytes) {
+
+    // The steps, in budgets. With the default share: half of the heap, and five eighths.
+    /** It leaves a budget for active producers beside a flood of one budget in each window. */
+    private static final double DANGER = 2;
+    /** The collector and Kafka's snapshots need the rest of the heap. */
+    private static final double LAST_RESORT = 2.5;
+    /** Even the smallest heap needs room between those two, or no bystander could pass. */
+    private static final double LEAST_RESERVE = 1.0 / 4;
+
+    // A small heap or a large share leaves less room. Each step then takes a part of what is left.
+    private static final double DANGER_OF_ROOM = 1.0 / 2;
+    private static final double LAST_RESORT_OF_ROOM = 1.0 / 4;
+
+    /**
+     * In budgets, an amount that is not worth a fuss. A round frees so much more than it must.
+     * Writers help only so far above a room, because they hold a lock. Unpacked entries always get
+     * so much, so that many are packed at once. A smaller kind is never limited.
+     */
+    private static final double SLACK = 1.0 / 16;
+    /** In budgets. A plan holds until a kind has changed by so much, which is well within slack. */
+    private static final double STEP = 1.0 / 64;
+    /** In budgets. Other threads that load get so long to cut their own logs. */
+    private static final double PATIENCE_OF_LOADS = 1.0 / 4;
+
+    /**
+     * Of the reserve. The ledger has four pools, and the rest is for requests that are under way.
+     */
+    private static final double POOL = 1.0 / 5;
+    /** Of what a pool has left. So one client takes a seventh of it, and a hundred leave some. */
+    private static final double LITTLE = 1.0 / 6;
+
+    // The cap on sensors, in budgets. They come on top of producer state, so they give way to it.
+    private static final double MOST_SENSORS = 1.0 / 2;
+    private static final double LEAST_SENSORS = 1.0 / 8;
+    /** Of that cap. Idle sensors go early, so that only active ones lead to a refusal. */
+    private static final double IDLE_SENSORS = 1.0 / 2;
+
+    /** A producer that writes at least this often stays unpacked. */
+    public static final long UNPACKINGS_MS = 3 * 3_600_000;
+
+    /**
+     * @param bytes the budget's thread acts above this
+     * @param target what it leaves, so that the next round is not due at once
+     * @param overdue writers help above this
+     */
+    public record Room(long bytes, long target, long overdue) {
+        static Room of(long bytes, long slack) {
+            return new Room(bytes, Math.max(bytes / 2, bytes - slack), bytes + slack);
+        }
+    }
+
+    /**
+     * While the packed entries exceed the room, those within the scope go.
+     *
+     * @param sparesSmallTopics whether only the fullest topics pay, down to one level
+     */
+    public record Rung(Scope scope, boolean sparesSmallTopics, Room room) {}
+
+    /** @param reservedBytes what Kafka takes in any case */
+    public static Limits limits(long heapBytes, double share, long reservedBytes) {
+        long budget = part(share, heapBytes);
+        long room = Math.max(budget, heapBytes - reservedBytes);
+        long danger = Math.min(part(DANGER, budget), budget + part(DANGER_OF_ROOM, room - budget));
+        long lastResort = Math.min(part(LAST_RESORT, budget), danger + part(LAST_RESORT_OF_ROOM, room - danger));
+        return new Limits(budget, danger, Math.max(lastResort, danger + part(LEAST_RESERVE, budget)));
+    }
+
+    public static Plan of(Policy policy, Census census) {
+        Limits limits = policy.limits();
+        long slack = part(SLACK, limits.budget());
+        // The collector's readings may be wrong, so they have no part in the ladder.
+        Limits forGrowth = census.isHeapNearlyFull() ? limits(limits.budget(), 1, 0) : limits;
+
+        long wanted = limits.budget() + census.unpackings() * Limits.ENTRY_BYTES;
+        long most = census.isHeapNearlyFull() ? 0 : limits.refuseAbove();
+        long unpacked =
+                Math.max(slack, Math.min(wanted, most) - census.expected().firm());
+        Long ofTest = policy.unpackedInTests();
+
+        long sensorCap = sensorCap(limits, census);
+        List<Kind> limited = Kind.ALL.stream()
+                .filter(kind -> policy.isOn() && census.expected().of(kind) >= slack)
+                .filter(kind -> isTooMuch(kind, forGrowth, sensorCap, census))
+                .toList();
+
+        return new Plan(
+                policy,
+                census,
+                ofTest == null ? Room.of(unpacked, slack) : new Room(ofTest, 0, ofTest),
+                wanted < most,
+                ladder(limits, census, slack),
+                Room.of(part(IDLE_SENSORS, sensorCap), slack),
+                limited,
+                // Followers refuse nothing, so each leader leaves room for what the others admit.
+                part(POOL, forGrowth.reserve()) / census.replicas());
+    }
+
+    private static List<Rung> ladder(Limits limits, Census census, long slack) {
+        // A refusal can cost a transactional producer records, so idle entries make room for it.
+        long anyIdleAbove = census.hasHeavyTransactions() ? limits.refuseAbove() : limits.forgetActiveAbove();
+        Room harmless = Room.of(limits.budget(), slack);
+        Room anyIdle = Room.of(forPacked(anyIdleAbove, limits, census), slack);
+        Room active = Room.of(forPacked(limits.forgetActiveAbove(), limits, census), slack);
+        return List.of(
+                new Rung(Scope.IDLE_PLAIN, true, harmless),
+                new Rung(Scope.IDLE, false, anyIdle),
+                new Rung(Scope.ACTIVE, true, active));
+    }
+
+    /** The packed entries always keep one budget, so that fixed state cannot push them all out. */
+    private static long forPacked(long limit, Limits limits, Census census) {
+        return Math.max(limits.budget(), limit - census.held().fixed());
+    }
+
+    private static long sensorCap(Limits limits, Census census) {
+        long left = limits.refuseAbove() - census.held().all();
+        return Math.max(part(LEAST_SENSORS, limits.budget()), Math.min(part(MOST_SENSORS, limits.budget()), left));
+    }
+
+    private static boolean isTooMuch(Kind kind, Limits limits, long sensorCap, Census census) {
+        boolean isInDanger = census.held().firm() >= limits.refuseAbove();
+        return switch (kind.remedy) {
+            case PACK -> false;
+            case FORGET -> isInDanger;
+            case NONE -> isInDanger || isAtCap(census, limits);
+            case EXPIRE -> census.held().of(kind) >= sensorCap;
+        };
+    }
+
+    /**
+     * Fixed state may take one budget, because the packed entries can claim the other at any time.
+     */
+    private static boolean isAtCap(Census census, Limits limits) {
+        return census.expected().fixed() >= limits.budget();
+    }
+
+    private static long part(double share, long bytes) {
+        return (long) (share * bytes);
+    }
+
+    /** Whether a client that holds so much passes without a turn. */
+    boolean isLittle(long heldBytes, long spentOfPool) {
+        return heldBytes <= LITTLE * (poolBytes - spentOfPool);
+    }
+
+    /** For how long new state uses up a pool. Below its cap, fixed state displaces idle entries. */
+    long poolMs(Kind kind) {
+        long ownMs = policy.windowMs(kind);
+        boolean displaces = kind.remedy == Remedy.NONE && !isAtCap(census, policy.limits());
+        return displaces ? Math.min(ownMs, policy.windowMs()) : ownMs;
+    }
+
+    /**
+     * For how long these bytes hold up the next turn. The limited kinds share one pool for turns.
+     */
+    double turnMs(Kind kind, long bytes) {
+        return (double) poolMs(kind) * bytes * limited.size() / Math.max(1, poolBytes);
+    }
+
+    /** The room of the ladder's last rung. */
+    public Room lastResort() {
+        return ladder.get(ladder.size() - 1).room();
+    }
+
+    /** Above this, a log that is being loaded gives way even if other loads are to blame. */
+    public long mostWhileLoading() {
+        return lastResort().bytes() + part(PATIENCE_OF_LOADS, policy.limits().budget());
+    }
+
+    /** A change of so many bytes needs a new plan. */
+    public long stepBytes() {
+        return part(STEP, policy.limits().budget());
+    }
+
+    /** Then idle verifications and the empty tables of ended transactions go, too. */
+    public boolean isOverBudget() {
+        return census.expected().all() > policy.limits().budget();
+    }
+
+    /** Whether something has to be packed, forgotten or expired. */
+    public boolean hasWork() {
+        Amounts held = census.held();
+        boolean packs = held.of(Kind.UNPACKED) > unpacked.bytes() || held.of(Kind.SENSORS) > sensors.bytes();
+        boolean forgets = held.of(Kind.PACKED) > ladder.get(0).room().bytes();
+        return packs && policy.allows(Capability.PACK) || forgets && policy.allows(Capability.FORGET);
+    }
+}

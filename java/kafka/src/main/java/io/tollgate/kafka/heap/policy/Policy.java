@@ -1,0 +1,79 @@
+package io.tollgate.kafka.heap.policy;
+
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Conditions;
+import io.tollgate.kafka.config.KafkaLimits;
+import io.tollgate.kafka.config.Mode;
+import io.tollgate.kafka.config.Phase;
+import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.config.Settings;
+import java.util.Set;
+
+/** The settings in force, and what they allow, for one heap and one {@link Phase}. */
+public record Policy(Limits limits, Mode mode, Set<Capability> allowed, long minIdleMs, KafkaLimits kafka) {
+    public static final Policy OFF = new Policy(Limits.NONE, Mode.OFF, Set.of(), 0, KafkaLimits.DEFAULTS);
+
+    private static final Long UNPACKED_IN_TESTS = Long.getLong("tollgate.test.unpacked.bytes");
+
+    private static final double LEAST_SHARE_FOR_LOADS = 0.25;
+    private static final int MARKS_IN_MIN_IDLE = 16;
+    private static final long LEAST_WINDOW_MS = 1_000;
+
+    public static Policy of(Settings settings, Conditions conditions, Phase phase, long heapBytes, long workingBytes) {
+        Set<Capability> allowed = Capability.allowed(conditions, phase);
+        // A start that may do more than the running broker does so only to fit into the heap.
+        Limits limits = allowed.equals(Capability.allowed(conditions, Phase.RUNNING))
+                ? limitsOf(settings.decimal(Setting.HEAP_SHARE), settings, heapBytes, workingBytes)
+                : limitsForLoads(settings, heapBytes, workingBytes);
+        if (!allowed.contains(Capability.COUNT) || limits.budget() == 0) {
+            return OFF;
+        }
+        return new Policy(limits, conditions.mode(), allowed, settings.whole(Setting.MIN_IDLE), settings.kafka());
+    }
+
+    /**
+     * What a start can hold. Kafka's snapshots keep within these limits, too. A small share does
+     * not lower them, because it does not change what a broker without the agent can load.
+     */
+    public static Limits limitsForLoads(Settings settings, long heapBytes, long workingBytes) {
+        double share = Math.max(settings.decimal(Setting.HEAP_SHARE), LEAST_SHARE_FOR_LOADS);
+        return limitsOf(share, settings, heapBytes, workingBytes);
+    }
+
+    private static Limits limitsOf(double share, Settings settings, long heapBytes, long workingBytes) {
+        return Plan.limits(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
+    }
+
+    public boolean allows(Capability capability) {
+        return allowed.contains(capability);
+    }
+
+    public boolean isOn() {
+        return limits.budget() > 0;
+    }
+
+    /** Null, or the bytes that stay unpacked whatever the budget. */
+    public Long unpackedInTests() {
+        return UNPACKED_IN_TESTS;
+    }
+
+    /** For how long a new entry takes room that cannot be freed. */
+    public long windowMs() {
+        return Math.max(minIdleMs, LEAST_WINDOW_MS);
+    }
+
+    /** The same for any kind of state. */
+    public long windowMs(Kind kind) {
+        return kind.windowMs.applyAsLong(this);
+    }
+
+    /** For how long Kafka may need a verification: its request waits, and is then under way. */
+    public long verificationMs() {
+        return 2 * kafka.requestMs();
+    }
+
+    /** The time between two marks of an {@code IdleClock}. */
+    public long markMs() {
+        return windowMs() / MARKS_IN_MIN_IDLE;
+    }
+}

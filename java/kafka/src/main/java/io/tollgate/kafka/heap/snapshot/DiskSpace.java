@@ -1,0 +1,98 @@
+package io.tollgate.kafka.heap.snapshot;
+
+import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLogs;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.pack.SplitSnapshot;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Decides whether the agent may begin a file. Kafka's files come first: if a snapshot finds no room
+ * in a recovery, Kafka 4 deletes that segment and all later ones.
+ *
+ * <p>Kafka's <i>headroom</i> is a further snapshot of each log, and one for each segment that a
+ * running recovery has yet to read. Log directories may share a disk, so the logs and the
+ * unfinished files of all directories count against each.
+ */
+public final class DiskSpace {
+    /** Even the smallest file takes so much of a disk. */
+    private static final int BLOCK_BYTES = 4_096;
+    /** For Kafka's indexes and checkpoints. */
+    private static final long LEAST_HEADROOM_BYTES = 1 << 20;
+    /** With this part of the free space for each, 32 threads still leave half of it. */
+    private static final int LOAN_DIVISOR = 64;
+
+    private final Jvm jvm;
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final SnapshotShares shares;
+    /** The sizes that the unfinished files will have. */
+    private final AtomicLong claimed = new AtomicLong();
+
+    public DiskSpace(Jvm jvm, TrackedLogs logs, Usage usage, SnapshotShares shares) {
+        this.jvm = jvm;
+        this.logs = logs;
+        this.usage = usage;
+        this.shares = shares;
+    }
+
+    /**
+     * Close the claim when the file is written or deleted.
+     *
+     * @throws IOException if so many bytes would cut into Kafka's headroom
+     */
+    public Closeable claim(Path directory, long bytes) throws IOException {
+        long headroom = headroom();
+        // Before the look at the disk, so that each earlier file counts here or there.
+        long ofOthers = claimed.getAndAdd(bytes);
+        long free = jvm.freeBytes(directory) - ofOthers;
+        if (free - bytes < headroom) {
+            claimed.addAndGet(-bytes);
+            throw new IOException("it needs " + bytes + " bytes, but only " + Math.max(0, free) + " are free, and "
+                    + headroom + " must stay free for Kafka");
+        }
+        return () -> claimed.addAndGet(-bytes);
+    }
+
+    /**
+     * A claim for a file that replaces others. A small one may use the headroom for a moment,
+     * because otherwise a nearly full disk would never get the room of those others back.
+     */
+    public Closeable borrow(Path directory, long bytes) throws IOException {
+        return bytes <= jvm.freeBytes(directory) / LOAN_DIVISOR ? () -> {} : claim(directory, bytes);
+    }
+
+    /** If not, all logs can write a file at once, because their entries fit into the heap. */
+    boolean isShort(Path directory) {
+        return jvm.freeBytes(directory) - headroom() < jvm.heapBytes();
+    }
+
+    /** The most entries with which all snapshots of this log's recovery find room. */
+    long mostEntriesInLoad(TrackedLog log) {
+        long ofOthers = logs.loading().stream()
+                .filter(other -> other != log)
+                .mapToLong(this::bytesToRecover)
+                .sum();
+        long free = jvm.freeBytes(log.state().directory()) - ofOthers;
+        long blocks = free / log.folder().segmentsToRecover() / BLOCK_BYTES;
+        return SplitSnapshot.entriesIn(Math.max(1, blocks) * BLOCK_BYTES);
+    }
+
+    private long headroom() {
+        // The snapshots keep within the first. In mode observe, they may have all state.
+        long entries = Math.max(shares.limits().refuseAbove(), usage.all()) / Limits.ENTRY_BYTES;
+        long forEachLog = Math.max(LEAST_HEADROOM_BYTES, SplitSnapshot.bytesFor(entries));
+        return forEachLog
+                + logs.loading().stream().mapToLong(this::bytesToRecover).sum();
+    }
+
+    private long bytesToRecover(TrackedLog log) {
+        long snapshotBytes = SplitSnapshot.bytesFor(shares.entriesOf(log.state())) + BLOCK_BYTES;
+        return log.folder().segmentsToRecover() * snapshotBytes;
+    }
+}

@@ -1,0 +1,220 @@
+package io.tollgate.kafka.heap.snapshot;
+
+import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLogs;
+import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.log.Lasting;
+import io.tollgate.kafka.pack.PackedFolder;
+import io.tollgate.kafka.pack.Tidying;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/**
+ * Looks after the agent's files while no snapshot is written or read. It syncs them, keeps them
+ * small, and marks the disks of a broker that has packed. No error of a disk gets past it: each
+ * kind is one line in the log.
+ *
+ * <p>Bounded: one waiting task for each log, and one name for each disk.
+ */
+public final class Disks {
+    /** An empty file in each of Kafka's log directories. */
+    private static final String MARKER = "tollgate.packed";
+
+    private static final String CHECK_THE_DISK =
+            "Check that disk and its free space. Further such errors are not logged";
+
+    private final Jvm jvm;
+    private final Planner planner;
+    private final TrackedLogs logs;
+    private final DiskSpace space;
+    private final BooleanSupplier canPack;
+    private final Consumer<Throwable> faults;
+    private final Set<TrackedLog> waiting = ConcurrentHashMap.newKeySet();
+    private final Set<String> marked = ConcurrentHashMap.newKeySet();
+
+    private final Lasting whole = new Lasting();
+    private final Lasting unsaved = new Lasting();
+    private final Lasting stillSplit = new Lasting();
+    private final Lasting unsynced = new Lasting();
+    private final Lasting untidy = new Lasting();
+    private final Lasting unmoved = new Lasting();
+    private final Lasting unmarked = new Lasting();
+
+    /** @param canPack whether all hooks that packing needs fit this Kafka */
+    public Disks(
+            Jvm jvm,
+            Planner planner,
+            TrackedLogs logs,
+            DiskSpace space,
+            BooleanSupplier canPack,
+            Consumer<Throwable> faults) {
+        this.jvm = jvm;
+        this.planner = planner;
+        this.logs = logs;
+        this.space = space;
+        this.canPack = canPack;
+        this.faults = faults;
+    }
+
+    /** Whether these disks have held packed entries, which a load may then meet in any mode. */
+    boolean hasPacked() {
+        return planner.conditions().hasPacked();
+    }
+
+    /** @return false if this Kafka cannot work with packed entries */
+    public boolean foundPacked() {
+        if (!hasPacked() && canPack.getAsBoolean()) {
+            planner.foundPacked();
+        }
+        return hasPacked();
+    }
+
+    /**
+     * Kafka begins to load the log in this directory. After a crash, a flood may be in its open
+     * segment alone, so no packed file would tell of it.
+     */
+    public void willLoad(Path directory) {
+        if (!hasPacked() && Files.exists(directory.resolveSibling(MARKER))) {
+            foundPacked();
+        }
+        try {
+            PackedFolder.keepThroughSwap(directory);
+        } catch (IOException e) {
+            warn(
+                    unmoved,
+                    "Tollgate cannot rename its files of packed producers in " + directory + " (" + e + "). Kafka may"
+                            + " now delete some that older snapshots need");
+        }
+    }
+
+    /** Entries are packed. All disks get the marker, because any of them may load first. */
+    void mark() {
+        for (TrackedLog log : logs.all()) {
+            String disk = log.state().disk();
+            if (marked.add(disk)) {
+                inBackground(() -> createMarker(disk));
+            }
+        }
+    }
+
+    private void createMarker(String disk) {
+        try {
+            Files.createFile(Path.of(disk, MARKER));
+            try (FileChannel directory = FileChannel.open(Path.of(disk))) {
+                directory.force(true);
+            }
+        } catch (FileAlreadyExistsException e) {
+            // An earlier run has packed, too.
+        } catch (IOException e) {
+            marked.remove(disk);
+            warn(
+                    unmarked,
+                    "Tollgate cannot write " + Path.of(disk, MARKER) + " (" + e + "). It tries again. Until then, a"
+                            + " start needs the mode enforce in server.properties to stay within the heap");
+        }
+    }
+
+    /** The thread that has loaded a log calls it. */
+    public void opened(TrackedLog log) {
+        try {
+            if (log.folder().findFiles()) {
+                foundPacked();
+            }
+            tidy(log);
+        } catch (IOException e) {
+            reportUntidy(log.state(), e);
+        }
+    }
+
+    /** Kafka is about to sync a log, and then to move its recovery point to the offset. */
+    public void flush(TrackedLog log, long offset) {
+        try {
+            if (log.isOpen() && log.folder().sync(offset)) {
+                tidy(log);
+            }
+        } catch (IOException e) {
+            warn(
+                    unsynced,
+                    "Tollgate cannot sync its file of packed producers in "
+                            + log.state().directory() + " (" + e
+                            + "). The older files stay, and the next snapshot tries again");
+        }
+    }
+
+    /** Kafka has deleted a snapshot, or let entries expire. */
+    public void tidy(TrackedLog log) {
+        if (log.isOpen() && log.folder().mayHaveFiles() && waiting.add(log)) {
+            inBackground(() -> tidyNow(log));
+        }
+    }
+
+    /** Only for the background, or for the thread that loads the log. */
+    void tidyNow(TrackedLog log) {
+        // Before the round, so that a change during it asks for a further one.
+        waiting.remove(log);
+        try {
+            Tidying.run(
+                    log.folder(), log, space::borrow, jvm.wallMs(), log.state().expirationMs());
+        } catch (IOException e) {
+            reportUntidy(log.state(), e);
+        } catch (RuntimeException e) {
+            faults.accept(e);
+        }
+    }
+
+    private void inBackground(Runnable task) {
+        jvm.background().execute(() -> {
+            try {
+                task.run();
+            } catch (Throwable e) {
+                faults.accept(e);
+            }
+        });
+    }
+
+    private void reportUntidy(ProducerState state, IOException cause) {
+        warn(
+                untidy,
+                "Tollgate cannot shrink or delete its files of packed producers in " + state.directory() + " (" + cause
+                        + "). Nothing is lost, and it tries again");
+    }
+
+    void reportWhole(Path snapshot, Exception cause) {
+        warn(
+                whole,
+                "Tollgate cannot write its file of packed producers beside " + snapshot + " (" + cause + ")."
+                        + " Nothing is lost: that snapshot has all entries, so it may be too large for a start without"
+                        + " the agent. The next snapshot tries again");
+    }
+
+    void reportUnsaved(Path snapshot, Exception cause) {
+        warn(
+                unsaved,
+                "Tollgate cannot write its file of packed producers beside " + snapshot + " (" + cause + ")."
+                        + " The entries stay in the heap, and the next snapshot tries again. A start or a"
+                        + " truncation that loads this snapshot forgets them");
+    }
+
+    void reportStillSplit(ProducerState state, IOException cause) {
+        warn(
+                stillSplit,
+                "Tollgate cannot put more producers into the latest snapshot in " + state.directory() + " (" + cause
+                        + "). A start without the agent would forget more than it must");
+    }
+
+    private void warn(Lasting trouble, String line) {
+        if (trouble.isNews(jvm.nowMs())) {
+            AgentLog.warn(line + ". " + CHECK_THE_DISK);
+        }
+    }
+}

@@ -1,0 +1,266 @@
+package io.tollgate.kafka.heap.snapshot;
+
+import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLogs;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.Forgetter;
+import io.tollgate.kafka.heap.steps.Packer;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.pack.Block;
+import io.tollgate.kafka.pack.Chains;
+import io.tollgate.kafka.pack.DamagedException;
+import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.SplitSnapshot;
+import io.tollgate.kafka.pack.UnusableFileException;
+import io.tollgate.kafka.seen.OldProducers;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Loads the snapshots that are split or too large for Kafka's own code, in each mode. Kafka calls
+ * it with the log's lock, unless it is still loading the log.
+ *
+ * <p>Kafka's intact snapshot always loads, also without its packed file. A replay from an older one
+ * is no way to get those entries back: it can reopen a transaction whose marker was compacted away.
+ */
+public final class SnapshotLoads {
+    /**
+     * So many entries are packed at once. More would change too many blocks if their IDs scatter.
+     */
+    private static final int ENTRIES_IN_PART = 4_096;
+
+    private static final int BLOCKS_IN_PART = 32;
+    /** A load may always take this part of the budget to sort a snapshot. */
+    private static final int LEAST_BUFFER_DIVISOR = 16;
+
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final SnapshotShares shares;
+    private final Disks disks;
+    private final Planner planner;
+    private final Packer packer;
+    private final Forgetter forgetter;
+    private final OldProducers oldProducers;
+    /** The bytes that loads have reserved to sort their snapshots. */
+    private final AtomicLong buffers = new AtomicLong();
+    /** A recovery may load one snapshot several times in a row, and loses its entries only once. */
+    private final ThreadLocal<SplitSnapshot> lostAtStart = new ThreadLocal<>();
+
+    public SnapshotLoads(
+            TrackedLogs logs,
+            Usage usage,
+            SnapshotShares shares,
+            Disks disks,
+            Planner planner,
+            Packer packer,
+            Forgetter forgetter,
+            OldProducers oldProducers) {
+        this.logs = logs;
+        this.usage = usage;
+        this.shares = shares;
+        this.disks = disks;
+        this.planner = planner;
+        this.packer = packer;
+        this.forgetter = forgetter;
+        this.oldProducers = oldProducers;
+    }
+
+    /** @param nowMs entries that have expired by then are left out */
+    public Search begin(TrackedLog log, long nowMs) {
+        return new Search(log, nowMs);
+    }
+
+    /** Kafka tries a log's snapshots, the latest first, until one of them loads. */
+    public final class Search {
+        private final TrackedLog log;
+        private final long nowMs;
+
+        private Search(TrackedLog log, long nowMs) {
+            this.log = log;
+            this.nowMs = nowMs;
+        }
+
+        /**
+         * Loads a snapshot into the log's empty map, as packed entries. If it throws, the map is
+         * empty.
+         *
+         * @return the entries with an open transaction, which Kafka has to add. Null if Kafka is to
+         *     read the snapshot
+         * @throws DamagedException if Kafka's own file is corrupt
+         * @throws IOException only from Kafka's own file
+         */
+        public List<PackedEntry> read(Path file) throws IOException {
+            SplitSnapshot snapshot = SplitSnapshot.open(file);
+            if (snapshot == null) {
+                return null;
+            }
+            ProducerState state = log.state();
+            shares.set(state, snapshot.offset(), snapshot.entriesInSnapshot());
+            boolean needsFile = snapshot.needsFile(nowMs, state.expirationMs());
+            if (needsFile && !disks.foundPacked()) {
+                reportLoss(log, snapshot, "its file", "this Kafka version lacks what packing needs");
+                return null;
+            }
+            if (!needsFile && !packer.isTooMuchAtOnce(log, snapshot.entriesInSnapshot())) {
+                return null;
+            }
+            snapshot.checkSnapshot();
+            logs.touch(log);
+            Load load = new Load(log, nowMs);
+            try {
+                if (needsFile) {
+                    readPacked(file.getParent(), snapshot, load);
+                }
+                readSnapshot(snapshot, load);
+            } catch (IOException | RuntimeException e) {
+                load.discard();
+                throw e;
+            }
+            long newlyPacked = needsFile ? 0 : log.size().packedEntries();
+            packer.report(usage.all() + newlyPacked * Limits.ENTRY_BYTES, newlyPacked);
+            if (!log.isLoading()) {
+                oldProducers.loaded(log);
+            }
+            return load.open;
+        }
+
+        private void readPacked(Path directory, SplitSnapshot snapshot, Load load) {
+            synchronized (log.folder()) {
+                try {
+                    new Chains(directory).read(snapshot, load);
+                } catch (UnusableFileException e) {
+                    load.discard();
+                    log.state().producers().noteMissing(snapshot.newestPackedMs(nowMs));
+                    reportLoss(log, snapshot, e.file().toString(), e.getMessage());
+                }
+            }
+        }
+
+        /** Kafka has loaded a snapshot, or found none. */
+        public void end() {
+            ProducerState state = log.state();
+            shares.expired(state, state.producers().size());
+        }
+    }
+
+    private void readSnapshot(SplitSnapshot snapshot, Load load) throws IOException {
+        long bufferBytes = reserveBuffer();
+        try {
+            snapshot.readSnapshot(bufferBytes, load::add, load::add);
+        } finally {
+            buffers.addAndGet(-bufferBytes);
+        }
+        load.flush();
+    }
+
+    /**
+     * Half of what the state and other loads leave of the budget. Several threads may load at once.
+     */
+    private long reserveBuffer() {
+        long budgetBytes = shares.limits().budget();
+        long free = budgetBytes - usage.all() - buffers.get();
+        long bytes = Math.max(budgetBytes / LEAST_BUFFER_DIVISOR, free / 2);
+        buffers.addAndGet(bytes);
+        return bytes;
+    }
+
+    private static String nameOf(ProducerState state) {
+        return state.topic() + "-" + state.partition();
+    }
+
+    private void reportLoss(TrackedLog log, SplitSnapshot snapshot, String file, String why) {
+        if (!log.isOpen()) {
+            if (snapshot.isSameAs(lostAtStart.get())) {
+                return;
+            }
+            lostAtStart.set(snapshot);
+        }
+        ProducerState state = log.state();
+        forgetter.addLost(snapshot.entriesOnlyPacked());
+        AgentLog.warn("Tollgate has lost packed producers of " + nameOf(state) + ": it cannot use " + file
+                + ", because " + why + ". Kafka's own snapshot has the open transactions and the newest producers,"
+                + " and " + snapshot.entriesOnlyPacked() + " other entries are forgotten. If one of those producers"
+                + " sends a batch again, it may be stored twice. The snapshot is that of offset " + snapshot.offset());
+    }
+
+    /** Collects entries, and adds them to a log in parts. */
+    private final class Load implements Chains.Sink {
+        private final TrackedLog log;
+        private final long nowMs;
+        private final long expirationMs;
+        private final List<PackedEntry> open = new ArrayList<>();
+        private final List<PackedEntry> part = new ArrayList<>();
+        private final List<Block> blocks = new ArrayList<>();
+        /** A newer file has brought an entry for these IDs, which this snapshot does not have. */
+        private final List<Long> hidden = new ArrayList<>();
+
+        Load(TrackedLog log, long nowMs) {
+            this.log = log;
+            this.nowMs = nowMs;
+            this.expirationMs = log.state().expirationMs();
+        }
+
+        @Override
+        public void add(Block block) {
+            if (block.mayHaveExpired(nowMs, expirationMs)) {
+                block.entries().forEach(this::add);
+            } else {
+                blocks.add(block);
+                if (blocks.size() == BLOCKS_IN_PART) {
+                    flush();
+                }
+            }
+        }
+
+        @Override
+        public void add(PackedEntry entry) {
+            if (entry.hasOpenTransaction()) {
+                open.add(entry);
+            } else if (entry.isTombstone()) {
+                hide(entry.producerId());
+            } else if (entry.isExpired(nowMs, expirationMs)) {
+                if (log.isLoading()) {
+                    // Its producer may be running, although the time of its record is old.
+                    oldProducers.record(log, entry.producerId());
+                }
+                hide(entry.producerId());
+            } else {
+                part.add(entry);
+            }
+            if (part.size() + hidden.size() == ENTRIES_IN_PART) {
+                flush();
+            }
+        }
+
+        private void hide(long producerId) {
+            if (log.state().producers().packed().contains(producerId)) {
+                hidden.add(producerId);
+            }
+        }
+
+        @Override
+        public void flush() {
+            long entries = log.addLoaded(blocks, part, hidden);
+            clear();
+            usage.addEntries(entries);
+            forgetter.help(planner.current(log.phase()), log);
+        }
+
+        void discard() {
+            clear();
+            log.discardLoaded();
+        }
+
+        private void clear() {
+            blocks.clear();
+            part.clear();
+            hidden.clear();
+        }
+    }
+}

@@ -1,0 +1,255 @@
+package io.tollgate.kafka.heap.snapshot;
+
+import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Phase;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLog.Stage;
+import io.tollgate.kafka.heap.state.TrackedLogs;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.PackedFolder;
+import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.pack.Selection;
+import io.tollgate.kafka.pack.SplitSnapshot;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * Saves the entries of logs that are too large for Kafka's own code. Kafka calls it with the log's
+ * lock, unless it is still loading the log. {@link SnapshotLoads} reads them again.
+ */
+public final class Snapshots {
+    private final Jvm jvm;
+    private final Planner planner;
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final SnapshotShares shares;
+    private final Disks disks;
+    private final DiskSpace space;
+    /** Loads hold it while they write to a disk that is short of room. */
+    private final Object turn = new Object();
+
+    /** Null while a broker runs. Then the logs close one by one, so the usage no longer tells. */
+    private volatile Boolean hadRoomAtStop;
+    /** Only for the thread that ticks. */
+    private boolean isMarked;
+
+    public Snapshots(
+            Jvm jvm,
+            Planner planner,
+            TrackedLogs logs,
+            Usage usage,
+            SnapshotShares shares,
+            Disks disks,
+            DiskSpace space) {
+        this.jvm = jvm;
+        this.planner = planner;
+        this.logs = logs;
+        this.usage = usage;
+        this.shares = shares;
+        this.disks = disks;
+        this.space = space;
+    }
+
+    /** A broker runs. */
+    public void resume() {
+        hadRoomAtStop = null;
+    }
+
+    /** The last broker's guard has stopped. */
+    public void stop() {
+        hadRoomAtStop = hasRoom();
+    }
+
+    /** Whether the log has packed entries, or can get some before the settings change. */
+    public boolean mayBePacked(TrackedLog log) {
+        return planner.policy().allows(Capability.PACK)
+                || !log.state().producers().packed().isEmpty();
+    }
+
+    /** Whether nothing is packed, and a broker without the agent could load all state. */
+    private boolean hasRoom() {
+        Boolean atStop = hadRoomAtStop;
+        return atStop != null ? atStop : usage.isBelowBudget(shares.limits());
+    }
+
+    /** Whether each snapshot that is taken now has all entries of its log. */
+    boolean keepsAll() {
+        return usage.packedEntries() == 0 && !sharesRoom(Phase.RUNNING);
+    }
+
+    /** Whether a log without packed entries may get a split snapshot. */
+    boolean sharesRoom(Phase phase) {
+        return planner.latest(phase).policy().allows(Capability.PACK) && !hasRoom();
+    }
+
+    public void tick(Policy policy) {
+        // Below the budget each snapshot is whole, so there is nothing to share.
+        shares.update(usage.isBelowBudget(policy.limits()) ? List.of() : logs.all());
+        if (!isMarked) {
+            markDisks();
+        }
+    }
+
+    public void sweep() {
+        shares.sweep(logs.all());
+        markDisks();
+    }
+
+    private void markDisks() {
+        if (usage.packedEntries() > 0) {
+            isMarked = true;
+            disks.mark();
+        }
+    }
+
+    /** See {@link SnapshotShares#mostListed}. */
+    public int mostListed() {
+        return shares.mostListed();
+    }
+
+    /**
+     * @param sync if false, {@link Disks#flush} has to follow
+     * @return false if Kafka is to write the snapshot
+     * @throws IOException only if not even Kafka's part of a split snapshot can be written. Kafka
+     *     takes it for its own: it fails the log's directory, or in a recovery it empties a segment
+     */
+    public boolean write(TrackedLog log, Path file, boolean sync) throws IOException {
+        ProducerState state = log.state();
+        ProducerMap<?> producers = state.producers();
+        Stage stage = log.stage();
+        long most = stage == Stage.LOADING ? grantInLoad(log) : grant(state, Phase.RUNNING);
+        if (producers.packed().isEmpty() && most >= producers.size()) {
+            return false;
+        }
+        if (stage == Stage.OPEN) {
+            writeSplit(state, log.folder(), file, most, sync);
+            if (sync) {
+                disks.tidy(log);
+            }
+        } else if (stage != Stage.LOADING) {
+            // Nobody will flush a log that is closed.
+            writeSplit(state, new PackedFolder(state::directory), file, most, true);
+        } else if (space.isShort(file.getParent())) {
+            // Each load gives its room back, so one after the other they may all find enough.
+            synchronized (turn) {
+                writeInLoad(log, file, most);
+            }
+        } else {
+            writeInLoad(log, file, most);
+        }
+        return true;
+    }
+
+    /**
+     * A recovery deletes the snapshots after its recovery point, and writes one for each segment.
+     * The log is not open yet, so this thread has to keep the files small.
+     */
+    private void writeInLoad(TrackedLog log, Path file, long most) throws IOException {
+        disks.tidyNow(log);
+        writeSplit(log.state(), log.folder(), file, most, true);
+        disks.tidyNow(log);
+    }
+
+    private void writeSplit(ProducerState state, PackedFolder folder, Path file, long most, boolean sync)
+            throws IOException {
+        Frozen entries = state.producers().freeze();
+        Selection selection = new Selection(entries, most);
+        if (selection.leftOut() == 0) {
+            // It is the very file that Kafka would write.
+            folder.write(file, selection, 0, sync);
+            return;
+        }
+        try {
+            Closeable claim = space.claim(file.getParent(), selection.bytesOnDisk());
+            try (claim) {
+                folder.write(file, selection, (int) jvm.secret(), sync);
+            }
+        } catch (IOException | RuntimeException failure) {
+            writeWithoutFile(state, folder, file, entries, selection, sync, failure);
+        }
+    }
+
+    /**
+     * On a broker that packs, a recovery's snapshots may be larger than those that it has deleted.
+     * If the disk has no room for that, it is better to forget entries than to lose the segments.
+     */
+    private long grantInLoad(TrackedLog log) {
+        long granted = grant(log.state(), Phase.LOADING);
+        boolean packs = disks.hasPacked() || usage.packedEntries() > 0;
+        return packs ? Math.min(granted, space.mostEntriesInLoad(log)) : granted;
+    }
+
+    private long grant(ProducerState state, Phase phase) {
+        // Logs without packed entries may fit one by one, but not together.
+        if (state.producers().packed().isEmpty() && !sharesRoom(phase)) {
+            shares.set(state, state.endOffset(), state.producers().size());
+            return Long.MAX_VALUE;
+        }
+        return shares.grant(state, phase == Phase.LOADING && usage.packedEntries() > 0);
+    }
+
+    private void writeWithoutFile(
+            ProducerState state,
+            PackedFolder folder,
+            Path file,
+            Frozen entries,
+            Selection selection,
+            boolean sync,
+            Exception failure)
+            throws IOException {
+        try {
+            Closeable claim = space.claim(file.getParent(), SplitSnapshot.bytesFor(entries.count()));
+            try (claim) {
+                folder.writeWhole(file, entries, sync);
+            }
+            shares.set(state, state.endOffset(), entries.count());
+            disks.reportWhole(file, failure);
+        } catch (IOException noRoom) {
+            folder.writeWithoutFile(file, selection, (int) jvm.secret(), sync);
+            disks.reportUnsaved(file, failure);
+        }
+    }
+
+    /**
+     * Kafka is about to close a log, and takes no further snapshot unless it has had a write. Its
+     * latest one may have got little room, in a flood or at a start. A start without the agent
+     * would then forget more than it must.
+     */
+    public void closing(TrackedLog log) {
+        if (!log.isOpen() || !log.folder().mayHaveFiles()) {
+            return;
+        }
+        log.withLock(() -> {
+            try {
+                enlargeLatest(log);
+            } catch (IOException e) {
+                disks.reportStillSplit(log.state(), e);
+            }
+        });
+    }
+
+    private void enlargeLatest(TrackedLog log) throws IOException {
+        ProducerState state = log.state();
+        SplitSnapshot latest = log.folder().snapshotAt(state.endOffset());
+        if (latest == null || !latest.needsFile(jvm.wallMs(), state.expirationMs())) {
+            return;
+        }
+        long most = grant(state, Phase.RUNNING);
+        if (most >= state.producers().size() || most > SnapshotShares.ENLARGE_FACTOR * latest.entriesInSnapshot()) {
+            Selection selection = new Selection(state.producers().freeze(), most);
+            Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());
+            try (claim) {
+                log.folder().replace(latest, selection, (int) jvm.secret());
+            }
+        } else {
+            shares.set(state, latest.offset(), latest.entriesInSnapshot());
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.tollgate.kafka.heap.state;
+
+import io.tollgate.kafka.broker.Coordinator;
+import io.tollgate.kafka.broker.Coordinator.Bytes;
+import io.tollgate.kafka.broker.Coordinator.Count;
+import io.tollgate.kafka.broker.ObjectSizes;
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Misfit;
+import io.tollgate.kafka.heap.policy.Plan;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Counts what the transaction coordinators keep. Clients choose names and partitions, so no sample
+ * can be trusted, and each ID is measured. That takes time, so a pause follows. The pause is short
+ * if there is news: the state may have changed by a step of the {@link Plan}.
+ */
+public final class Coordinators {
+    /** With this pause, the measurements take about a thousandth of a core. */
+    private static final int IDS_FOR_A_MS_OF_PAUSE = 10;
+    /** The same with news: about a tenth of a core. */
+    private static final int IDS_FOR_A_MS_WITH_NEWS = 1_000;
+
+    private final Brokers brokers;
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final Runnable wakeBudget;
+    /** What requests may have added since the latest measurement. */
+    private final AtomicLong announcedBytes = new AtomicLong();
+
+    // Only for the thread that ticks:
+    private long ids;
+    private long measuredIds;
+    private long measuredMs = Long.MIN_VALUE / 2;
+    private boolean hasFailed;
+
+    public Coordinators(Brokers brokers, TrackedLogs logs, Usage usage, Runnable wakeBudget) {
+        this.brokers = brokers;
+        this.logs = logs;
+        this.usage = usage;
+        this.wakeBudget = wakeBudget;
+    }
+
+    /** A request for a new transactional ID has passed. Any thread may call it. */
+    public void expectId(Plan plan, long bytes) {
+        usage.addTransactionalId(bytes);
+        announce(plan, bytes);
+    }
+
+    /** The same for partitions. Kafka has not checked their request yet, so they do not count. */
+    public void expectPartitions(Plan plan, int count) {
+        announce(plan, (long) count * ObjectSizes.HERE.partition());
+    }
+
+    private void announce(Plan plan, long bytes) {
+        long before = announcedBytes.getAndAdd(bytes);
+        // Only once. Then the budget's thread knows, and asks when the measurement is due.
+        if (before <= plan.stepBytes() && before + bytes > plan.stepBytes()) {
+            wakeBudget.run();
+        }
+    }
+
+    /**
+     * Nothing counts if this Kafka keeps it in an unknown way. The rest of the budget works.
+     *
+     * @return by which factor the state would grow if the broker led all that it replicates
+     */
+    public double update(Plan plan, long nowMs) {
+        List<Coordinator> all = hasFailed ? List.of() : brokers.coordinators();
+        try {
+            Count count = new Count(0, 0);
+            for (Coordinator one : all) {
+                count = count.and(one.count());
+            }
+            ids = count.ids();
+            if (dueInMs(plan, nowMs) == 0 || nowMs - measuredMs >= ids / IDS_FOR_A_MS_OF_PAUSE) {
+                measure(all, plan.policy().allows(Capability.PACK) && plan.isOverBudget());
+                measuredIds = ids;
+                measuredMs = nowMs;
+            }
+            return ids == 0 ? 1 : takeoverFactor(count.partitions());
+        } catch (ReflectiveOperationException | ClassCastException e) {
+            hasFailed = true;
+            Misfit.TRANSACTIONAL_IDS_IN_BUDGET.report(e);
+            return 1;
+        }
+    }
+
+    /** The milliseconds until news leads to a measurement. */
+    public long dueInMs(Plan plan, long nowMs) {
+        long newsBytes = announcedBytes.get() + Math.abs(ids - measuredIds) * ObjectSizes.HERE.transactionalId();
+        if (newsBytes <= plan.stepBytes()) {
+            return Long.MAX_VALUE;
+        }
+        return Math.max(0, measuredMs + ids / IDS_FOR_A_MS_WITH_NEWS - nowMs);
+    }
+
+    private void measure(List<Coordinator> all, boolean freesTables) throws ReflectiveOperationException {
+        announcedBytes.set(0);
+        Bytes bytes = new Bytes(0, 0);
+        for (Coordinator one : all) {
+            bytes = bytes.and(one.measure(freesTables));
+        }
+        usage.setCoordinator(bytes);
+    }
+
+    /**
+     * A follower keeps no IDs, but it loads them all when it becomes the leader. IDs spread evenly,
+     * so each partition with a replica here is taken to have as many as those that are led here.
+     */
+    private double takeoverFactor(int led) {
+        long replicas = logs.open().stream()
+                .filter(log -> log.state().topic().equals(Coordinator.TOPIC))
+                .mapToInt(log -> log.state().partition())
+                .distinct()
+                .count();
+        return Math.max(1, (double) replicas / Math.max(1, led));
+    }
+}

@@ -1,0 +1,124 @@
+package io.tollgate.kafka.heap.state;
+
+import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.pack.Block;
+import io.tollgate.kafka.pack.PackedEntry;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Tells for how long the entries of one log have been idle. An entry has no time of arrival, and
+ * its client chooses the time of its records. So this clock notes the log's end offset now and
+ * then: an entry whose last offset is below such a mark has been idle since.
+ *
+ * <p>The clock starts with the broker, and runs only while the partition has a leader. At all other
+ * times a client may be waiting to send a batch again.
+ *
+ * <p>Bounded: {@value #MARKS} marks. They thin out with their age. A missing mark only makes
+ * entries look younger. Not thread-safe.
+ */
+public final class IdleClock {
+    static final int MARKS = 64;
+    /** Twice Kafka's own expiration. Older entries need not be told apart. */
+    private static final long LONGEST_MS = 2 * 86_400_000L;
+
+    /**
+     * @param clockMs the time of this clock
+     * @param wallMs the time of the wall clock
+     */
+    record Mark(long clockMs, long endOffset, long wallMs) {
+        /** Whether the entry has been idle since this mark. */
+        boolean covers(PackedEntry entry) {
+            return entry.lastOffset() < endOffset && (!entry.isTransactional() || entry.lastTimeMs() < wallMs);
+        }
+
+        boolean mayCoverPlain(Block block) {
+            return block.hasPlainUpTo(endOffset - 1);
+        }
+
+        boolean mayCoverTransactional(Block block) {
+            return block.hasTransactionalUpTo(wallMs - 1);
+        }
+    }
+
+    /** The oldest first. */
+    private final List<Mark> marks = new ArrayList<>();
+
+    private long clockMs;
+    private int leaderEpoch = HeapAdapter.NO_LEADER;
+
+    /**
+     * Adds a mark.
+     *
+     * @param elapsedMs since the last call. It counts if the same leader served before and after
+     */
+    void observe(long elapsedMs, int leaderEpoch, long endOffset, long wallMs, long minIdleMs) {
+        if (leaderEpoch != HeapAdapter.NO_LEADER && leaderEpoch == this.leaderEpoch) {
+            clockMs += elapsedMs;
+        }
+        this.leaderEpoch = leaderEpoch;
+        if (!marks.isEmpty() && marks.get(marks.size() - 1).clockMs == clockMs) {
+            marks.remove(marks.size() - 1);
+        }
+        marks.add(new Mark(clockMs, endOffset, wallMs));
+        if (marks.size() > MARKS) {
+            marks.remove(leastNeeded(minIdleMs));
+        }
+    }
+
+    /** The mark that leaves the smallest gap for its age. Marks within the least idle time stay. */
+    private int leastNeeded(long minIdleMs) {
+        if (age(1) > Math.max(LONGEST_MS, minIdleMs)) {
+            return 0;
+        }
+        int least = 1;
+        double smallest = Double.MAX_VALUE;
+        for (int i = 1; i < marks.size() - 1 && age(i + 1) >= minIdleMs; i++) {
+            double gap = (double) (age(i - 1) - age(i + 1)) / age(i);
+            if (gap < smallest) {
+                smallest = gap;
+                least = i;
+            }
+        }
+        return least;
+    }
+
+    private long age(int mark) {
+        return clockMs - marks.get(mark).clockMs;
+    }
+
+    /** The log has no entries, so it needs no marks. */
+    void reset() {
+        marks.clear();
+    }
+
+    /**
+     * The offsets from this one on will be used again. Older entries keep their idle time, also
+     * those that were forgotten and that Kafka now loads again.
+     */
+    void truncate(long endOffset) {
+        marks.replaceAll(mark -> new Mark(mark.clockMs, Math.min(mark.endOffset, endOffset), mark.wallMs));
+    }
+
+    /** The newest mark that is at least so old, or null. */
+    Mark before(long idleMs, long wallMs) {
+        for (int i = marks.size() - 1; i >= 0; i--) {
+            if (age(i) >= idleMs) {
+                Mark mark = marks.get(i);
+                // If the wall clock was set back, new markers have times before those of old marks.
+                return new Mark(mark.clockMs, mark.endOffset, Math.min(mark.wallMs, wallMs - idleMs));
+            }
+        }
+        return null;
+    }
+
+    /** The entry has been idle for at least so long. */
+    long idleMs(PackedEntry entry) {
+        for (int i = 0; i < marks.size(); i++) {
+            if (marks.get(i).covers(entry)) {
+                return age(i);
+            }
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,218 @@
+package io.tollgate.kafka.heap.steps;
+
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Cut.Scope;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Plan.Room;
+import io.tollgate.kafka.heap.policy.Plan.Rung;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.WaterLevel;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLog.Forgotten;
+import io.tollgate.kafka.heap.state.TrackedLogs;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.StepReporter.Step;
+import io.tollgate.kafka.jvm.Jvm;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Climbs the ladder of the {@link Plan} for as long as the packed entries exceed a rung's room.
+ *
+ * <p>A rung that spares small topics cuts the fullest ones down to one level. The level depends
+ * only on what each topic holds, not on what is idle. So a quiet topic loses nothing, until its
+ * idle entries are all that stands between the flood and a greater harm.
+ *
+ * <p>What has expired by Kafka's rule goes before all that. Kafka itself checks only every ten
+ * minutes, and never while it replays a log.
+ *
+ * <p>Several threads may call it at once. Each stops at the level.
+ */
+public final class Forgetter {
+    /** The logs of one topic, and the packed bytes of each. */
+    private record Topic(List<TrackedLog> logs, long[] bytes, long sum) {
+        static Topic of(List<TrackedLog> logs) {
+            long[] bytes =
+                    logs.stream().mapToLong(log -> log.size().packedBytes()).toArray();
+            return new Topic(logs, bytes, Arrays.stream(bytes).sum());
+        }
+    }
+
+    private final Jvm jvm;
+    private final Planner planner;
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final StepReporter steps;
+    private final ObjLongConsumer<TrackedLog> gone;
+    private final AtomicLong entries = new AtomicLong();
+    private final AtomicLong early = new AtomicLong();
+    private volatile long latestIdleMs = -1;
+
+    /** @param gone gets the log and the producer ID of each entry just before it goes */
+    public Forgetter(
+            Jvm jvm,
+            Planner planner,
+            TrackedLogs logs,
+            Usage usage,
+            StepReporter steps,
+            ObjLongConsumer<TrackedLog> gone) {
+        this.jvm = jvm;
+        this.planner = planner;
+        this.logs = logs;
+        this.usage = usage;
+        this.steps = steps;
+        this.gone = gone;
+    }
+
+    /** The caller must hold no log's lock. */
+    public void tick(Plan plan) {
+        if (!plan.policy().allows(Capability.FORGET)) {
+            sayWhatIsDue(plan);
+            return;
+        }
+        for (Rung rung : plan.ladder()) {
+            // The settings may change during each rung.
+            if (plan.policy() == planner.policy()) {
+                cut(plan.policy(), rung, rung.room(), log -> !log.isLoading());
+            }
+        }
+    }
+
+    /** Only a mode that packs knows the packed size. A start forgets, and speaks for itself. */
+    private void sayWhatIsDue(Plan plan) {
+        Policy policy = plan.policy();
+        if (!policy.allows(Capability.PACK) || !logs.loading().isEmpty()) {
+            return;
+        }
+        if (usage.packed() > plan.ladder().get(0).room().bytes()) {
+            steps.needed(Step.FORGET_IDLE, policy, usage.all(), 0, jvm.nowMs());
+        }
+        if (usage.packed() > plan.lastResort().bytes()) {
+            steps.needed(Step.LAST_RESORT, policy, usage.all(), 0, jvm.nowMs());
+        }
+    }
+
+    /**
+     * A thread that adds entries takes the last resort itself, if the budget's thread lags. A
+     * writer cuts only its own log. A thread that loads holds no lock, so it cuts the open logs,
+     * too.
+     */
+    public void help(Plan plan, TrackedLog own) {
+        Room room = plan.lastResort();
+        if (!plan.policy().allows(Capability.FORGET) || usage.packed() <= room.overdue() || !own.tryBeginHelp()) {
+            return;
+        }
+        for (Rung rung : plan.ladder()) {
+            cut(plan.policy(), rung, room, log -> log == own || own.isLoading() && !log.isLoading());
+        }
+        // Nobody can touch what other threads are loading.
+        long excess = usage.packed() - plan.mostWhileLoading();
+        if (own.isLoading() && excess > 0) {
+            long held = own.size().packedBytes();
+            long keepBytes = Math.max(held / 2, held - excess);
+            report(plan.policy(), usage.all(), forget(own, keepBytes, Scope.ACTIVE, plan.policy()));
+        }
+    }
+
+    /** @param isMine whether this thread holds a log's lock, or may take it */
+    private void cut(Policy policy, Rung rung, Room room, Predicate<TrackedLog> isMine) {
+        if (usage.packed() > room.bytes()) {
+            expire();
+        }
+        if (usage.packed() <= room.bytes()) {
+            return;
+        }
+        long usedBytes = usage.all();
+        List<Topic> topics = fullestFirst();
+        long[] ofTopics = topics.stream().mapToLong(Topic::sum).toArray();
+        long forEachTopic = rung.sparesSmallTopics() ? WaterLevel.of(ofTopics, room.target()) : 0;
+
+        Forgotten forgotten = Forgotten.NOTHING;
+        for (Topic topic : topics) {
+            long level = WaterLevel.of(topic.bytes(), forEachTopic);
+            for (TrackedLog log : topic.logs()) {
+                long held = log.size().packedBytes();
+                long keepBytes = Math.max(level, held - (usage.packed() - room.target()));
+                if (held > keepBytes && isMine.test(log)) {
+                    forgotten = forgotten.and(forget(log, keepBytes, rung.scope(), policy));
+                }
+            }
+        }
+        report(policy, usedBytes, forgotten);
+    }
+
+    private List<Topic> fullestFirst() {
+        return logs.all().stream()
+                .collect(Collectors.groupingBy(log -> log.state().topic()))
+                .values()
+                .stream()
+                .map(Topic::of)
+                .sorted(Comparator.comparingLong(Topic::sum).reversed())
+                .toList();
+    }
+
+    /** In all logs. It takes no log's lock, so any thread may call it. */
+    private void expire() {
+        long wallMs = jvm.wallMs();
+        for (TrackedLog log : logs.all()) {
+            // The producers of an open log are known already.
+            log.expire(wallMs, log.isLoading() ? id -> gone.accept(log, id) : id -> {});
+        }
+    }
+
+    private Forgotten forget(TrackedLog log, long keepBytes, Scope scope, Policy policy) {
+        return log.forget(keepBytes, scope, policy.minIdleMs(), jvm::wallMs, id -> gone.accept(log, id));
+    }
+
+    /** A verification that is idle belongs to a request that has long ended. */
+    public void removeIdleVerifications(Plan plan) {
+        Policy policy = plan.policy();
+        if (!policy.allows(Capability.FORGET) || !plan.isOverBudget()) {
+            return;
+        }
+        for (TrackedLog log : logs.open()) {
+            if (log.size().verifications() > 0) {
+                log.removeIdleVerifications(Math.max(policy.minIdleMs(), policy.verificationMs()), jvm.wallMs());
+            }
+        }
+    }
+
+    private void report(Policy policy, long usedBytes, Forgotten forgotten) {
+        if (forgotten.entries() == 0) {
+            return;
+        }
+        latestIdleMs = forgotten.idleMs();
+        early.addAndGet(forgotten.early());
+        entries.addAndGet(forgotten.entries());
+        if (forgotten.early() > 0) {
+            steps.needed(Step.LAST_RESORT, policy, usedBytes, forgotten.early(), jvm.nowMs());
+        } else {
+            steps.forgotIdle(policy, usedBytes, forgotten.entries(), forgotten.idleMs(), jvm.nowMs());
+        }
+    }
+
+    /** Entries that were on disk, and could not be loaded. */
+    public void addLost(long count) {
+        entries.addAndGet(count);
+    }
+
+    public long entries() {
+        return entries.get();
+    }
+
+    /** Entries that went before they were idle. */
+    public long early() {
+        return early.get();
+    }
+
+    /** The idle time of the youngest entry that went the last time; -1 if none has gone. */
+    public long latestIdleMs() {
+        return latestIdleMs;
+    }
+}

@@ -1,0 +1,105 @@
+package io.tollgate.kafka.heap.steps;
+
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Kind;
+import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.WaterLevel;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLog.Packed;
+import io.tollgate.kafka.heap.state.TrackedLogs;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.StepReporter.Step;
+import io.tollgate.kafka.jvm.Jvm;
+
+/** Packs the entries for which the {@link Plan} has no room. */
+public final class Packer {
+    private final Jvm jvm;
+    private final Planner planner;
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final StepReporter steps;
+
+    public Packer(Jvm jvm, Planner planner, TrackedLogs logs, Usage usage, StepReporter steps) {
+        this.jvm = jvm;
+        this.planner = planner;
+        this.logs = logs;
+        this.usage = usage;
+        this.steps = steps;
+    }
+
+    /**
+     * Cuts the logs with most unpacked entries down to one level. The caller holds no log's lock.
+     */
+    public void tick(Plan plan) {
+        if (usage.held(Kind.UNPACKED) <= plan.unpacked().bytes()) {
+            return;
+        }
+        if (!plan.policy().allows(Capability.PACK)) {
+            steps.needed(Step.PACK, plan.policy(), usage.all(), 0, jvm.nowMs());
+            return;
+        }
+        long[] held = logs.all().stream()
+                .mapToLong(log -> log.size().unpackedEntries())
+                .toArray();
+        long level = WaterLevel.of(held, plan.unpacked().target() / Limits.ENTRY_BYTES);
+        report(usage.all(), packDownTo(level));
+    }
+
+    /** @return how many entries it packed */
+    public long packDownTo(long entriesInEachLog) {
+        Packed packed = Packed.NOTHING;
+        for (TrackedLog log : logs.open()) {
+            if (log.size().unpackedEntries() > entriesInEachLog) {
+                packed = packed.and(log.pack(entriesInEachLog));
+            }
+        }
+        return measured(packed);
+    }
+
+    /**
+     * A thread that adds entries packs a slice of its own log, if the budget's thread lags behind
+     * or cannot reach that log. A load waits until it has a whole slice, which is much faster.
+     */
+    public void help(Plan plan, TrackedLog own) {
+        long entries = own.size().unpackedEntries();
+        if (!own.isLoading() || entries >= TrackedLog.SLICE) {
+            help(plan, own, Math.max(0, entries - TrackedLog.SLICE));
+        }
+    }
+
+    /** The same for a log that has just been loaded. A start may load thousands of small ones. */
+    public void helpAfterLoad(Plan plan, TrackedLog own) {
+        help(plan, own, 0);
+    }
+
+    private void help(Plan plan, TrackedLog own, long keepEntries) {
+        if (plan.policy().allows(Capability.PACK)
+                && usage.held(Kind.UNPACKED) > plan.unpacked().overdue()) {
+            report(usage.all(), measured(own.pack(keepEntries)));
+        }
+    }
+
+    /** Whether Kafka must not hold so many further entries at once. */
+    public boolean isTooMuchAtOnce(TrackedLog log, long entries) {
+        Plan plan = planner.current(log.phase());
+        long bytes = usage.held(Kind.UNPACKED) + entries * Limits.ENTRY_BYTES;
+        return plan.policy().allows(Capability.PACK) && bytes > plan.unpacked().bytes();
+    }
+
+    /** @param usedBytes the producer state before these entries were packed */
+    public void report(long usedBytes, long entries) {
+        Policy policy = planner.policy();
+        // If only a start packs, its line for each log says so.
+        if (entries > 0 && policy.allows(Capability.PACK)) {
+            steps.needed(Step.PACK, policy, usedBytes, entries, jvm.nowMs());
+        }
+    }
+
+    private long measured(Packed packed) {
+        usage.addPacked(packed);
+        return packed.entries();
+    }
+}

@@ -1,0 +1,118 @@
+package io.tollgate.kafka.heap.steps;
+
+import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.heap.policy.Amounts;
+import io.tollgate.kafka.heap.policy.Census;
+import io.tollgate.kafka.heap.policy.Kind;
+import io.tollgate.kafka.heap.policy.Kind.Remedy;
+import io.tollgate.kafka.heap.policy.Ledger;
+import io.tollgate.kafka.heap.policy.Ledger.Share;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.Growth;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.TrackedLogs;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.jvm.Jvm;
+import java.util.Comparator;
+import java.util.List;
+
+/** Says for the log what the heap holds, and whose that is. It takes no log's lock. */
+public final class Situation {
+    /** The log names no user unless all users together added this part of the budget, packed. */
+    private static final int BLAME_DIVISOR = 30_000;
+    /**
+     * Nor unless they added this part of the recent entries. Other leaders add some for each
+     * replica.
+     */
+    private static final int RECENT_DIVISOR = 30;
+
+    private final Jvm jvm;
+    private final Planner planner;
+    private final Brokers brokers;
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final Ledger ledger;
+
+    /** Only for the thread that ticks. */
+    private final Growth addedEntries = new Growth();
+    /** Those that were added or loaded within the window, by anybody. */
+    private volatile long recentEntries;
+
+    public Situation(Jvm jvm, Planner planner, Brokers brokers, TrackedLogs logs, Usage usage, Ledger ledger) {
+        this.jvm = jvm;
+        this.planner = planner;
+        this.brokers = brokers;
+        this.logs = logs;
+        this.usage = usage;
+        this.ledger = ledger;
+    }
+
+    public void observe(Policy policy, long nowMs) {
+        recentEntries = addedEntries.within(policy.windowMs(), usage.addedEntries(), nowMs);
+    }
+
+    /** @param usedBytes the producer state before the step */
+    String ofProducers(Policy policy, long usedBytes) {
+        Census census = usage.census();
+        long budget = policy.limits().budget();
+        long forTakeover = census.expected().all() - census.held().all();
+        String takeover = forTakeover > budget / 16
+                ? StepMessages.megabytes(forTakeover)
+                        + " stay free for transactional IDs that this broker may have to take over. "
+                : "";
+        boolean limitsSensors = planner.latest().limited().contains(Kind.SENSORS);
+        String sensors = limitsSensors
+                ? "Active sensors of client quotas take another "
+                        + StepMessages.megabytes(census.held().of(Kind.SENSORS)) + ". "
+                : "";
+        long ofCoordinator = Kind.ALL.stream().mapToLong(usage::inCoordinator).sum();
+        return "producer state has reached " + StepMessages.megabytes(usedBytes) + ", and its budget is "
+                + StepMessages.megabytes(budget) + " of " + StepMessages.megabytes(jvm.heapBytes()) + " of heap. "
+                + takeover + sensors + StepMessages.holders(logs.all(), ofCoordinator) + " "
+                + culprits(limitsSensors ? Kind.SENSORS : largest(census.expected()), policy);
+    }
+
+    /** All entries count as packed ones here, as they do in the ledger. */
+    private static Kind largest(Amounts state) {
+        Amounts charged = state.plus(Kind.PACKED, state.of(Kind.UNPACKED));
+        return Kind.ALL.stream()
+                .filter(kind -> kind.remedy == Remedy.FORGET || kind.remedy == Remedy.NONE)
+                .max(Comparator.comparingLong(charged::of))
+                .orElseThrow();
+    }
+
+    private String culprits(Kind kind, Policy policy) {
+        if (Part.ENGINE.isOff()) {
+            return "Without its native library, Tollgate cannot tell which clients added it.";
+        }
+        List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());
+        long ofRecentEntries = recentEntries * usage.bytesPerEntry() / RECENT_DIVISOR;
+        long leastBytes = Math.max(policy.limits().budget() / BLAME_DIVISOR, ofRecentEntries);
+        return StepMessages.culprits(shares, leastBytes, user -> clients(kind, user));
+    }
+
+    private String clients(Kind kind, String user) {
+        String clients = ledger.clients(kind, user, jvm.nowMs());
+        String newIds = brokers.newIds(user);
+        if (clients.isEmpty()) {
+            return newIds;
+        }
+        return (newIds.isEmpty() ? "" : newIds + ": ") + clients + "; shares by bytes";
+    }
+
+    String ofSensors(long usedBytes) {
+        return "they have reached " + StepMessages.megabytes(usedBytes) + " of "
+                + StepMessages.megabytes(jvm.heapBytes())
+                + " of heap, because Kafka keeps them for each client ID for an hour.";
+    }
+
+    public String ofFullHeap(Policy policy, Jvm.Reading reading) {
+        return "it stays " + 100 * reading.liveBytes() / reading.maxBytes() + " % full, and producer state takes only "
+                + StepMessages.megabytes(usage.all()) + " of " + StepMessages.megabytes(jvm.heapBytes())
+                + ". Kafka counts "
+                + brokers.unbounded() + ". The log cleaner's buffer takes "
+                + StepMessages.megabytes(policy.kafka().cleanerBytes()) + ", and the sensors of client quotas take "
+                + StepMessages.megabytes(usage.held(Kind.SENSORS)) + ".";
+    }
+}

@@ -1,0 +1,122 @@
+package io.tollgate.kafka.jvm;
+
+import io.tollgate.kafka.config.Clock;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryPoolMXBean;
+import java.lang.management.MemoryType;
+import java.lang.management.MemoryUsage;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/** The heap, the clocks, the disks and the threads. Tests bring their own. */
+public interface Jvm {
+    /**
+     * The old generation.
+     *
+     * @param liveBytes after its latest collection, which may be long ago
+     * @param usedBytes now
+     */
+    record Reading(long liveBytes, long usedBytes, long maxBytes) {}
+
+    long heapBytes();
+
+    /**
+     * What a broker needs beside producer state and the log cleaner's buffer. An idle one keeps
+     * about 25 MB. One fetch of tiny batches and a snapshot take as much again.
+     */
+    default long workingBytes() {
+        return 48L << 20;
+    }
+
+    Reading afterCollection();
+
+    /** Monotonic. */
+    long nowMs();
+
+    /** Only to compare with the times that brokers write into Kafka's state. */
+    long wallMs();
+
+    /** A number that no client can guess. */
+    default long secret() {
+        return 0;
+    }
+
+    /** What the directory's disk has left. A file system that tells no size has no limit. */
+    default long freeBytes(Path directory) {
+        long free = directory.toFile().getUsableSpace();
+        return free > 0 || directory.toFile().getTotalSpace() > 0 ? free : Long.MAX_VALUE;
+    }
+
+    /** Runs work on the disks, one task after the other. */
+    Executor background();
+
+    /** @param tick runs at once, and returns the milliseconds until it is due again */
+    default Ticker startTicker(String name, LongSupplier tick, Consumer<Throwable> faults) {
+        return new TickerThread(name, tick, faults);
+    }
+
+    /** Java's locks are not fair. This lets a waiting writer get one that this thread has freed. */
+    default void pause() {
+        LockSupport.parkNanos(100_000);
+    }
+
+    static Jvm real() {
+        // Its thread ends when it has no work, so a broker that has never packed has none.
+        Executor background = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+            Thread thread = new Thread(task, "tollgate-files");
+            thread.setDaemon(true);
+            return thread;
+        });
+        return new Jvm() {
+            @Override
+            public Executor background() {
+                return background;
+            }
+
+            @Override
+            public long heapBytes() {
+                return Runtime.getRuntime().maxMemory();
+            }
+
+            @Override
+            public Reading afterCollection() {
+                long live = 0;
+                long used = 0;
+                long max = 0;
+                for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
+                    // Pools for young objects offer no threshold.
+                    boolean isOld = pool.getType() == MemoryType.HEAP && pool.isUsageThresholdSupported();
+                    MemoryUsage usage = isOld ? pool.getCollectionUsage() : null;
+                    if (usage != null) {
+                        live += usage.getUsed();
+                        used += pool.getUsage().getUsed();
+                        max = Math.max(max, usage.getMax());
+                    }
+                }
+                return new Reading(live, used, max > 0 ? max : heapBytes());
+            }
+
+            @Override
+            public long nowMs() {
+                return Clock.nowMs();
+            }
+
+            @Override
+            public long wallMs() {
+                return System.currentTimeMillis();
+            }
+
+            @Override
+            public long secret() {
+                return new SecureRandom().nextLong();
+            }
+        };
+    }
+}

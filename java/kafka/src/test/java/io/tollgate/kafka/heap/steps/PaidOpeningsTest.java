@@ -1,0 +1,28 @@
+package io.tollgate.kafka.heap.steps;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.broker.Opening;
+import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.Plan;
+import org.junit.jupiter.api.Test;
+
+class PaidOpeningsTest {
+    @Test
+    void a_busy_producer_seldom_pays_again_while_a_flood_fills_the_table() {
+        Limits limits = Plan.limits(4 << 20, 0.25, 0);
+        PaidOpenings paid = new PaidOpenings(1);
+        Opening busy = new Opening(0, "orders", 0);
+        int payments = 0;
+        // At 80 bytes each, these openings take more than the whole reserve. The busy producer
+        // comes halfway, when the flood has filled the table once.
+        for (int flooding = 1; flooding <= 10_000; flooding++) {
+            paid.add(new Opening(flooding, "flooded", 0), limits, 0);
+            if (flooding > 5_000 && !paid.contains(busy)) {
+                paid.add(busy, limits, 0);
+                payments++;
+            }
+        }
+        assertTrue(payments >= 1 && payments <= 4, payments + " payments for 5,000 transactions");
+    }
+}
