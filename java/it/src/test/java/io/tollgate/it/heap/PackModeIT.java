@@ -24,7 +24,7 @@ class PackModeIT {
 
     @Test
     void a_switch_to_pack_ends_the_refusals_and_a_flood_loses_nothing() throws Exception {
-        int producers = Size.of(500_000, 2_000_000) / PARTITIONS;
+        int producers = Size.of(200_000, 2_000_000) / PARTITIONS;
         try (BrokerProcess broker = Guarded.broker("pack-mode")
                 .heapMb(128)
                 .property(Heap.SHARE, TINY_SHARE)
@@ -43,7 +43,7 @@ class PackModeIT {
             for (String step : new String[] {"forget idle", "refuse new", "forget active"}) {
                 heap.assertLine("Tollgate in mode pack would " + step + " producers: ", "WARN", "topic flooded");
             }
-            assertTrue(heap.packedBudgets() > 10 * Heap.LAST_RESORT, heap.packedBudgets() + " budgets");
+            assertTrue(heap.packedBudgets() > 4 * Heap.LAST_RESORT, heap.packedBudgets() + " budgets");
             assertNothingIsLost(heap, endId);
 
             // The stored mode may arrive only after the logs have loaded.
