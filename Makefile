@@ -336,8 +336,8 @@ test-start-cost: engine-jni reports ## docs/measurements.md: a broker's start an
 	$(IT) -Dit.test=StartCost
 
 # HEAP_MB is the guarded broker's heap beside a million entries.
-HEAP_COSTS := HeapBytes,HeapAppend,HeapMillion,HeapNeighbour,HeapCollector,HeapThread
-test-heap-cost: engine-jni reports ## docs/measurements.md: what packing costs, in about seven minutes; TEST=HeapBytes measures one part
+HEAP_COSTS := HeapBytes,HeapAppend,HeapMillion,HeapNeighbour,HeapCollector,HeapFloodCost,HeapThread
+test-heap-cost: engine-jni reports ## docs/measurements.md: what packing costs, in about ten minutes; TEST=HeapBytes measures one part
 	$(IT) '-Dit.test=$(or $(TEST),$(HEAP_COSTS))' $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB))
 
 # HEAP_MB replaces the smallest heap that a short trial finds.

@@ -17,8 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Measures the processor time and the collector's pauses under a flood. Two brokers with the same
- * heap take it in turns.
+ * Measures the collector's pauses under a flood. Two brokers with the same heap take it in turns.
  */
 class HeapCollector {
     private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapCollector");
@@ -32,7 +31,7 @@ class HeapCollector {
     private static final int PRODUCERS = 600_000;
     private static final int IN_TURN = 100_000;
 
-    private record Side(GcLog.Pauses pauses, double cpuS, double liveMb) {}
+    private record Side(GcLog.Pauses pauses, double liveMb) {}
 
     @Test
     void a_flood_needs_no_full_collection(@TempDir Path directory) throws Exception {
@@ -48,11 +47,9 @@ class HeapCollector {
             sendInTurns(stockFlood, guardedFlood, WARM_UP);
             stockLog.skipToNow();
             guardedLog.skipToNow();
-            double stockCpuS = cpuS(stock);
-            double guardedCpuS = cpuS(guarded);
             sendInTurns(stockFlood, guardedFlood, PRODUCERS);
-            sides.add(read(stock, stockLog, stockCpuS));
-            sides.add(read(guarded, guardedLog, guardedCpuS));
+            sides.add(read(stock, stockLog));
+            sides.add(read(guarded, guardedLog));
             assertTrue(Guarded.total(guarded, "PackedEntries") > 0);
             Probed.assertNothingLost(guarded);
         }
@@ -76,18 +73,13 @@ class HeapCollector {
                 .start();
     }
 
-    private static Side read(BrokerProcess broker, GcLog log, double cpuBeforeS) throws Exception {
+    private static Side read(BrokerProcess broker, GcLog log) throws Exception {
         assertEquals(WARM_UP + PRODUCERS, broker.producerIdCount());
         // Before the histogram, which is a full collection.
         GcLog.Pauses pauses = log.read();
-        double cpuS = cpuS(broker) - cpuBeforeS;
         try (Jmx jmx = broker.openJmx()) {
-            return new Side(pauses, cpuS, jmx.live().mb());
+            return new Side(pauses, jmx.live().mb());
         }
-    }
-
-    private static double cpuS(BrokerProcess broker) throws Exception {
-        return (Long) broker.attribute("java.lang:type=OperatingSystem", "ProcessCpuTime") / 1e9;
     }
 
     private static List<List<String>> table(Side stock, Side guarded) {
@@ -97,7 +89,6 @@ class HeapCollector {
                 "median, ms",
                 "longest, ms",
                 "all, s",
-                "broker's processor time, s",
                 "live heap, MiB");
         return List.of(head, row("stock", stock), row("guarded", guarded));
     }
@@ -110,7 +101,6 @@ class HeapCollector {
                 format("%,.0f", pauses.quantile(0.5)),
                 format("%,.0f", pauses.quantile(1)),
                 format("%.1f", Arrays.stream(pauses.ms()).sum() / 1_000),
-                format("%,.1f", side.cpuS()),
                 format("%,.0f", side.liveMb()));
     }
 }
