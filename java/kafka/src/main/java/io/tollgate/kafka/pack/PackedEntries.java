@@ -32,6 +32,8 @@ public final class PackedEntries {
     private final List<Page> pages;
     private final long count;
     private final long heapBytes;
+    /** Kafka hands IDs out in a row, so most new producers are above it, and need no search. */
+    private final long highestId;
 
     private PackedEntries(List<Page> pages) {
         long entries = 0;
@@ -43,6 +45,8 @@ public final class PackedEntries {
         this.pages = pages;
         this.count = entries;
         this.heapBytes = bytes;
+        this.highestId =
+                pages.isEmpty() ? Long.MIN_VALUE : pages.get(pages.size() - 1).lastId();
     }
 
     public long count() {
@@ -66,7 +70,7 @@ public final class PackedEntries {
     }
 
     public boolean contains(long producerId) {
-        Block block = blockOf(producerId);
+        Block block = producerId > highestId ? null : blockOf(producerId);
         return block != null && block.indexOf(producerId) >= 0;
     }
 

@@ -22,4 +22,8 @@ record Page(List<Block> blocks, long firstId, long count, long heapBytes, long o
         }
         return new Page(List.copyOf(blocks), blocks.get(0).firstId(), count, heapBytes, oldestTimeMs);
     }
+
+    long lastId() {
+        return blocks.get(blocks.size() - 1).lastId();
+    }
 }
