@@ -71,17 +71,18 @@ final class ProducerIdQuota {
         long decision = ask(user, nowMs, handle -> {
             if (handle == Tollgate.OVERFLOW) {
                 // The engine calls each ID known that it is told to remember.
-                countClient(user, client, producerId, nowMs);
+                countClient(user, client, producerId, false, nowMs);
                 return engine.remember(handle, producerId, nowMs);
             }
             return sharedBySource
                     ? engine.trackFrom(handle, source(client), producerId, nowMs)
                     : engine.track(handle, producerId, nowMs);
         });
+        boolean isRefused = Decision.isThrottled(decision) && mode.allows(Capability.THROTTLE);
         if (!Decision.isKnown(decision)) {
-            countClient(user, client, producerId, nowMs);
+            countClient(user, client, producerId, isRefused, nowMs);
         }
-        if (Decision.isThrottled(decision) && !mode.allows(Capability.THROTTLE)) {
+        if (Decision.isThrottled(decision) && !isRefused) {
             remember(user, producerId, nowMs);
             throttles.add(user, client, nowMs);
             return 0;
@@ -99,12 +100,15 @@ final class ProducerIdQuota {
             return false;
         }
         remember(user, producerId, nowMs);
-        countClient(user, client, producerId, nowMs);
+        countClient(user, client, producerId, false, nowMs);
         return true;
     }
 
-    private void countClient(String user, Client client, long producerId, long nowMs) {
-        if (clients.add(user, producerId, client, nowMs)) {
+    private void countClient(String user, Client client, long producerId, boolean isRefused, long nowMs) {
+        boolean isFlood = isRefused
+                ? clients.addRefused(user, producerId, client, nowMs)
+                : clients.add(user, producerId, client, nowMs);
+        if (isFlood) {
             throttles.addFlood(user, nowMs);
         }
     }

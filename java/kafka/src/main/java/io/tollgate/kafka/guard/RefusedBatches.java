@@ -99,6 +99,9 @@ final class RefusedBatches {
 
     /** Whether one of the batches would overtake a refused batch of the same user. */
     synchronized boolean wouldOvertake(String user, List<Batch> request, long nowMs) {
+        if (producers.isEmpty()) {
+            return false;
+        }
         for (Batch batch : request) {
             Id id = new Id(user, batch.producerId());
             Producer producer = producers.get(id);
@@ -156,6 +159,9 @@ final class RefusedBatches {
 
     /** Takes note that the batches of a request pass. */
     synchronized void passed(String user, List<Batch> request) {
+        if (producers.isEmpty()) {
+            return;
+        }
         for (Batch batch : request) {
             Id id = new Id(user, batch.producerId());
             Producer producer = producers.get(id);

@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.LongAdder;
  * producers never get here.
  *
  * <p>Counts cover the current period of {@value #MINUTES} minutes and the one before. A producer ID
- * that is tried again is not counted again, unless {@value #REMEMBERED_IDS} others came in between.
+ * that is tried again is not counted again, unless {@value #REMEMBERED_IDS} others were refused
+ * in between.
  *
  * <p>Bounds: the users' counts take {@value #MOST_BYTES} bytes, which is enough for over 2,000
  * users with one client each. Those of all users together take up to 2 MB more. Each call takes one
@@ -71,22 +72,27 @@ public final class TopClients {
 
     private final LongAdder dropped = new LongAdder();
     private final RecentUsers<NewIds> users = new RecentUsers<>(MOST_BYTES, dropped);
-    /** The latest last. */
+    /** The IDs that have to be tried again, the latest last. */
     private final Set<Long> counted = new LinkedHashSet<>();
     /** Null before the first producer ID. */
     private NewIds allUsers;
 
     /**
-     * The client brought a producer ID that is new to the user's quota, admitted or not.
+     * The client brought a producer ID that is new to the user's quota, and known from now on.
      *
      * @return true once a period for a user, if it floods
      */
     public boolean add(String user, long producerId, Client client, long nowMs) {
-        return add(user, producerId, Member.of(client), nowMs);
+        return add(user, producerId, false, Member.of(client), nowMs);
     }
 
-    private synchronized boolean add(String user, long producerId, Member member, long nowMs) {
-        if (!isNew(user, producerId)) {
+    /** The same for one that is refused, and so will come again. */
+    public boolean addRefused(String user, long producerId, Client client, long nowMs) {
+        return add(user, producerId, true, Member.of(client), nowMs);
+    }
+
+    private synchronized boolean add(String user, long producerId, boolean isRefused, Member member, long nowMs) {
+        if (!isNew(user, producerId, isRefused)) {
             return false;
         }
         allUsers = orNew(ALL_USERS, nowMs);
@@ -97,10 +103,12 @@ public final class TopClients {
         return isFirstFlood;
     }
 
-    private boolean isNew(String user, long producerId) {
+    private boolean isNew(String user, long producerId, boolean isRefused) {
         Long key = producerId ^ (long) user.hashCode() << Integer.SIZE;
         boolean isNew = !counted.remove(key);
-        counted.add(key);
+        if (isRefused) {
+            counted.add(key);
+        }
         if (counted.size() > REMEMBERED_IDS) {
             counted.remove(counted.iterator().next());
         }

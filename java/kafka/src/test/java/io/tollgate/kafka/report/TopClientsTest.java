@@ -47,10 +47,11 @@ class TopClientsTest {
 
     @Test
     void a_producer_id_that_is_tried_again_counts_once() throws Exception {
-        for (int turn = 0; turn < 10; turn++) {
-            nextId = 0;
-            bring(50, "10.0.0.7", "producer-1", 0);
+        Client client = new Client(InetAddress.getByName("10.0.0.7"), "producer-1", "unknown", "unknown");
+        for (int tried = 0; tried < 10 * 50; tried++) {
+            clients.addRefused("alice", tried % 50, client, 0);
         }
+        bring(50, "10.0.0.7", "producer-1", 0);
         assertTrue(clients.describe("alice", 0).startsWith("50 new producer IDs in 1 min: 100 % from 10.0.0.7"));
     }
 
