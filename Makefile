@@ -193,7 +193,7 @@ test-deploy: engine-jni broker-jars
 # The unit tests, and those with real brokers that are neither @Ci nor @Release. TEST=NAME runs a
 # single class. Those with real brokers end in IT, and some need the tools of CI.
 test-java: $(if $(filter $(NEED_OLD_KAFKA),$(TEST)),old-broker-jars)
-test-java: engine-jni broker-jars $(if $(filter %IT,$(TEST)),cli) $(if $(filter %ExampleIT,$(TEST)),examples)
+test-java: engine-jni broker-jars $(if $(filter %IT,$(TEST)),cli)
 ifdef TEST
 	@scripts/sources '$(TEST).java' | grep -q . || { echo 'There is no class $(TEST).' >&2; exit 1; }
 	scripts/maven verify $(ANY_TESTS) $(if $(filter %IT,$(TEST)),-Dtest=none -Dit.long=true -Dit.tools=true -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none)
@@ -212,7 +212,7 @@ test-java-rest: engine-jni cli broker-jars
 
 # All levels, at full size and on all Kafka versions, which it names in docs/measurements.md.
 # KAFKA=generations leaves out some of them, and KAFKA=3.9.2 all others.
-test-java-all: engine-jni cli examples reports broker-jars old-broker-jars
+test-java-all: engine-jni cli reports broker-jars old-broker-jars
 	scripts/broker-jars $(or $(KAFKA),all)
 	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true \
 		'-Dit.tags=$(or $(LEVELS),any() | none())' $(LEAVE_OUT)

@@ -12,7 +12,7 @@ CXXFLAGS ?= -O2
 # Links a program again when the library was rebuilt.
 LIBRARY := $(filter %.a,$(TOLLGATE_LIBS))
 
-C_PROGRAMS := $(addprefix $(OUT)/,readme series sources restart sizing rates login_guard producer_ids)
+C_PROGRAMS := $(addprefix $(OUT)/,readme series sources restart sizing rates login_guard)
 
 CXX_PROGRAMS := $(addprefix $(OUT)/,login series-cpp restart-cpp gateway load)
 
@@ -26,12 +26,10 @@ $(OUT)/restart: c/restart.c
 $(OUT)/sizing: c/sizing.c
 $(OUT)/rates: c/rates.c
 $(OUT)/login_guard: c/login_guard.c c/log_line.c c/log_line.h
-$(OUT)/producer_ids: c/producer_ids.c c/describe_producers.c c/describe_producers.h
-$(OUT)/producer_ids: LIBS = -lrdkafka
 
 $(C_PROGRAMS): $(LIBRARY)
 	@mkdir -p $(OUT)
-	$(CC) -std=c11 $(WARNINGS) $(CFLAGS) $(TOLLGATE_CFLAGS) -o $@ $(filter %.c,$^) $(LIBS) $(TOLLGATE_LIBS)
+	$(CC) -std=c11 $(WARNINGS) $(CFLAGS) $(TOLLGATE_CFLAGS) -o $@ $(filter %.c,$^) $(TOLLGATE_LIBS)
 
 $(OUT)/login: cpp/login.cpp
 $(OUT)/series-cpp: cpp/series.cpp

@@ -1,5 +1,4 @@
 //! The programs under examples/, compiled by examples/Makefile with warnings as errors, and run.
-//! `producer_ids` needs a broker: java/it runs it.
 
 mod balancer;
 mod calls;
