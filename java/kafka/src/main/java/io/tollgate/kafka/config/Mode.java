@@ -15,4 +15,12 @@ public enum Mode {
     public String word() {
         return Setting.word(this);
     }
+
+    /**
+     * Begins a line about what only mode enforce does. The words stand whole, for those who search
+     * for them. A line that comes after a switch to off names observe.
+     */
+    public String would() {
+        return this == PACK ? "Tollgate in mode pack would" : "Tollgate in mode observe would";
+    }
 }

@@ -4,7 +4,6 @@ import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
-import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
@@ -294,9 +293,7 @@ public final class ThrottleLog {
         if (mode.allows(Capability.THROTTLE)) {
             AgentLog.warn("Tollgate throttled " + whom);
         } else {
-            // A line about the last minute may come after a switch to off.
-            Mode named = mode.get() == Mode.PACK ? Mode.PACK : Mode.OBSERVE;
-            AgentLog.info("Tollgate in mode " + named.word() + " would have throttled " + whom);
+            AgentLog.info(mode.get().would() + " have throttled " + whom);
         }
     }
 }

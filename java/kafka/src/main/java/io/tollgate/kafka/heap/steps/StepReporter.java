@@ -111,7 +111,7 @@ public final class StepReporter {
         String why =
                 step == Step.EXPIRE_SENSORS ? situation.ofSensors(usedBytes) : situation.ofProducers(policy, usedBytes);
         if (!policy.allows(step.needs)) {
-            return "Tollgate in mode " + policy.mode().word() + " would " + step.verb + " " + step.whom + ": " + why
+            return policy.mode().would() + " " + step.verb + " " + step.whom + ": " + why
                     + (policy.allows(Capability.PACK) ? ADVICE_IF_PACKING : ADVICE_IF_OBSERVING);
         }
         String meaning = switch (step) {
@@ -156,8 +156,8 @@ public final class StepReporter {
                 underWay.heldBackBy == null
                         ? "Tollgate no longer " + step.verb + "s " + step.whom + ": " + underWay.count + " " + step.unit
                                 + " in " + lasted
-                        : "Tollgate in mode " + underWay.heldBackBy.word() + " would no longer " + step.verb + " "
-                                + step.whom + ", after " + lasted);
+                        : underWay.heldBackBy.would() + " no longer " + step.verb + " " + step.whom + ", after "
+                                + lasted);
     }
 
     private static long quietMs(Policy policy) {
