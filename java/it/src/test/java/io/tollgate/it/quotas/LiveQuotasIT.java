@@ -42,8 +42,12 @@ class LiveQuotasIT {
 
     @BeforeAll
     static void start() throws Exception {
-        broker = Guarded.broker("live").users("alice", "bob", "carol").property(Guarded.RATE, Integer.toString((int) BROKERS_RATE))
-                .property(Guarded.WINDOW, Integer.toString(WINDOW_S)).property(Guarded.MAX_THROTTLE, "100").start();
+        broker = Guarded.broker("live")
+                .users("alice", "bob", "carol")
+                .property(Guarded.RATE, Integer.toString((int) BROKERS_RATE))
+                .property(Guarded.WINDOW, Integer.toString(WINDOW_S))
+                .property(Guarded.MAX_THROTTLE, "100")
+                .start();
         quotas = new QuotaAdmin(broker);
         jmx = broker.openJmx();
         broker.createTopic("live", 1);
@@ -106,7 +110,9 @@ class LiveQuotasIT {
             long now = of(user, "Admitted") - admitted;
             double perSecond = perHour / 3_600;
             double most = Math.max(1, perSecond * WINDOW_S) + perSecond * (System.nanoTime() - start) / 1e9;
-            assertTrue(now <= most, user + " got " + now + " IDs through, but a quota of " + perHour + " per hour allows " + most);
+            assertTrue(
+                    now <= most,
+                    user + " got " + now + " IDs through, but a quota of " + perHour + " per hour allows " + most);
         }
     }
 
@@ -132,7 +138,9 @@ class LiveQuotasIT {
             quotas.set(QuotaAdmin.DEFAULT_USER, 1e9);
             InForce open = new InForce("bob", 1e9);
             open.admits(50);
-            assertTrue(open.throttledSince() <= 1, "throttled " + open.throttledSince() + " under a quota that nobody reaches");
+            assertTrue(
+                    open.throttledSince() <= 1,
+                    "throttled " + open.throttledSince() + " under a quota that nobody reaches");
 
             quotas.remove(QuotaAdmin.user("alice"));
             new InForce("alice", 1e9).admits(50);
@@ -147,35 +155,52 @@ class LiveQuotasIT {
         assertEquals(0L, total("Faults"));
         assertEquals(Map.of(), quotas.stored());
         List<String> lines = quotas.lines();
-        assertEquals(List.of(
-                "Tollgate quota changed: user alice may use 1 new producer IDs per hour (producer_ids_rate)",
-                "Tollgate quota changed: user alice may use 180000 new producer IDs per hour (producer_ids_rate)",
-                "Tollgate default quota changed: users without a quota of their own may use 2 new producer IDs per hour"
-                        + " (producer_ids_rate of the default user)",
-                "Tollgate default quota changed: users without a quota of their own may use 1000000000 new producer IDs per hour"
-                        + " (producer_ids_rate of the default user)",
-                "Tollgate quota removed: the default quota applies to user alice (producer_ids_rate)",
-                "Tollgate default quota changed: users without a quota of their own may use 36000 new producer IDs per hour"
-                        + " (producer.id.quota.default.rate)"),
-                lines.subList(linesBefore, lines.size()), "each change is logged once, although this node is broker and controller");
+        assertEquals(
+                List.of(
+                        "Tollgate quota changed: user alice may use 1 new producer IDs per hour (producer_ids_rate)",
+                        "Tollgate quota changed: user alice may use 180000 new producer IDs per hour"
+                                + " (producer_ids_rate)",
+                        "Tollgate default quota changed: users without a quota of their own"
+                                + " may use 2 new producer IDs per hour" + " (producer_ids_rate of the default user)",
+                        "Tollgate default quota changed: users without a quota of their own"
+                                + " may use 1000000000 new producer IDs per hour"
+                                + " (producer_ids_rate of the default user)",
+                        "Tollgate quota removed: the default quota applies to user alice (producer_ids_rate)",
+                        "Tollgate default quota changed: users without a quota of their own"
+                                + " may use 36000 new producer IDs per hour" + " (producer.id.quota.default.rate)"),
+                lines.subList(linesBefore, lines.size()),
+                "each change is logged once, although this node is broker and controller");
     }
 
     @Test
     void the_controller_refuses_invalid_quotas_and_stores_none() throws Exception {
-        Map<Double, String> refusals = Map.of(0.0, "Quota producer_ids_rate must be greater than 0",
-                -1.0, "Quota producer_ids_rate must be greater than 0",
-                Double.NaN, "Quota producer_ids_rate must be a finite number",
-                Double.POSITIVE_INFINITY, "Quota producer_ids_rate must be a finite number");
+        Map<Double, String> refusals = Map.of(
+                0.0,
+                "Quota producer_ids_rate must be greater than 0",
+                -1.0,
+                "Quota producer_ids_rate must be greater than 0",
+                Double.NaN,
+                "Quota producer_ids_rate must be a finite number",
+                Double.POSITIVE_INFINITY,
+                "Quota producer_ids_rate must be a finite number");
         for (Map.Entry<Double, String> refused : refusals.entrySet()) {
             for (Map<String, String> entity : List.of(QuotaAdmin.user("carol"), QuotaAdmin.DEFAULT_USER)) {
-                assertEquals(refused.getValue(), assertThrows(InvalidRequestException.class,
-                        () -> quotas.set(entity, refused.getKey())).getMessage());
+                assertEquals(
+                        refused.getValue(),
+                        assertThrows(InvalidRequestException.class, () -> quotas.set(entity, refused.getKey()))
+                                .getMessage());
             }
         }
-        assertEquals("Invalid configuration key producer_ids_rates", assertThrows(InvalidRequestException.class,
-                () -> quotas.alter(QuotaAdmin.user("carol"), "producer_ids_rates", 1.0)).getMessage());
-        assertEquals("Invalid configuration key producer_ids_rate", assertThrows(InvalidRequestException.class,
-                () -> quotas.set(Map.of("ip", "127.0.0.1"), 1)).getMessage());
+        assertEquals(
+                "Invalid configuration key producer_ids_rates",
+                assertThrows(
+                                InvalidRequestException.class,
+                                () -> quotas.alter(QuotaAdmin.user("carol"), "producer_ids_rates", 1.0))
+                        .getMessage());
+        assertEquals(
+                "Invalid configuration key producer_ids_rate",
+                assertThrows(InvalidRequestException.class, () -> quotas.set(Map.of("ip", "127.0.0.1"), 1))
+                        .getMessage());
         assertEquals(Map.of(), quotas.stored());
     }
 
@@ -184,14 +209,21 @@ class LiveQuotasIT {
         int linesBefore = quotas.lines().size();
         Map<String, String> everyUsers = new HashMap<>(QuotaAdmin.DEFAULT_USER);
         everyUsers.put("client-id", "raw");
-        List<Map<String, String>> entities = List.of(Map.of("user", "carol", "client-id", "raw"), Map.of("client-id", "raw"), everyUsers);
+        List<Map<String, String>> entities =
+                List.of(Map.of("user", "carol", "client-id", "raw"), Map.of("client-id", "raw"), everyUsers);
         for (Map<String, String> entity : entities) {
             quotas.set(entity, 1);
         }
         assertEquals(3, quotas.stored().size());
-        Eventually.assertEquals(List.of("ExplicitUserExplicitClientIdEntity(carol,raw)", "ClientIdEntity(raw)",
-                "DefaultUserExplicitClientIdEntity(raw)").stream().map(entity -> "Tollgate ignores producer_ids_rate of " + entity
-                + ": a client ID cannot have this quota. Set it for a user or for the default user").toList(),
+        Eventually.assertEquals(
+                List.of(
+                                "ExplicitUserExplicitClientIdEntity(carol,raw)",
+                                "ClientIdEntity(raw)",
+                                "DefaultUserExplicitClientIdEntity(raw)")
+                        .stream()
+                        .map(entity -> "Tollgate ignores producer_ids_rate of " + entity
+                                + ": a client ID cannot have this quota. Set it for a user or for the default user")
+                        .toList(),
                 () -> quotas.lines().subList(linesBefore, quotas.lines().size()));
         try (RawProducer raw = new RawProducer(broker, "carol", 20_000)) {
             for (long pid = 3_000_000; pid < 3_000_010; pid++) {
@@ -217,13 +249,17 @@ class LiveQuotasIT {
     void kafka_configs_shows_changes_and_removes_quotas(@TempDir Path temp) throws Exception {
         KafkaConfigs configs = new KafkaConfigs(broker, temp);
         quotas.set(QuotaAdmin.user("alice"), 50);
-        assertSucceeded("Completed updating default config for users in the cluster.",
+        assertSucceeded(
+                "Completed updating default config for users in the cluster.",
                 configs.guarded(with(DEFAULT, "--alter", "--add-config", "producer_ids_rate=60")));
-        assertSucceeded("Quota configs for the default user-principal are producer_ids_rate=60.0\n"
-                + "Quota configs for user-principal 'alice' are producer_ids_rate=50.0", configs.guarded("--describe", "--entity-type", "users"));
+        assertSucceeded(
+                "Quota configs for the default user-principal are producer_ids_rate=60.0\n"
+                        + "Quota configs for user-principal 'alice' are producer_ids_rate=50.0",
+                configs.guarded("--describe", "--entity-type", "users"));
         Eventually.assertEquals(60.0, () -> total("DefaultQuotaPerHour"));
 
-        assertSucceeded("Completed updating config for user alice.",
+        assertSucceeded(
+                "Completed updating config for user alice.",
                 configs.guarded(with(ALICE, "--alter", "--delete-config", "producer_ids_rate")));
         Map<Map<String, String>, Double> left = Map.of(QuotaAdmin.DEFAULT_USER, 60.0);
         assertEquals(left, quotas.stored());
@@ -231,11 +267,17 @@ class LiveQuotasIT {
 
         KafkaConfigs.Result refused = configs.guarded(with(ALICE, "--alter", "--add-config", "producer_ids_rate=-50"));
         assertEquals(1, refused.exitCode());
-        assertTrue(refused.output().contains("InvalidRequestException: Quota producer_ids_rate must be greater than 0"), refused.output());
-        assertEquals(new KafkaConfigs.Result(1, "Cannot parse quota configuration value for producer_ids_rate: many"),
+        assertTrue(
+                refused.output().contains("InvalidRequestException: Quota producer_ids_rate must be greater than 0"),
+                refused.output());
+        assertEquals(
+                new KafkaConfigs.Result(1, "Cannot parse quota configuration value for producer_ids_rate: many"),
                 configs.guarded(with(ALICE, "--alter", "--add-config", "producer_ids_rate=many")));
-        assertEquals(new KafkaConfigs.Result(1, "Only quota and SCRAM credential configs can be added for 'users' using"
-                + " --bootstrap-server. Unexpected config names: producer_ids_rate"),
+        assertEquals(
+                new KafkaConfigs.Result(
+                        1,
+                        "Only quota and SCRAM credential configs can be added for 'users' using"
+                                + " --bootstrap-server. Unexpected config names: producer_ids_rate"),
                 configs.stock(with(ALICE, "--alter", "--add-config", "producer_ids_rate=50")));
         assertEquals(left, quotas.stored());
         quotas.remove(QuotaAdmin.DEFAULT_USER);
@@ -245,13 +287,15 @@ class LiveQuotasIT {
     /** An operator copies this command when producers are refused and it must stop at once. */
     @Test
     void the_first_command_of_the_troubleshooting_page_lets_all_producers_pass(@TempDir Path temp) throws Exception {
-        String command = Files.readString(BuildTree.repository().resolve("docs/troubleshooting.md")).split("```sh\n")[1].split("```")[0]
+        String command = Files.readString(BuildTree.repository().resolve("docs/troubleshooting.md"))
+                .split("```sh\n")[1]
+                .split("```")[0]
                 .replace("localhost:9092", broker.bootstrap());
         KafkaConfigs configs = new KafkaConfigs(broker, temp);
         KafkaConfigs.Result result = configs.shell(command);
         assertEquals(0, result.exitCode(), result.output());
-        Eventually.assertEquals("observe", () -> total("Mode"));
-        result = configs.shell(command.replaceFirst("--add-config (\\S+)=observe", "--delete-config $1"));
+        Eventually.assertEquals("pack", () -> total("Mode"));
+        result = configs.shell(command.replaceFirst("--add-config (\\S+)=pack", "--delete-config $1"));
         assertEquals(0, result.exitCode(), result.output());
         Eventually.assertEquals("enforce", () -> total("Mode"));
     }
