@@ -157,11 +157,25 @@ final class Life {
                 }
             }
             healDisk();
+            if (usualMode.equals("pack") && budgetEntries == 10 && broker.agent != null && isGuarded) {
+                outgrowHeap();
+            }
             twins.saw("failed call", twins.guardedDisk.failedCalls);
             end();
         } finally {
             broker.abandon();
         }
+    }
+
+    /** Few floods get that far by chance. Only a stock broker with more heap could follow. */
+    private void outgrowHeap() throws Exception {
+        Partition partition = anyPartition();
+        tell("flood beyond the heap", partition.name);
+        broker.change(usualSettings());
+        // The heap is four budgets, and no packed entry takes less than four bytes.
+        replicate(partition, partition.clients.flood(budgetEntries * ENTRY_BYTES, 0), null);
+        broker.tick();
+        requests(partition, null);
     }
 
     /** Many operators install the agent because of a flood, of which Kafka has whole snapshots. */
