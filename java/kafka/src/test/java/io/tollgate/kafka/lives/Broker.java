@@ -1,6 +1,7 @@
 package io.tollgate.kafka.lives;
 
 import io.tollgate.kafka.lives.Agent.Answer;
+import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,6 +14,14 @@ import java.util.Random;
  * compares them.
  */
 final class Broker {
+    /**
+     * A hostile client can leave a log that Kafka itself cannot replay: a plain batch of a
+     * producer whose transaction is open there. Both twins have failed with the same error.
+     */
+    static final class NeitherStarts extends Exception {
+        private static final long serialVersionUID = 1L;
+    }
+
     /** What one of the twins does. */
     interface Step {
         void on(Log log) throws Exception;
@@ -83,7 +92,7 @@ final class Broker {
     /** The JVM starts with the agent. */
     void startAgent() throws Exception {
         agent = twins.agents.start(heapBytes, this::nowMs, secrets::nextLong, twins.guardedDisk::freeBytes);
-        harm = new Harm(agent, heapBytes);
+        harm = new Harm(agent, this::nowMs, heapBytes);
         losses.agentStarts();
     }
 
@@ -127,7 +136,7 @@ final class Broker {
                 // Kafka deletes the files of the swapped segments, and no agent saves its own.
                 twins.guardedDisk.harmed.add(one.guardedFolder);
             }
-            one.guarded = kafka.open(one.guardedFolder, this::nowMs, wasClean, one.checkpoint, expirationMs);
+            one.guarded = open(kafka, one);
         }
         follow(crash);
         for (Partition one : order) {
@@ -140,6 +149,24 @@ final class Broker {
         end(partitions, crash);
         partitions.forEach(Partition::loaded);
         wasSafeToRemove = false;
+    }
+
+    private Log open(Log.Opener kafka, Partition partition) throws Exception {
+        try {
+            return kafka.open(partition.guardedFolder, this::nowMs, wasClean, partition.checkpoint, expirationMs);
+        } catch (InvocationTargetException ofGuarded) {
+            try {
+                partition.stock = twins.stockKafka.open(
+                        partition.stockFolder, this::nowMs, wasClean, partition.checkpoint, expirationMs);
+            } catch (InvocationTargetException ofStock) {
+                String why = ofStock.getCause().toString();
+                if (why.contains("Expected transactional write")
+                        && why.equals(ofGuarded.getCause().toString())) {
+                    throw new NeitherStarts();
+                }
+            }
+            throw ofGuarded;
+        }
     }
 
     /** @param crash null, or one that comes within the step */

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /** Checks that one run of the agent refuses and forgets only where its settings allow that. */
 final class Harm {
@@ -19,11 +20,16 @@ final class Harm {
 
     private record Producer(String partition, long id) {}
 
+    private record Write(long uptimeMs, long wallMs, boolean isTransactional) {
+        static final Write BEFORE_START = new Write(0, 0, false);
+    }
+
     private final Agent agent;
+    private final LongSupplier wallMs;
     private final long heapBytes;
     private final Set<Producer> refused = new HashSet<>();
-    /** When each producer's latest records were stored, by the agent's clock. */
-    private final Map<Producer, Long> writtenMs = new HashMap<>();
+    /** When each producer's latest records were stored. */
+    private final Map<Producer, Write> writes = new HashMap<>();
 
     // A wrong value leaves these as they are.
     private String mode = "observe";
@@ -35,8 +41,9 @@ final class Harm {
     private boolean hasSaidForgetting;
     private boolean hasSaidRefusing;
 
-    Harm(Agent agent, long heapBytes) {
+    Harm(Agent agent, LongSupplier wallMs, long heapBytes) {
         this.agent = agent;
+        this.wallMs = wallMs;
         this.heapBytes = heapBytes;
     }
 
@@ -82,14 +89,17 @@ final class Harm {
     void stored(String partition, List<RawBatch> batches) {
         for (RawBatch batch : batches) {
             if (!batch.isMarker()) {
-                writtenMs.put(new Producer(partition, batch.producerId()), agent.uptimeMs());
+                boolean isTransactional = batch.kind() == RawBatch.Kind.TRANSACTIONAL;
+                writes.put(
+                        new Producer(partition, batch.producerId()),
+                        new Write(agent.uptimeMs(), wallMs.getAsLong(), isTransactional));
             }
         }
     }
 
     /** Older entries come back, and they may be idle. */
     void truncated(String partition) {
-        writtenMs.keySet().removeIf(producer -> producer.partition.equals(partition));
+        writes.keySet().removeIf(producer -> producer.partition.equals(partition));
     }
 
     void checkRefusal(Answer answer, String partition, long producerId) {
@@ -115,7 +125,12 @@ final class Harm {
     }
 
     private void checkIdle(Producer producer) {
-        long idleMs = agent.uptimeMs() - writtenMs.getOrDefault(producer, 0L);
+        Write write = writes.getOrDefault(producer, Write.BEFORE_START);
+        long idleMs = agent.uptimeMs() - write.uptimeMs;
+        if (write.isTransactional) {
+            // A marker may leave only its time. Minutes pass between two steps, also without a tick.
+            idleMs = Math.max(idleMs, wallMs.getAsLong() - write.wallMs);
+        }
         check(idleMs >= minIdleMs, "takes " + producer + " for idle after " + idleMs + " ms");
     }
 

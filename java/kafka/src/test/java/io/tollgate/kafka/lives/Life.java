@@ -162,6 +162,8 @@ final class Life {
             }
             twins.saw("failed call", twins.guardedDisk.failedCalls);
             end();
+        } catch (Broker.NeitherStarts e) {
+            twins.saw("log that no Kafka can load", 1);
         } finally {
             broker.abandon();
         }
