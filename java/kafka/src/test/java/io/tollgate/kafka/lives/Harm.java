@@ -128,7 +128,7 @@ final class Harm {
         Write write = writes.getOrDefault(producer, Write.BEFORE_START);
         long idleMs = agent.uptimeMs() - write.uptimeMs;
         if (write.isTransactional) {
-            // A marker may leave only its time. Minutes pass between two steps, also without a tick.
+            // A marker may leave only its time. Minutes pass between steps, also without a tick.
             idleMs = Math.max(idleMs, wallMs.getAsLong() - write.wallMs);
         }
         check(idleMs >= minIdleMs, "takes " + producer + " for idle after " + idleMs + " ms");
