@@ -32,7 +32,7 @@ public enum Capability {
         };
     }
 
-    /** Neither the heap nor the disks have a part in that. */
+    /** Whether the agent may {@link #WATCH}. Only the mode and the native library decide that. */
     public static boolean watches(Settings settings) {
         return allowed(Conditions.of(settings, false, false), Phase.RUNNING).contains(WATCH);
     }

@@ -97,7 +97,10 @@ public final class HeapBudget {
         configured(settings);
     }
 
-    /** A broker runs without this budget, although it may have configured it for its start. */
+    /**
+     * Call it for a broker that runs without the budget. Unless another broker uses the budget, it
+     * then acts only in loads, and only if the disks have held packed entries.
+     */
     public synchronized void standBy(Settings settings) {
         if (brokers.isEmpty()) {
             stopThread();

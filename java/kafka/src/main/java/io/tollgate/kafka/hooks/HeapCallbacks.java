@@ -17,8 +17,8 @@ import java.util.Map;
 
 /**
  * Called by Kafka's logs and their producer state. Public only because Kafka's packages call it. No
- * method runs for a producer whose entry is unpacked, except at the start of a transaction. Each
- * leaves a manager alone that has Kafka's own map.
+ * method runs for a producer whose entry is unpacked, except at the start of a transaction. If a
+ * manager has kept Kafka's own map, the budget does not hear of it.
  */
 public final class HeapCallbacks {
     /** The header of a record batch. */

@@ -169,7 +169,7 @@ final class Life {
         }
     }
 
-    /** Few floods get that far by chance. Only a stock broker with more heap could follow. */
+    /** Mode pack must keep all entries even beyond the heap. Few floods get there by chance. */
     private void outgrowHeap() throws Exception {
         Partition partition = anyPartition();
         tell("flood beyond the heap", partition.name);

@@ -21,7 +21,8 @@ public record Policy(Limits limits, Mode mode, Set<Capability> allowed, long min
 
     public static Policy of(Settings settings, Conditions conditions, Phase phase, long heapBytes, long workingBytes) {
         Set<Capability> allowed = Capability.allowed(conditions, phase);
-        // A start that may do more than the running broker does so only to fit into the heap.
+        // In the modes pack, observe and off, a start forgets only to fit into the heap. So a small
+        // share must not make it forget more.
         Limits limits = allowed.equals(Capability.allowed(conditions, Phase.RUNNING))
                 ? limitsOf(settings.decimal(Setting.HEAP_SHARE), settings, heapBytes, workingBytes)
                 : limitsForLoads(settings, heapBytes, workingBytes);
