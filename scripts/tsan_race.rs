@@ -6,13 +6,13 @@
 //! |---|---|---|
 //! | `plain` | write one number without an atomic | yes |
 //! | `relaxed` | publish a number through an atomic without release and acquire | yes |
-//! | `dropped` | one frees what the other reads, no Arc between them | yes |
+//! | `dropped` | one frees what the other has read, no Arc between them | yes |
 //! | `ordered` | as `relaxed`, with release and acquire | no |
 
 use std::cell::UnsafeCell;
 use std::sync::atomic::{
     AtomicBool, AtomicPtr,
-    Ordering::{Acquire, Relaxed, Release},
+    Ordering::{self, Acquire, Relaxed, Release},
 };
 use std::sync::Arc;
 
@@ -34,15 +34,28 @@ fn read(shared: &Shared) -> u64 {
     unsafe { *shared.number.get() }
 }
 
-/// The other thread frees the number while this one reads it.
+/// Waits until the flag is set. With `Relaxed`, that fixes the order in time and orders no memory.
+///
+/// Each race has such an order, because ThreadSanitizer can miss two accesses at the same instant.
+fn wait_for(flag: &AtomicBool, ordering: Ordering) {
+    while !flag.load(ordering) {
+        std::thread::yield_now();
+    }
+}
+
+/// One thread frees the number that another has read.
 fn dropped() {
-    let number: &'static AtomicPtr<u64> = Box::leak(Box::new(AtomicPtr::new(Box::into_raw(Box::new(1)))));
-    let reader = std::thread::spawn(move || {
+    static NUMBER: AtomicPtr<u64> = AtomicPtr::new(std::ptr::null_mut());
+    static WAS_READ: AtomicBool = AtomicBool::new(false);
+    NUMBER.store(Box::into_raw(Box::new(1)), Relaxed);
+    let reader = std::thread::spawn(|| {
         // SAFETY: none, as above.
-        unsafe { *number.load(Relaxed) }
+        let number = unsafe { *NUMBER.load(Relaxed) };
+        WAS_READ.store(number == 1, Relaxed);
     });
+    wait_for(&WAS_READ, Relaxed);
     // SAFETY: none, as above.
-    drop(unsafe { Box::from_raw(number.load(Relaxed)) });
+    drop(unsafe { Box::from_raw(NUMBER.load(Relaxed)) });
     let _ = reader.join();
 }
 
@@ -51,7 +64,7 @@ fn main() {
     if which == "dropped" {
         return dropped();
     }
-    let (store, load) = if which == "relaxed" { (Relaxed, Relaxed) } else { (Release, Acquire) };
+    let (store, load) = if which == "ordered" { (Release, Acquire) } else { (Relaxed, Relaxed) };
     let shared = Arc::new(Shared { number: UnsafeCell::new(0), ready: AtomicBool::new(false) });
     std::thread::scope(|scope| {
         let writer = scope.spawn(|| {
@@ -59,14 +72,12 @@ fn main() {
             shared.ready.store(true, store);
         });
         let other = scope.spawn(|| {
+            wait_for(&shared.ready, load);
             if which == "plain" {
                 write(&shared, 2);
-                return;
+            } else {
+                assert_eq!(read(&shared), 1);
             }
-            while !shared.ready.load(load) {
-                std::thread::yield_now();
-            }
-            assert_eq!(read(&shared), 1);
         });
         // ThreadSanitizer does not see how the scope waits, because that is inside std.
         writer.join().expect("it does not panic");
