@@ -5,8 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.FakeRequests.Sender;
+import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Applicant;
+import io.tollgate.kafka.heap.policy.Census;
+import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -213,6 +218,25 @@ class RefusingTest extends Simulation {
         assertTrue(peak >= BUDGET && peak < 1.5 * BUDGET, "peak " + peak);
         String line = lines("Tollgate refuses new producers").get(0);
         assertTrue(line.contains("transactional IDs") && line.contains("user leak"), line);
+    }
+
+    @Test
+    void what_one_kind_has_taken_from_a_pool_stays_taken_while_only_another_is_limited() {
+        Policy policy = budget.planner.policy();
+        Amounts entries = Amounts.NONE.plus(Kind.PACKED, 2 * BUDGET_BYTES);
+        Amounts both = entries.plus(Kind.TRANSACTIONS, BUDGET_BYTES / 4);
+        Ledger ledger = new Ledger();
+        for (Kind kind : List.of(Kind.TRANSACTIONS, Kind.PACKED)) {
+            Amounts state = kind == Kind.PACKED ? entries : both;
+            Plan plan = Plan.of(policy, new Census(state, state, 0, 1, false, false));
+            for (int user = 0; user < 1_000; user++) {
+                Applicant who = new Applicant(kind + "-" + user, null, 1, false);
+                ledger.charge(who, null, Amounts.NONE.plus(kind, 400), plan, 0);
+            }
+        }
+        Plan plan = Plan.of(policy, new Census(both, both, 0, 1, false, false));
+        Applicant neighbour = new Applicant("neighbour", null, 1, false);
+        assertEquals(0, ledger.waitMs(neighbour, Amounts.NONE.plus(Kind.PACKED, 39), plan, 0));
     }
 
     @Test

@@ -131,14 +131,19 @@ public final class Ledger {
             return null;
         }
         hasHeavyTransactions = true;
-        long spent = poolOfTransactions.held(plan.limited(), plan::poolMs, nowMs);
+        long spent = spent(poolOfTransactions, plan, nowMs);
         return spent + amounts.of(plan.limited()) <= plan.poolBytes() ? poolOfTransactions : null;
     }
 
     private static boolean isLittle(Account account, Amounts amounts, Account pool, Plan plan, long nowMs) {
         List<Kind> limited = plan.limited();
         long held = account.held(limited, plan.policy()::windowMs, nowMs) + amounts.of(limited);
-        return plan.isLittle(held, pool.held(limited, plan::poolMs, nowMs));
+        return plan.isLittle(held, spent(pool, plan, nowMs));
+    }
+
+    /** Of all kinds. One that is limited again later would otherwise find its part given away. */
+    private static long spent(Account pool, Plan plan, long nowMs) {
+        return pool.held(Kind.ALL, plan::poolMs, nowMs);
     }
 
     private void takeTurn(Amounts amounts, Plan plan, long nowMs) {
