@@ -16,6 +16,9 @@ public interface HeapAdapter {
     /** The partition's replicas if this broker leads it, otherwise 0. Takes no lock. */
     int replicasIfLeader(ProducerState log);
 
+    /** Whether this broker leads the partition, or is its first or second choice for that. */
+    boolean mayLead(ProducerState log);
+
     Coordinator coordinator();
 
     QuotaSensors sensors();

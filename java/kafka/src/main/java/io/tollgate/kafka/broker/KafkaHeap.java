@@ -40,6 +40,12 @@ public final class KafkaHeap implements HeapAdapter {
                 : 0;
     }
 
+    @Override
+    public boolean mayLead(ProducerState log) {
+        Partition partition = partition(log);
+        return partition != null && (metadata.isFirstOrSecondReplica(partition) || partition.isLeader());
+    }
+
     private Partition partition(ProducerState log) {
         Option<Partition> partition =
                 apis.replicaManager().onlinePartition(new TopicPartition(log.topic(), log.partition()));

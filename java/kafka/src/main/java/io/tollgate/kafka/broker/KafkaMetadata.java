@@ -3,11 +3,13 @@ package io.tollgate.kafka.broker;
 import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.config.Part;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import kafka.cluster.Partition;
 import kafka.server.KafkaApis;
 import org.apache.kafka.common.TopicPartition;
 import scala.Option;
+import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * What a broker has heard of the whole cluster. It works by reflection, because the cache has other
@@ -42,6 +44,18 @@ final class KafkaMetadata {
             int replicas =
                     (Integer) Reflection.call(Reflection.call(partition, "assignmentState"), "replicationFactor");
             return ((Collection<?>) Reflection.call(state, "isr")).size() >= Math.min(wanted, replicas);
+        });
+    }
+
+    /** Kafka elects the first replica of the assignment that is in sync. */
+    boolean isFirstOrSecondReplica(Partition partition) {
+        return ask(cache -> {
+            Object replicas = Reflection.call(Reflection.call(partition, "assignmentState"), "replicas");
+            List<?> inOrder = replicas instanceof List<?> java
+                    ? java
+                    : CollectionConverters.asJava((scala.collection.Seq<?>) replicas);
+            int place = inOrder.indexOf(Reflection.get(partition, "localBrokerId"));
+            return place == 0 || place == 1;
         });
     }
 

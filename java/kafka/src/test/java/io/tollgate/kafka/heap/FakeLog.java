@@ -34,6 +34,8 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     /** 0 on a follower. */
     int replicas = 1;
 
+    boolean isFirstOrSecondReplica = true;
+
     /** A packed entry takes up to so many times {@link #PACKED_BYTES}. */
     int weight = 1;
     /** All entries that it has ever got. */

@@ -147,6 +147,11 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     }
 
     @Override
+    public boolean mayLead(ProducerState log) {
+        return ((FakeLog) log).isFirstOrSecondReplica;
+    }
+
+    @Override
     public Coordinator coordinator() {
         return this;
     }

@@ -107,6 +107,7 @@ final class SimulatedBroker implements AutoCloseable {
         for (int i = 0; i < copies; i++) {
             FakeLog log = new FakeLog(topic, logs.size());
             log.replicas = i == 0 ? copies : 0;
+            log.isFirstOrSecondReplica = i < 2;
             log.beforeUnpacking = same -> budget.events().willUnpack(log.in(budget));
             logs.add(log);
             all.add(log);
@@ -129,9 +130,9 @@ final class SimulatedBroker implements AutoCloseable {
         }
     }
 
-    /** The coordinator loads the state of all the others, which are like it. */
+    /** The coordinator loads the state of those for which it is next in line. They are like it. */
     void takeOver() {
-        coordinators = coordinatorLogs();
+        coordinators = coordinatorsAfterTakeover();
         machine.coordinated = coordinators;
         machine.transactionalIds *= coordinators;
         machine.partitionBytes *= coordinators;
@@ -311,12 +312,12 @@ final class SimulatedBroker implements AutoCloseable {
     }
 
     long fixedBytesAfterTakeover() {
-        return fixedBytes() + coordinatorBytes() * (coordinatorLogs() / coordinators - 1);
+        return fixedBytes() + coordinatorBytes() * (coordinatorsAfterTakeover() / coordinators - 1);
     }
 
-    private int coordinatorLogs() {
+    private int coordinatorsAfterTakeover() {
         return (int) logs.stream()
-                .filter(log -> log.topic().equals(Coordinator.TOPIC))
+                .filter(log -> log.topic().equals(Coordinator.TOPIC) && log.isFirstOrSecondReplica)
                 .count();
     }
 

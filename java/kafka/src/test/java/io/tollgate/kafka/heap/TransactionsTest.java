@@ -127,7 +127,7 @@ class TransactionsTest extends Simulation {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    void the_ids_of_all_partitions_with_a_replica_here_fit_after_a_takeover(int replicas) {
+    void the_ids_that_a_takeover_brings_fit_and_no_more_room_stays_free(int replicas) {
         for (int partition = 0; partition < 4; partition++) {
             broker.addPartition(Coordinator.TOPIC, replicas);
         }
@@ -135,8 +135,8 @@ class TransactionsTest extends Simulation {
         run(HOUR, second -> newTransactionalId("leak"));
         assertTrue(newTransactionalId("neighbour"));
 
-        machine.coordinated *= replicas;
-        machine.transactionalIds *= replicas;
+        machine.coordinated *= Math.min(2, replicas);
+        machine.transactionalIds *= Math.min(2, replicas);
         idle(MINUTE);
         double budgets = (double) budget.usage.all() / BUDGET_BYTES;
         assertTrue(budgets >= 1 && budgets < 1.5, budgets + " budgets");

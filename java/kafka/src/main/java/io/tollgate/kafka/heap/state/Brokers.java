@@ -44,6 +44,10 @@ public final class Brokers {
         return replicas;
     }
 
+    boolean mayLead(ProducerState log) {
+        return all.stream().anyMatch(broker -> broker.adapter.mayLead(log));
+    }
+
     List<Coordinator> coordinators() {
         return all.stream().map(broker -> broker.adapter.coordinator()).toList();
     }

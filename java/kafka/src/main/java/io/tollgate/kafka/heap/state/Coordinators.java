@@ -32,6 +32,7 @@ public final class Coordinators {
     private long ids;
     private long measuredIds;
     private long measuredMs = Long.MIN_VALUE / 2;
+    private double measuredFactor = 1;
     private boolean hasFailed;
 
     public Coordinators(Brokers brokers, TrackedLogs logs, Usage usage, Runnable wakeBudget) {
@@ -63,7 +64,7 @@ public final class Coordinators {
     /**
      * Nothing counts if this Kafka keeps it in an unknown way. The rest of the budget works.
      *
-     * @return by which factor the state would grow if the broker led all that it replicates
+     * @return by which factor the state would grow in a takeover
      */
     public double update(Plan plan, long nowMs) {
         List<Coordinator> all = hasFailed ? List.of() : brokers.coordinators();
@@ -77,8 +78,10 @@ public final class Coordinators {
                 measure(all, plan.policy().allows(Capability.PACK) && plan.isOverBudget());
                 measuredIds = ids;
                 measuredMs = nowMs;
+                // Of the same moment, or a leader move would seem to double the state.
+                measuredFactor = ids == 0 ? 1 : takeoverFactor(count.partitions());
             }
-            return ids == 0 ? 1 : takeoverFactor(count.partitions());
+            return measuredFactor;
         } catch (ReflectiveOperationException | ClassCastException e) {
             hasFailed = true;
             Misfit.TRANSACTIONAL_IDS_IN_BUDGET.report(e);
@@ -105,15 +108,16 @@ public final class Coordinators {
     }
 
     /**
-     * A follower keeps no IDs, but it loads them all when it becomes the leader. IDs spread evenly,
-     * so each partition with a replica here is taken to have as many as those that are led here.
+     * A follower keeps no IDs, but it loads them all when it becomes the leader. A broker or a rack
+     * that fails takes one replica of each partition, so only the second replica takes over. IDs
+     * spread evenly, so each such partition is taken to have as many as those that are led here.
      */
     private double takeoverFactor(int led) {
-        long replicas = logs.open().stream()
-                .filter(log -> log.state().topic().equals(Coordinator.TOPIC))
+        long afterTakeover = logs.open().stream()
+                .filter(log -> log.state().topic().equals(Coordinator.TOPIC) && brokers.mayLead(log.state()))
                 .mapToInt(log -> log.state().partition())
                 .distinct()
                 .count();
-        return Math.max(1, (double) replicas / Math.max(1, led));
+        return Math.max(1, (double) afterTakeover / Math.max(1, led));
     }
 }

@@ -24,8 +24,7 @@ public final class Usage {
      * What only the tick finds out. {@link Census} explains it.
      *
      * @param oldUnpackings those that no longer count
-     * @param takeoverFactor by which the coordinator's state would grow if the broker led all that
-     *     it replicates
+     * @param takeoverFactor by which the coordinator's state would grow in a takeover
      */
     public record Findings(
             long oldUnpackings,

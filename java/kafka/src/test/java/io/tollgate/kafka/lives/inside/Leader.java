@@ -109,6 +109,11 @@ final class Leader extends FakeBroker implements HeapAdapter, Coordinator, Quota
     }
 
     @Override
+    public boolean mayLead(ProducerState log) {
+        return true;
+    }
+
+    @Override
     public Coordinator coordinator() {
         return this;
     }
