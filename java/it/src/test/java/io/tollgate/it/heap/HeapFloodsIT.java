@@ -100,7 +100,7 @@ class HeapFloodsIT {
             }
             assertEquals(Errors.COORDINATOR_LOAD_IN_PROGRESS, error);
             assertEquals(1, heap.get("HeapRefusals"));
-            assertTrue(heap.get("HeapUsedBytes") >= heap.get("HeapBudgetBytes"));
+            assertTrue(heap.get("HeapUsedBytes") > 1.5 * heap.get("HeapBudgetBytes"));
             heap.assertLine("Tollgate refuses new producers: ", "held by transactional IDs", "127.0.0.2");
 
             assertEquals(Errors.NONE, ask(neighbour, "neighbour"));

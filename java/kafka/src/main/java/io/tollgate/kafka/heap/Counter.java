@@ -77,6 +77,7 @@ final class Counter {
         long unpacked = usage.unpackings();
         usage.set(new Findings(
                 unpacked - unpackings.within(Plan.UNPACKINGS_MS, unpacked, nowMs),
+                ledger.admittedEntryBytes(latest.policy(), nowMs),
                 mostReplicas(),
                 takeoverFactor,
                 readCollector(latest.policy(), nowMs),

@@ -18,7 +18,7 @@ import io.tollgate.kafka.seen.OldProducers;
  * thread, which holds no lock.
  */
 final class Tick {
-    private static final long CALM_MS = 5_000;
+    static final long CALM_MS = 5_000;
     /** While there is work, or the heap may be full before a calm pause is over. */
     static final long BUSY_MS = 500;
 

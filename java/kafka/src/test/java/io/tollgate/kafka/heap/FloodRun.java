@@ -39,6 +39,10 @@ final class FloodRun implements AutoCloseable {
 
     private static final double RESERVE = STEP_3 - STEP_2;
     private static final double SENSORS = 0.5;
+    private static final double LEAST_SENSORS = 0.125;
+    private static final double LEAST_PACKED = 0.125;
+    /** The plan follows each kind of state in steps of a 64th. */
+    private static final double STALE = 3.0 / 64;
     /** A client adds little with at most this much in a window, divided by the replicas. */
     private static final double LITTLE = 1.0 / 300;
     /** A new transactional ID and one transaction are charged with less than so many bytes. */
@@ -79,6 +83,9 @@ final class FloodRun implements AutoCloseable {
     /** The most that could be neither packed nor forgotten at such a time. */
     private long inheritedBytes;
 
+    /** The latest step in which a refusal had a cause. */
+    private long dangerStep = Long.MIN_VALUE;
+
     private long forgottenActive;
     private double peakBudgets;
 
@@ -97,6 +104,7 @@ final class FloodRun implements AutoCloseable {
                 new FakeMachine(scenario.heapBytes(), random::nextLong), Simulation.settings(settings));
         broker.lag = scenario.lag();
         broker.beforeWrite = (log, id) -> active.add(new Write(log, id, nowMs(), nowMs() + minIdleMs));
+        broker.afterRefusal = this::checkThatRefusalHasCause;
         quiet = broker.addPartition("quiet", 1);
         broker.addPartition(Coordinator.TOPIC, scenario.coordinators());
         addFloods();
@@ -173,6 +181,27 @@ final class FloodRun implements AutoCloseable {
             flooder.send((double) step / STEPS_IN_WINDOW, (double) (step + 1) / STEPS_IN_WINDOW);
         }
         bystanders();
+        noteDanger();
+    }
+
+    private void noteDanger() {
+        if (broker.stateBytesAfterTakeover() >= (STEP_2 - STALE) * budgetBytes || sensors() >= LEAST_SENSORS) {
+            dangerStep = step;
+        }
+    }
+
+    /** Kafka may have ended some of the state since the budget's thread last counted it. */
+    private void checkThatRefusalHasCause() {
+        noteDanger();
+        assertTrue(dangerStep >= step - stepsInTick(), "a refusal below step 2");
+    }
+
+    private long stepsInTick() {
+        return 1 + Tick.CALM_MS * STEPS_IN_WINDOW / scenario.windowMs();
+    }
+
+    private double sensors() {
+        return (double) broker.machine.sensors.count() * broker.machine.sensors.bytesEach / budgetBytes;
     }
 
     /** The other modes neither refuse nor forget. */
@@ -286,10 +315,12 @@ final class FloodRun implements AutoCloseable {
     private void checkBounds() {
         double state = broker.stateBytes() / budgetBytes;
         double fixed = broker.fixedBytes() / budgetBytes;
-        double sensors = (double) broker.machine.sensors.count() * broker.machine.sensors.bytesEach / budgetBytes;
-        peakBudgets = Math.max(peakBudgets, inheritedBytes > budgetBytes ? 0 : state);
-        assertTrue(fixed <= Math.max(1, inheritedBytes / budgetBytes) + RESERVE, () -> fixed + " budgets cannot go");
-        assertTrue(state <= Math.max(STEP_3, fixed + 1) + ABOUT, () -> "the state has " + state + " budgets");
+        double sensors = sensors();
+        peakBudgets = Math.max(peakBudgets, inheritedBytes > STEP_2 * budgetBytes ? 0 : state);
+        assertTrue(
+                fixed <= Math.max(STEP_2, inheritedBytes / budgetBytes) + RESERVE, () -> fixed + " budgets cannot go");
+        assertTrue(
+                state <= Math.max(STEP_3, fixed + LEAST_PACKED) + ABOUT, () -> "the state has " + state + " budgets");
         boolean areInherited = nowMs() <= lostControlMs + 2 * FakeSensors.WINDOW_MS;
         assertTrue(areInherited || sensors <= SENSORS + RESERVE, () -> "the sensors have " + sensors + " budgets");
     }

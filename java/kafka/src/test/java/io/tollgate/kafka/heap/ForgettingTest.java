@@ -190,12 +190,17 @@ class ForgettingTest extends Simulation {
     }
 
     @Test
-    void state_that_cannot_go_takes_no_entry_its_place_in_the_budget() {
+    void state_that_cannot_go_takes_no_entry_its_place_before_step_3() {
         fill(log, 0, 9 * BUDGET / 10);
-        machine.transactionalIds = 2 * BUDGET;
         LongStream.range(BUDGET, BUDGET + UNPACKED).forEach(id -> write(log, id, () -> log.beginTransaction(id)));
+        machine.transactionalIds = BUDGET / 5;
         idle(HOUR);
         assertEquals(0, budget.forgetter.entries());
+
+        machine.transactionalIds = 2 * BUDGET;
+        idle(HOUR);
+        double packed = (double) budget.usage.packed() / BUDGET_BYTES;
+        assertTrue(packed > 1.0 / 20 && packed <= 1.0 / 8, packed + " budgets");
     }
 
     @Test

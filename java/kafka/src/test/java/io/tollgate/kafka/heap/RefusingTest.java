@@ -208,16 +208,44 @@ class RefusingTest extends Simulation {
     @Test
     void even_a_slow_flood_of_transactional_ids_is_refused_because_none_can_go() {
         run(6 * DAY, MINUTE, minute -> {
-            newTransactionalId("leak");
+            assertTrue(newTransactionalId("leak") || broker.stateBytes() >= 2 * BUDGET_BYTES);
             if (minute % (24 * 60) == 0) {
                 assertTrue(newTransactionalId("neighbour"));
             }
             neighbourStartsAProducer(60 * minute, "neighbour");
         });
         assertEquals(0, budget.forgetter.entries());
-        assertTrue(peak >= BUDGET && peak < 1.5 * BUDGET, "peak " + peak);
+        assertTrue(peak >= 2 * BUDGET && peak < 2.5 * BUDGET, "peak " + peak);
         String line = lines("Tollgate refuses new producers").get(0);
         assertTrue(line.contains("transactional IDs") && line.contains("user leak"), line);
+    }
+
+    @ParameterizedTest
+    @ValueSource(doubles = {0.3, 0.9})
+    void transactional_ids_get_the_room_that_packed_entries_leave_and_cost_none(double packedBudgets) {
+        fill(log("quiet"), 0, (long) (packedBudgets * BUDGET));
+        idle(HOUR);
+        run(3 * DAY, MINUTE, minute -> {
+            assertTrue(newTransactionalId("leak") || broker.stateBytes() >= 2 * BUDGET_BYTES);
+            neighbourStartsAProducer(60 * minute, "neighbour");
+        });
+        assertTrue(broker.refused() > 0);
+        assertEquals(0, budget.forgetter.entries());
+        assertTrue(peakBytes < 2.5 * BUDGET_BYTES, "peak " + peakBytes);
+    }
+
+    @Test
+    void on_top_of_many_transactional_ids_a_slow_flood_is_forgotten_and_only_a_fast_one_refused() {
+        machine.transactionalIds = 3 * BUDGET / 2;
+        run(3 * HOUR, second -> atRate(second, 0.25 * BUDGET, () -> assertTrue(produce("leak", 1, one))));
+        assertTrue(budget.forgetter.entries() > 2 * BUDGET);
+
+        run(HOUR, second -> {
+            atRate(second, 3 * BUDGET, () -> produce("leak", 1, one));
+            neighbourStartsAProducer(second, "neighbour");
+        });
+        assertTrue(broker.refused() > 0);
+        assertNoLastResort();
     }
 
     @Test
@@ -228,13 +256,13 @@ class RefusingTest extends Simulation {
         Ledger ledger = new Ledger();
         for (Kind kind : List.of(Kind.TRANSACTIONS, Kind.PACKED)) {
             Amounts state = kind == Kind.PACKED ? entries : both;
-            Plan plan = Plan.of(policy, new Census(state, state, 0, 1, false, false));
+            Plan plan = Plan.of(policy, new Census(state, state, 0, 0, 1, false, false));
             for (int user = 0; user < 1_000; user++) {
                 Applicant who = new Applicant(kind + "-" + user, null, 1, false);
                 ledger.charge(who, null, Amounts.NONE.plus(kind, 400), plan, 0);
             }
         }
-        Plan plan = Plan.of(policy, new Census(both, both, 0, 1, false, false));
+        Plan plan = Plan.of(policy, new Census(both, both, 0, 0, 1, false, false));
         Applicant neighbour = new Applicant("neighbour", null, 1, false);
         assertEquals(0, ledger.waitMs(neighbour, Amounts.NONE.plus(Kind.PACKED, 39), plan, 0));
     }

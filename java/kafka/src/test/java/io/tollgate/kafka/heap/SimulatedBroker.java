@@ -44,6 +44,8 @@ final class SimulatedBroker implements AutoCloseable {
     /** Hears of each write, just before it. */
     ObjLongConsumer<FakeLog> beforeWrite = (log, producerId) -> {};
 
+    Runnable afterRefusal = () -> {};
+
     private final FakeRequests requests = new FakeRequests();
     /**
      * This broker leads the first log of each list. The others stand for partitions that it
@@ -170,6 +172,7 @@ final class SimulatedBroker implements AutoCloseable {
             machine.tickIfDue();
         }
         if (intercepts.test(request)) {
+            afterRefusal.run();
             return false;
         }
         machine.sensors.record(request.sender().client().id(), machine.wallMs());
@@ -313,6 +316,10 @@ final class SimulatedBroker implements AutoCloseable {
 
     long fixedBytesAfterTakeover() {
         return fixedBytes() + coordinatorBytes() * (coordinatorsAfterTakeover() / coordinators - 1);
+    }
+
+    long stateBytesAfterTakeover() {
+        return stateBytes() - fixedBytes() + fixedBytesAfterTakeover();
     }
 
     private int coordinatorsAfterTakeover() {

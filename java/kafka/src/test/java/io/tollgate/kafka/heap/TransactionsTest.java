@@ -57,7 +57,7 @@ class TransactionsTest extends Simulation {
         });
         assertTrue(broker.refused() > 0);
         assertTrue(transact("neighbour", wide.subList(0, 1)));
-        assertTrue(broker.fixedBytes() < 1.5 * BUDGET_BYTES, broker.fixedBytes() + " bytes");
+        assertTrue(broker.stateBytes() < 2.5 * BUDGET_BYTES, broker.fixedBytes() + " bytes");
         assertEquals(0, budget.forgetter.entries());
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak (100 %"));
     }
@@ -114,7 +114,7 @@ class TransactionsTest extends Simulation {
             }
         });
         assertTrue(broker.refused() > 0);
-        assertTrue(peakBytes < 2 * BUDGET_BYTES, "peak " + peakBytes);
+        assertTrue(peakBytes < 2.5 * BUDGET_BYTES, "peak " + peakBytes);
     }
 
     @Test
@@ -139,7 +139,7 @@ class TransactionsTest extends Simulation {
         machine.transactionalIds *= Math.min(2, replicas);
         idle(MINUTE);
         double budgets = (double) budget.usage.all() / BUDGET_BYTES;
-        assertTrue(budgets >= 1 && budgets < 1.5, budgets + " budgets");
+        assertTrue(budgets >= 2 && budgets < 2.5, budgets + " budgets");
     }
 
     /** The request may be one that Kafka denies. */

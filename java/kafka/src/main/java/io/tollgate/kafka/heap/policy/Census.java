@@ -6,6 +6,7 @@ package io.tollgate.kafka.heap.policy;
  * @param expected what is held, and what the broker would load if it took over from the other
  *     coordinators. That is a guess, so it may lead to packing and refusals, but not to forgetting
  * @param unpackings the look-ups that had to unpack an entry, within {@link Plan#UNPACKINGS_MS}
+ * @param admittedEntryBytes what producers without transactions have added here within the window
  * @param replicas the most that a partition has which this broker leads; at least 1
  * @param hasHeavyTransactions whether a transactional producer that holds much has just asked
  */
@@ -13,6 +14,7 @@ public record Census(
         Amounts held,
         Amounts expected,
         long unpackings,
+        long admittedEntryBytes,
         int replicas,
         boolean isHeapNearlyFull,
         boolean hasHeavyTransactions) {}

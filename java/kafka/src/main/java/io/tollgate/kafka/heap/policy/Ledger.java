@@ -72,6 +72,8 @@ public final class Ledger {
     /** By kind. One turn for a transactional ID can take hours, and must hold up no entry. */
     private final double[] nextTurnMs = new double[Kind.ALL.size()];
 
+    private final SlidingSum plainEntries = new SlidingSum();
+
     /** Only for the log. Clients choose their IDs, so no refusal depends on those. */
     private final ClientBytes clients = new ClientBytes();
 
@@ -106,6 +108,9 @@ public final class Ledger {
             } else {
                 takeTurn(amounts, plan, nowMs);
             }
+        }
+        if (!who.isTransactional()) {
+            plainEntries.add(amounts.of(Kind.PACKED), nowMs, plan.policy().windowMs());
         }
         User user = user(who.user());
         user.account.add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
@@ -159,6 +164,11 @@ public final class Ledger {
     private double nextTurnMs(Kind kind, Plan plan, long nowMs) {
         nextTurnMs[kind.ordinal()] = Math.min(nextTurnMs[kind.ordinal()], nowMs + plan.poolMs(kind));
         return nextTurnMs[kind.ordinal()];
+    }
+
+    /** See {@link Census}. */
+    public synchronized long admittedEntryBytes(Policy policy, long nowMs) {
+        return plainEntries.get(nowMs, policy.windowMs());
     }
 
     /** Whether a transactional producer that holds much has asked since the last call. */

@@ -51,11 +51,19 @@ public record Plan(
     private static final double PATIENCE_OF_LOADS = 1.0 / 4;
 
     /**
+     * In budgets, what the packed entries keep however much fixed state there is. Unpacked, so many
+     * would not fit beside step 2, so a broker without the agent has no more.
+     */
+    private static final double LEAST_PACKED = 1.0 / 8;
+
+    /**
      * Of the reserve. The ledger has four pools, and the rest is for requests that are under way.
      */
     private static final double POOL = 1.0 / 5;
     /** Of what a pool has left. So one client takes a seventh of it, and a hundred leave some. */
     private static final double LITTLE = 1.0 / 6;
+    /** Of a pool. So many new entries in a window are a flood, whose client may soon wait. */
+    private static final double FLOOD = LITTLE / 2;
 
     // The cap on sensors, in budgets. They come on top of producer state, so they give way to it.
     private static final double MOST_SENSORS = 1.0 / 2;
@@ -111,33 +119,40 @@ public record Plan(
                 .filter(kind -> isTooMuch(kind, forGrowth, sensorCap, census))
                 .toList();
 
+        // Followers refuse nothing, so each leader leaves room for what the others admit.
+        long poolBytes = part(POOL, forGrowth.reserve()) / census.replicas();
+        boolean hasFlood = census.admittedEntryBytes() > part(FLOOD, poolBytes);
+
         return new Plan(
                 policy,
                 census,
                 ofTest == null ? Room.of(unpacked, slack) : new Room(ofTest, 0, ofTest),
                 wanted < most,
-                ladder(limits, census, slack),
+                ladder(limits, census, hasFlood, slack),
                 Room.of(part(IDLE_SENSORS, sensorCap), slack),
                 limited,
-                // Followers refuse nothing, so each leader leaves room for what the others admit.
-                part(POOL, forGrowth.reserve()) / census.replicas());
+                poolBytes);
     }
 
-    private static List<Rung> ladder(Limits limits, Census census, long slack) {
+    /**
+     * Fixed state takes only the room that the packed entries leave, so it pushes none out of their
+     * budget. But in a flood of entries, idle ones go before step 2, however early that begins.
+     */
+    private static List<Rung> ladder(Limits limits, Census census, boolean hasFlood, long slack) {
+        long least = part(LEAST_PACKED, limits.budget());
+        long beforeDanger = forPacked(Math.max(limits.budget(), limits.refuseAbove() - slack), least, census);
+        long active = forPacked(limits.forgetActiveAbove(), least, census);
+        long harmless = Math.min(limits.budget(), hasFlood ? beforeDanger : active);
         // A refusal can cost a transactional producer records, so idle entries make room for it.
-        long anyIdleAbove = census.hasHeavyTransactions() ? limits.refuseAbove() : limits.forgetActiveAbove();
-        Room harmless = Room.of(limits.budget(), slack);
-        Room anyIdle = Room.of(forPacked(anyIdleAbove, limits, census), slack);
-        Room active = Room.of(forPacked(limits.forgetActiveAbove(), limits, census), slack);
+        long anyIdle = census.hasHeavyTransactions() ? forPacked(limits.refuseAbove(), harmless, census) : active;
         return List.of(
-                new Rung(Scope.IDLE_PLAIN, true, harmless),
-                new Rung(Scope.IDLE, false, anyIdle),
-                new Rung(Scope.ACTIVE, true, active));
+                new Rung(Scope.IDLE_PLAIN, true, Room.of(harmless, slack)),
+                new Rung(Scope.IDLE, false, Room.of(anyIdle, slack)),
+                new Rung(Scope.ACTIVE, true, Room.of(active, slack)));
     }
 
-    /** The packed entries always keep one budget, so that fixed state cannot push them all out. */
-    private static long forPacked(long limit, Limits limits, Census census) {
-        return Math.max(limits.budget(), limit - census.held().fixed());
+    private static long forPacked(long limit, long least, Census census) {
+        return Math.max(least, limit - census.held().fixed());
     }
 
     private static long sensorCap(Limits limits, Census census) {
@@ -146,20 +161,12 @@ public record Plan(
     }
 
     private static boolean isTooMuch(Kind kind, Limits limits, long sensorCap, Census census) {
-        boolean isInDanger = census.held().firm() >= limits.refuseAbove();
         return switch (kind.remedy) {
             case PACK -> false;
-            case FORGET -> isInDanger;
-            case NONE -> isInDanger || isAtCap(census, limits);
+            case FORGET -> census.held().firm() >= limits.refuseAbove();
+            case NONE -> census.expected().firm() >= limits.refuseAbove();
             case EXPIRE -> census.held().of(kind) >= sensorCap;
         };
-    }
-
-    /**
-     * Fixed state may take one budget, because the packed entries can claim the other at any time.
-     */
-    private static boolean isAtCap(Census census, Limits limits) {
-        return census.expected().fixed() >= limits.budget();
     }
 
     private static long part(double share, long bytes) {
@@ -171,10 +178,14 @@ public record Plan(
         return heldBytes <= LITTLE * (poolBytes - spentOfPool);
     }
 
-    /** For how long new state uses up a pool. Below its cap, fixed state displaces idle entries. */
+    /**
+     * For how long new state uses up a pool. Up to one budget, fixed state displaces the idle
+     * entries that are beyond theirs.
+     */
     long poolMs(Kind kind) {
         long ownMs = policy.windowMs(kind);
-        boolean displaces = kind.remedy == Remedy.NONE && !isAtCap(census, policy.limits());
+        boolean displaces = kind.remedy == Remedy.NONE
+                && census.expected().fixed() < policy.limits().budget();
         return displaces ? Math.min(ownMs, policy.windowMs()) : ownMs;
     }
 

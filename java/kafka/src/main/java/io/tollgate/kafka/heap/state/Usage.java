@@ -28,6 +28,7 @@ public final class Usage {
      */
     public record Findings(
             long oldUnpackings,
+            long admittedEntryBytes,
             int replicas,
             double takeoverFactor,
             boolean isHeapNearlyFull,
@@ -40,7 +41,7 @@ public final class Usage {
     private final AtomicLong packedEntries = new AtomicLong();
     private final AtomicLong addedEntries = new AtomicLong();
     private final AtomicLong unpackings = new AtomicLong();
-    private volatile Findings findings = new Findings(0, 1, 1, false, false);
+    private volatile Findings findings = new Findings(0, 0, 1, 1, false, false);
 
     /** Guarded by this. */
     private Packed sinceMean = Packed.NOTHING;
@@ -106,6 +107,7 @@ public final class Usage {
                 Amounts.from(this::held),
                 Amounts.from(this::expected),
                 unpackings.get() - found.oldUnpackings,
+                found.admittedEntryBytes,
                 found.replicas,
                 found.isHeapNearlyFull,
                 found.hasHeavyTransactions);
