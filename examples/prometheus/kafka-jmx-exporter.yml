@@ -225,6 +225,14 @@ rules:
     name: tollgate_heap_step
     type: GAUGE
     help: "The highest step under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. Mode pack shows the step that is due, and takes none. Mode observe never shows steps 1 and 3."
+  - pattern: '^kafka.server<type=ProducerIds><>HeapNextStep:'
+    name: tollgate_heap_next_step
+    type: GAUGE
+    help: "The step that a steady growth of the state leads to next: 1 or 2. 0 if none is in sight."
+  - pattern: '^kafka.server<type=ProducerIds><>HeapNextStepSeconds:'
+    name: tollgate_heap_next_step_seconds
+    type: GAUGE
+    help: "The time until that step begins. -1 if the state does not grow, or levels off before it. 0 from step 2 on."
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER

@@ -326,3 +326,21 @@ tests:
             exp_annotations:
               summary: "Producer IDs take up to 70.45% of the heap of transactions"
               description: "Tollgate does not bound them on this broker. Then a restart alone does not help: the broker loads them again. Follow docs/out-of-memory.md."
+
+  - name: a forecast
+    interval: 1m
+    input_series:
+      # It comes within three days after 20 minutes.
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="grows"}', values: '260340-60x60' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="grows"}', values: '0x60' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="deploys"}', values: '-1x20 3000x5 -1x34' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="deploys"}', values: '0x60' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="refuses"}', values: '0x60' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="refuses"}', values: '2x60' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 29m, exp_samples: [] }
+      - expr: 'ALERTS{alertstate="firing"}'
+        eval_time: 31m
+        exp_samples:
+          - labels: 'ALERTS{alertname="TollgateExpectsHarm", alertstate="firing", job="kafka", instance="grows", severity="warning"}'
+            value: 1

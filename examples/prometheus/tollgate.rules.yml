@@ -54,6 +54,17 @@ groups:
           summary: "Tollgate keeps {{ $value | humanize }} entries of producers packed on {{ $labels.instance }}"
           description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search the broker's log for 'Tollgate packs producers': it names the topics and clients. Let them keep their producers open. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md)."
 
+      - alert: TollgateExpectsHarm
+        # From step 2 on, the time is 0, and other alerts fire.
+        expr: >-
+          tollgate_heap_next_step_seconds >= 0 < 3 * 86400
+          and on (job, instance) tollgate_heap_step < 2
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Producer state on {{ $labels.instance }} reaches Tollgate's next step in {{ $value | humanizeDuration }}"
+          description: "It grows steadily. In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search the broker's log for 'Tollgate expects': it names the step, the application and its cure (docs/troubleshooting.md)."
+
       - alert: TollgateForgetsIdleProducers
         expr: >-
           tollgate_forgotten_idle_seconds >= 0

@@ -43,6 +43,8 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("PackedBytes", budget.usage::packed);
         beans.attribute("Unpacked", budget.usage::unpackings);
         beans.attribute("HeapStep", budget.steps::highest);
+        beans.attribute("HeapNextStep", budget.forecaster::nextStep);
+        beans.attribute("HeapNextStepSeconds", budget.forecaster::nextStepInSeconds);
         beans.attribute("Forgotten", budget.forgetter::entries);
         beans.attribute("ForgottenEarly", budget.forgetter::early);
         beans.attribute("ForgottenIdleSeconds", () -> Math.floorDiv(budget.forgetter.latestIdleMs(), 1_000L));

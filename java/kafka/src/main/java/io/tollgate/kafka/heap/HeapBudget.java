@@ -16,6 +16,7 @@ import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.Forecaster;
 import io.tollgate.kafka.heap.steps.Forgetter;
 import io.tollgate.kafka.heap.steps.Packer;
 import io.tollgate.kafka.heap.steps.Refuser;
@@ -43,6 +44,7 @@ public final class HeapBudget {
     final Ledger ledger = new Ledger();
     final SnapshotShares shares = new SnapshotShares();
     final StepReporter steps;
+    final Forecaster forecaster;
     final Coordinators coordinators;
     final Packer packer;
     final Forgetter forgetter;
@@ -71,6 +73,7 @@ public final class HeapBudget {
         TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
         Situation situation = new Situation(jvm, planner, brokers, logs, usage, ledger);
         steps = new StepReporter(situation);
+        forecaster = new Forecaster(brokers, logs, usage, situation, steps);
         coordinators = new Coordinators(brokers, logs, usage, this::wake);
         Counter counter = new Counter(jvm, brokers, logs, usage, ledger, coordinators, situation);
         packer = new Packer(jvm, planner, logs, usage, steps);
@@ -87,7 +90,18 @@ public final class HeapBudget {
                 new CleanerBuffer(jvm, () -> planner.latest(Phase.LOADING).policy());
         removal = new Removal(planner, logs, shares, snapshots);
         tick = new Tick(
-                jvm, planner, counter, packer, forgetter, refuser, sensors, snapshots, removal, steps, oldProducers);
+                jvm,
+                planner,
+                counter,
+                packer,
+                forgetter,
+                refuser,
+                sensors,
+                snapshots,
+                removal,
+                steps,
+                forecaster,
+                oldProducers);
         configured(Settings.DEFAULTS);
     }
 

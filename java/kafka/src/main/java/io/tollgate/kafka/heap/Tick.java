@@ -5,6 +5,7 @@ import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.snapshot.Removal;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.steps.Forecaster;
 import io.tollgate.kafka.heap.steps.Forgetter;
 import io.tollgate.kafka.heap.steps.Packer;
 import io.tollgate.kafka.heap.steps.Refuser;
@@ -34,6 +35,7 @@ final class Tick {
     private final Snapshots snapshots;
     private final Removal removal;
     private final StepReporter steps;
+    private final Forecaster forecaster;
     private final OldProducers oldProducers;
 
     private long markedMs = Long.MIN_VALUE / 2;
@@ -49,6 +51,7 @@ final class Tick {
             Snapshots snapshots,
             Removal removal,
             StepReporter steps,
+            Forecaster forecaster,
             OldProducers oldProducers) {
         this.jvm = jvm;
         this.planner = planner;
@@ -60,6 +63,7 @@ final class Tick {
         this.snapshots = snapshots;
         this.removal = removal;
         this.steps = steps;
+        this.forecaster = forecaster;
         this.oldProducers = oldProducers;
     }
 
@@ -78,6 +82,7 @@ final class Tick {
         sensors.tick(plan);
         snapshots.tick(policy);
         steps.tick(policy, jvm.nowMs());
+        forecaster.tick(plan, jvm.nowMs());
         boolean hasBacklog = oldProducers.catchUp();
         return hasBacklog || sensors.isInRound() ? 0 : dueInMs(plan);
     }

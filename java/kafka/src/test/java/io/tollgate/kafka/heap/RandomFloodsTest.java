@@ -24,6 +24,21 @@ class RandomFloodsTest {
         run(seed);
     }
 
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void a_steady_flood_is_foreseen_and_one_that_levels_off_raises_no_alarm(long seed) {
+        try (ForecastRun run = new ForecastRun(seed)) {
+            try {
+                run.run();
+            } catch (AssertionError e) {
+                throw new AssertionError(
+                        "%s.%nRepeat it with make test-policy SEED=%d SEEDS=1%n%s"
+                                .formatted(e.getMessage(), seed, run.drawn),
+                        e);
+            }
+        }
+    }
+
     @Test
     void a_seed_gives_the_same_run_each_time() {
         assertEquals(run(8), run(8));

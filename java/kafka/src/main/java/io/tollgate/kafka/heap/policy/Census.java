@@ -17,4 +17,16 @@ public record Census(
         long admittedEntryBytes,
         int replicas,
         boolean isHeapNearlyFull,
-        boolean hasHeavyTransactions) {}
+        boolean hasHeavyTransactions) {
+
+    Census with(Amounts otherHeld, Amounts otherExpected) {
+        return new Census(
+                otherHeld,
+                otherExpected,
+                unpackings,
+                admittedEntryBytes,
+                replicas,
+                isHeapNearlyFull,
+                hasHeavyTransactions);
+    }
+}

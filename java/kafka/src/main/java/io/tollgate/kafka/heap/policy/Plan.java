@@ -201,6 +201,14 @@ public record Plan(
         return ladder.get(ladder.size() - 1).room();
     }
 
+    /** 2 if some kind is limited, 1 if idle entries have to go, and otherwise 0. */
+    int dueStep() {
+        if (!limited.isEmpty()) {
+            return 2;
+        }
+        return census.held().of(Kind.PACKED) > ladder.get(0).room().bytes() ? 1 : 0;
+    }
+
     /** Above this, a log that is being loaded gives way even if other loads are to blame. */
     public long mostWhileLoading() {
         return lastResort().bytes() + part(PATIENCE_OF_LOADS, policy.limits().budget());

@@ -52,8 +52,21 @@ public final class Situation {
         recentEntries = addedEntries.within(policy.windowMs(), usage.addedEntries(), nowMs);
     }
 
+    long recentEntries() {
+        return recentEntries;
+    }
+
     /** @param usedBytes the producer state before the step */
     String ofProducers(Policy policy, long usedBytes) {
+        return ofGrowth(limitsSensors() ? Kind.SENSORS : largest(usage.census().expected()), policy, usedBytes);
+    }
+
+    private boolean limitsSensors() {
+        return planner.latest().limited().contains(Kind.SENSORS);
+    }
+
+    /** @param blamed it names the clients that have added most of this kind */
+    String ofGrowth(Kind blamed, Policy policy, long usedBytes) {
         Census census = usage.census();
         long budget = policy.limits().budget();
         long forTakeover = census.expected().all() - census.held().all();
@@ -61,8 +74,7 @@ public final class Situation {
                 ? StepMessages.megabytes(forTakeover)
                         + " stay free for transactional IDs that this broker may have to take over. "
                 : "";
-        boolean limitsSensors = planner.latest().limited().contains(Kind.SENSORS);
-        String sensors = limitsSensors
+        String sensors = limitsSensors()
                 ? "Active sensors of client quotas take another "
                         + StepMessages.megabytes(census.held().of(Kind.SENSORS)) + ". "
                 : "";
@@ -70,7 +82,7 @@ public final class Situation {
         return "producer state has reached " + StepMessages.megabytes(usedBytes) + ", and its budget is "
                 + StepMessages.megabytes(budget) + " of " + StepMessages.megabytes(jvm.heapBytes()) + " of heap. "
                 + takeover + sensors + StepMessages.holders(logs.all(), ofCoordinator) + " "
-                + culprits(limitsSensors ? Kind.SENSORS : largest(census.expected()), policy);
+                + culprits(blamed, policy);
     }
 
     /** All entries count as packed ones here, as they do in the ledger. */

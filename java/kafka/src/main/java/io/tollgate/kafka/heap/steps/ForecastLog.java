@@ -1,0 +1,71 @@
+package io.tollgate.kafka.heap.steps;
+
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Kind;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.Projection.Forecast;
+import io.tollgate.kafka.log.AgentLog;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Writes a line when a step first comes within three days, a day and an hour. Not thread-safe. */
+final class ForecastLog {
+    private static final long HOUR_MS = 3_600_000;
+    private static final List<Long> MARKS_MS = List.of(72 * HOUR_MS, 24 * HOUR_MS, HOUR_MS);
+    /** If a step was beyond all marks for so long, the next growth is news again. */
+    private static final long QUIET_MS = 3 * HOUR_MS;
+
+    /** @param marks how many of them the latest line had passed */
+    private record Told(long marks, long seenMs) {}
+
+    private final Situation situation;
+    /** By step. */
+    private final Map<Integer, Told> told = new HashMap<>();
+
+    ForecastLog(Situation situation) {
+        this.situation = situation;
+    }
+
+    void report(Forecast forecast, Policy policy, long usedBytes, long nowMs) {
+        long marks = MARKS_MS.stream().filter(ms -> forecast.inMs() < ms).count();
+        if (marks == 0) {
+            return;
+        }
+        Told before = told.get(forecast.step());
+        long toldMarks = before == null || nowMs - before.seenMs >= QUIET_MS ? 0 : before.marks;
+        told.put(forecast.step(), new Told(Math.max(marks, toldMarks), nowMs));
+        if (marks > toldMarks) {
+            AgentLog.warn(line(forecast, policy, usedBytes));
+        }
+    }
+
+    private String line(Forecast forecast, Policy policy, long usedBytes) {
+        String harm = forecast.step() == 1 ? "forget idle producers" : "refuse new producers";
+        String when = forecast.inMs() < 1_000 ? "any moment now" : "in about " + StepMessages.time(forecast.inMs());
+        String pace = StepMessages.megabytes((long) (forecast.bytesPerMs() * HOUR_MS));
+        return "Tollgate expects " + (policy.allows(Capability.REFUSE) ? "to " : "that mode enforce would ") + harm
+                + " " + when + ", because " + nameOf(forecast.kind()) + " grow by " + pace + " per hour: "
+                + situation.ofGrowth(forecast.kind(), policy, usedBytes) + " " + cureFor(forecast.kind())
+                + " Or give the broker more heap";
+    }
+
+    private static String nameOf(Kind kind) {
+        return switch (kind) {
+            case TRANSACTIONAL_IDS -> "transactional IDs";
+            case TRANSACTIONS -> "open transactions";
+            default -> "packed entries";
+        };
+    }
+
+    private static String cureFor(Kind kind) {
+        return switch (kind) {
+            case TRANSACTIONAL_IDS ->
+                "Let that application reuse its transactional IDs. In Flink, set the sink's transaction naming"
+                        + " strategy to POOLING (docs/clients.md). A shorter transactional.id.expiration.ms also"
+                        + " helps, but a job that is down for longer than that can fail to restore or lose records.";
+            case TRANSACTIONS -> "Let that application commit or abort each transaction.";
+            default -> "If that application creates producers in a loop, change it to reuse one.";
+        };
+    }
+}
