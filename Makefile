@@ -220,7 +220,7 @@ test-java-all: engine-jni cli reports broker-jars old-broker-jars
 
 # These classes make the calls that differ between Kafka's versions. The other targets run them on
 # the two ends, and this one on each generation between them.
-EACH_GENERATION := HeapVersionsIT,EachVersionIT,TransactionalIdsIT,LivesIT
+EACH_GENERATION := HeapVersionsIT,EachVersionIT,TransactionalIdsIT,TelemetryIT,LivesIT
 test-generations: engine-jni
 	scripts/broker-jars ci
 	$(IT) -Dkafka.versions=ci -Dit.test=$(EACH_GENERATION)
@@ -271,10 +271,11 @@ test-cluster: engine-jni
 test-cluster-ci:
 	@$(MAKE) --no-print-directory test-cluster QUICK=1
 
-# Flink and Kafka Streams with exactly-once delivery, over the quota. Takes ten minutes.
+# Flink and Kafka Streams with exactly-once delivery, over the quota. And the warning that a Flink
+# job gets before a refusal for the heap. Takes a quarter of an hour.
 test-frameworks: engine-jni broker-jars
-	$(IT) -Dit.test=Frameworks,FlinkSecondSink -Djunit.jupiter.execution.parallel.enabled=false
-	@grep -h ' records once; ' java/it/target/failsafe-reports/*.frameworks.*-output.txt
+	$(IT) -Dit.test=Frameworks,FlinkSecondSink,FlinkForecast -Djunit.jupiter.execution.parallel.enabled=false
+	@grep -h -e ' records once; ' -e '^flink, ' java/it/target/failsafe-reports/*.frameworks.*-output.txt
 
 # Sends 10 million producer IDs, or COUNT, to a broker with the agent and 256 MB of heap. Takes a
 # quarter of an hour. CI sends 60,000.

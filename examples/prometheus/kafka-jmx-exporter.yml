@@ -260,11 +260,11 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>ClientSensorBytes:'
     name: tollgate_client_sensor_bytes
     type: GAUGE
-    help: "The heap that the sensors of Kafka's own client quotas take. HeapUsedBytes does not count them."
+    help: "The heap that the sensors of Kafka's own client quotas and of client telemetry take. HeapUsedBytes does not count them."
   - pattern: '^kafka.server<type=ProducerIds><>ExpiredClientSensors:'
     name: tollgate_expired_client_sensors_total
     type: COUNTER
-    help: "Idle sensors of client quotas that went sooner than Kafka would let them. No quota gets weaker by that."
+    help: "Idle sensors of client quotas, and any of client telemetry, that went sooner than Kafka would let them. No quota gets weaker by that."
   - pattern: '^kafka.server<type=ProducerIds><>Faults:'
     name: tollgate_faults_total
     type: COUNTER

@@ -2,8 +2,6 @@ package io.tollgate.it.heap;
 
 import io.tollgate.it.agent.Eventually;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
@@ -11,10 +9,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.jar.Attributes;
-import java.util.jar.JarEntry;
-import java.util.jar.JarOutputStream;
-import java.util.jar.Manifest;
 
 /**
  * An agent that fills a broker's heap with something else than producer state, when a file says so.
@@ -29,18 +23,7 @@ public final class Ballast {
 
     /** @return the option for a JVM */
     static String option(Path directory) throws IOException {
-        Path jar = directory.resolve("ballast.jar");
-        Manifest manifest = new Manifest();
-        manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
-        manifest.getMainAttributes().putValue("Premain-Class", Ballast.class.getName());
-        String name = Ballast.class.getName().replace('.', '/') + ".class";
-        try (OutputStream file = Files.newOutputStream(jar);
-                JarOutputStream entries = new JarOutputStream(file, manifest);
-                InputStream code = Ballast.class.getClassLoader().getResourceAsStream(name)) {
-            entries.putNextEntry(new JarEntry(name));
-            code.transferTo(entries);
-        }
-        return "-javaagent:" + jar + "=" + directory;
+        return AgentJar.option(Ballast.class, directory) + "=" + directory;
     }
 
     /** Brings the old generation to this level, collects garbage, and returns when that is done. */

@@ -14,7 +14,8 @@ import org.apache.kafka.common.metrics.Sensor;
 
 /**
  * Removes sensors of client quotas with Kafka's own call, but as soon as they decide nothing. Kafka
- * makes a new one when their client comes back. Not thread-safe.
+ * makes a new one when their client comes back. Those of client telemetry only report, so they go
+ * at once. Not thread-safe.
  */
 final class IdleSensors {
     private static final Set<String> GROUPS = Set.of("Produce", "Fetch", "Request", "ControllerMutation");
@@ -24,6 +25,9 @@ final class IdleSensors {
             Set.of("byte-rate", "request-time", "mutation-rate", TOKENS, THROTTLE_TIME);
     /** Beside a quota's sensor {@code Produce-TAGS} stands {@code ProduceThrottleTime-TAGS}. */
     private static final String IN_THROTTLE_NAME = "ThrottleTime";
+
+    /** This sensor of client telemetry has four metrics, and the others have two. */
+    private static final String EXPORT = "plugin-export";
 
     private final Metrics registry;
     private final Map<?, ?> sensors;
@@ -39,6 +43,11 @@ final class IdleSensors {
     /** Whether Kafka has this metric for each client. */
     static boolean isOfClient(MetricName name) {
         return GROUPS.contains(name.group()) && METRICS.contains(name.name());
+    }
+
+    /** Whether Kafka has this metric for each client that has asked for telemetry (KIP-714). */
+    static boolean isOfTelemetry(MetricName name) {
+        return name.group().equals("client-metrics") && name.tags().containsKey("client_instance_id");
     }
 
     /** See {@link QuotaSensors#removeIdle}. */
@@ -62,6 +71,10 @@ final class IdleSensors {
         String group;
         synchronized (sensor) {
             List<KafkaMetric> metrics = metricsOf(sensor);
+            if (isWholeOfTelemetry(sensor, metrics) && registry.getSensor(sensor.name()) == sensor) {
+                registry.removeSensor(sensor.name());
+                return 1;
+            }
             if (!isComplete(metrics)
                     || !metrics.stream().allMatch(metric -> isOfClient(metric.metricName()))
                     || registry.getSensor(sensor.name()) != sensor) {
@@ -97,6 +110,12 @@ final class IdleSensors {
         return metrics.stream()
                 .anyMatch(metric -> metric.config().quota() != null
                         || metric.metricName().name().equals(THROTTLE_TIME));
+    }
+
+    /** For the same reason, such a sensor must have all its metrics. */
+    private static boolean isWholeOfTelemetry(Sensor sensor, List<KafkaMetric> metrics) {
+        int whole = sensor.name().startsWith(EXPORT) ? 4 : 2;
+        return metrics.size() >= whole && metrics.stream().allMatch(metric -> isOfTelemetry(metric.metricName()));
     }
 
     private static List<KafkaMetric> metricsOf(Sensor sensor) throws ReflectiveOperationException {

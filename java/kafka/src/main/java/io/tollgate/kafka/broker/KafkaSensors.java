@@ -92,10 +92,16 @@ final class KafkaSensors implements QuotaSensors {
 
         private void count(MetricName name, int sign) {
             if (IdleSensors.isOfClient(name)) {
-                long added = (long) sign * bytesOf(name.tags());
-                bytes += added;
-                change.accept(added);
+                add((long) sign * bytesOf(name.tags()));
+            } else if (IdleSensors.isOfTelemetry(name)) {
+                // All metrics of a client share one bean, and several share a sensor.
+                add((long) sign * bytesOf(name.tags()) / 2);
             }
+        }
+
+        private void add(long added) {
+            bytes += added;
+            change.accept(added);
         }
 
         @Override

@@ -4,7 +4,8 @@ import java.util.function.LongConsumer;
 
 /**
  * The sensors of Kafka's own client quotas. With a quota by client ID, Kafka keeps two to six for
- * each client ID, until they have been idle for an hour.
+ * each client ID, until they have been idle for an hour. With a plug-in for client telemetry, it
+ * keeps three more for each client.
  */
 public interface QuotaSensors {
     /**

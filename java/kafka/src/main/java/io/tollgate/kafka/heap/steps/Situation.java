@@ -116,7 +116,8 @@ public final class Situation {
     String ofSensors(long usedBytes) {
         return "they have reached " + StepMessages.megabytes(usedBytes) + " of "
                 + StepMessages.megabytes(jvm.heapBytes())
-                + " of heap, because Kafka keeps them for each client ID for an hour.";
+                + " of heap, because Kafka keeps them for each client ID for an hour."
+                + " Those of client telemetry count, too.";
     }
 
     public String ofFullHeap(Policy policy, Jvm.Reading reading) {
