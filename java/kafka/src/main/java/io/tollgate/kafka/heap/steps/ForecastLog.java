@@ -13,7 +13,7 @@ import java.util.Map;
 final class ForecastLog {
     private static final long HOUR_MS = 3_600_000;
     private static final List<Long> MARKS_MS = List.of(72 * HOUR_MS, 24 * HOUR_MS, HOUR_MS);
-    /** If a step was beyond all marks for so long, the next growth is news again. */
+    /** If a step was not in sight for so long, the next growth is news again. */
     private static final long QUIET_MS = 3 * HOUR_MS;
 
     /** @param marks how many of them the latest line had passed */
@@ -29,9 +29,6 @@ final class ForecastLog {
 
     void report(Forecast forecast, Policy policy, long usedBytes, long nowMs) {
         long marks = MARKS_MS.stream().filter(ms -> forecast.inMs() < ms).count();
-        if (marks == 0) {
-            return;
-        }
         Told before = told.get(forecast.step());
         long toldMarks = before == null || nowMs - before.seenMs >= QUIET_MS ? 0 : before.marks;
         told.put(forecast.step(), new Told(Math.max(marks, toldMarks), nowMs));
@@ -46,7 +43,7 @@ final class ForecastLog {
         String pace = StepMessages.megabytes((long) (forecast.bytesPerMs() * HOUR_MS));
         return "Tollgate expects " + (policy.allows(Capability.REFUSE) ? "to " : "that mode enforce would ") + harm
                 + " " + when + ", because " + nameOf(forecast.kind()) + " grow by " + pace + " per hour: "
-                + situation.ofGrowth(forecast.kind(), policy, usedBytes) + " " + cureFor(forecast.kind())
+                + situation.ofGrowth(forecast, policy, usedBytes) + " " + cureFor(forecast.kind())
                 + " Or give the broker more heap";
     }
 

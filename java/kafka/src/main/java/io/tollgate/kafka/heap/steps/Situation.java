@@ -8,6 +8,7 @@ import io.tollgate.kafka.heap.policy.Kind.Remedy;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Ledger.Share;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Growth;
 import io.tollgate.kafka.heap.state.Planner;
@@ -26,6 +27,9 @@ public final class Situation {
      * replica.
      */
     private static final int RECENT_DIVISOR = 30;
+
+    /** A forecast's growth counts as recent for so long. */
+    private static final long GROWTH_MS = 15 * 60_000;
 
     private final Jvm jvm;
     private final Planner planner;
@@ -58,15 +62,21 @@ public final class Situation {
 
     /** @param usedBytes the producer state before the step */
     String ofProducers(Policy policy, long usedBytes) {
-        return ofGrowth(limitsSensors() ? Kind.SENSORS : largest(usage.census().expected()), policy, usedBytes);
+        Kind blamed = limitsSensors() ? Kind.SENSORS : largest(usage.census().expected());
+        return describe(policy, usedBytes) + " " + culprits(blamed, recentEntries * usage.bytesPerEntry(), policy);
+    }
+
+    /** The same for a forecast. What a start has loaded is no part of that growth. */
+    String ofGrowth(Forecast forecast, Policy policy, long usedBytes) {
+        long grownBytes = (long) (forecast.bytesPerMs() * GROWTH_MS);
+        return describe(policy, usedBytes) + " " + culprits(forecast.kind(), grownBytes, policy);
     }
 
     private boolean limitsSensors() {
         return planner.latest().limited().contains(Kind.SENSORS);
     }
 
-    /** @param blamed it names the clients that have added most of this kind */
-    String ofGrowth(Kind blamed, Policy policy, long usedBytes) {
+    private String describe(Policy policy, long usedBytes) {
         Census census = usage.census();
         long budget = policy.limits().budget();
         long forTakeover = census.expected().all() - census.held().all();
@@ -81,8 +91,7 @@ public final class Situation {
         long ofCoordinator = Kind.ALL.stream().mapToLong(usage::inCoordinator).sum();
         return "producer state has reached " + StepMessages.megabytes(usedBytes) + ", and its budget is "
                 + StepMessages.megabytes(budget) + " of " + StepMessages.megabytes(jvm.heapBytes()) + " of heap. "
-                + takeover + sensors + StepMessages.holders(logs.all(), ofCoordinator) + " "
-                + culprits(blamed, policy);
+                + takeover + sensors + StepMessages.holders(logs.all(), ofCoordinator);
     }
 
     /** All entries count as packed ones here, as they do in the ledger. */
@@ -94,13 +103,13 @@ public final class Situation {
                 .orElseThrow();
     }
 
-    private String culprits(Kind kind, Policy policy) {
+    /** @param grownBytes what anybody has added lately */
+    private String culprits(Kind kind, long grownBytes, Policy policy) {
         if (Part.ENGINE.isOff()) {
             return "Without its native library, Tollgate cannot tell which clients added it.";
         }
         List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());
-        long ofRecentEntries = recentEntries * usage.bytesPerEntry() / RECENT_DIVISOR;
-        long leastBytes = Math.max(policy.limits().budget() / BLAME_DIVISOR, ofRecentEntries);
+        long leastBytes = Math.max(policy.limits().budget() / BLAME_DIVISOR, grownBytes / RECENT_DIVISOR);
         return StepMessages.culprits(shares, leastBytes, user -> clients(kind, user));
     }
 
