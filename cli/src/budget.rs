@@ -19,6 +19,10 @@ const PACKED_ENTRY_BYTES: u64 = 16;
 const LEAST_SHARE_FOR_SNAPSHOTS: f64 = 0.25;
 /// The last resort leaves at least this share of its threshold.
 const LEFT_BY_LAST_RESORT: f64 = 0.9;
+/// The packed entries keep the budget divided by this, however much state there is that can't go.
+const LEAST_PACKED_DIVISOR: u64 = 8;
+/// A kind of state that takes less than the budget divided by this is never refused.
+const SLACK_DIVISOR: u64 = 16;
 const HOUR_MS: f64 = 3_600_000.0;
 
 /// The broker's settings that the thresholds depend on.
@@ -104,6 +108,10 @@ pub struct Budget {
     pub snapshot_entries: u64,
     /// State that the agent can neither pack nor forget. The thresholds above leave it out.
     transactional_id_bytes: u64,
+    /// The packed bytes from which a flood of entries brings each step, beside that state.
+    packed_bytes_at_forgetting: u64,
+    packed_bytes_at_refusal: u64,
+    packed_bytes_at_last_resort: u64,
 }
 
 /// The entries of a broker without the agent.
@@ -137,11 +145,11 @@ pub struct Outlook {
     partitions_per_id: u64,
     absorbed_ids_per_hour: u64,
     /// The next five fields are `None` if the load is not known.
-    entries: Option<u64>,
-    new_entries_per_hour: Option<u64>,
-    packs: Option<bool>,
-    step: Option<Step>,
-    idle_kept_ms: Option<u64>,
+    pub entries: Option<u64>,
+    pub new_entries_per_hour: Option<u64>,
+    pub packs: Option<bool>,
+    pub step: Option<Step>,
+    pub idle_kept_ms: Option<u64>,
     /// The steady load passes, but not the bursts of all principals at once.
     refuses_bursts: bool,
     pub refuses_transactional_ids: bool,
@@ -170,11 +178,24 @@ impl Budget {
             absorbed_entries_per_hour: settings.per_hour(budget / PACKED_ENTRY_BYTES),
             snapshot_entries: for_snapshots.danger / entry_bytes(broker_heap_bytes),
             transactional_id_bytes: 0,
+            packed_bytes_at_forgetting: budget,
+            packed_bytes_at_refusal: danger,
+            packed_bytes_at_last_resort: last_resort,
         }
     }
 
     pub fn beside_transactional_ids(self, transactional_id_bytes: u64) -> Self {
-        Self { transactional_id_bytes, ..self }
+        let slack = self.budget_bytes / SLACK_DIVISOR;
+        let before_refusal = self.budget_bytes.max(self.refusal_bytes - slack);
+        Self {
+            transactional_id_bytes,
+            packed_bytes_at_forgetting: self
+                .packed_bytes(before_refusal, transactional_id_bytes)
+                .min(self.budget_bytes),
+            packed_bytes_at_refusal: self.refusal_bytes.saturating_sub(transactional_id_bytes).max(slack),
+            packed_bytes_at_last_resort: self.packed_bytes(self.last_resort_bytes, transactional_id_bytes),
+            ..self
+        }
     }
 
     /// The heap of so many entries with an open transaction.
@@ -182,16 +203,15 @@ impl Budget {
         open * if self.broker_heap_bytes < WIDE_POINTERS_FROM { 600 } else { 720 }
     }
 
-    /// The packed entries up to a threshold. State that can't go takes its room first, but leaves
-    /// them one budget.
-    fn packed_entries(&self, threshold_bytes: u64, open: u64) -> u64 {
-        let fixed_bytes = self.open_bytes(open) + self.transactional_id_bytes;
-        threshold_bytes.saturating_sub(fixed_bytes).max(self.budget_bytes) / PACKED_ENTRY_BYTES
+    /// What the packed entries may take up to a threshold. State that can't go comes first.
+    fn packed_bytes(&self, threshold_bytes: u64, fixed_bytes: u64) -> u64 {
+        threshold_bytes.saturating_sub(fixed_bytes).max(self.budget_bytes / LEAST_PACKED_DIVISOR)
     }
 
     /// The least and the most that a start keeps of so many entries without an open transaction.
     pub fn kept_at_start(&self, entries: u64, open: u64) -> (u64, u64) {
-        let most = self.packed_entries(self.last_resort_bytes, open);
+        let fixed_bytes = self.open_bytes(open) + self.transactional_id_bytes;
+        let most = self.packed_bytes(self.last_resort_bytes, fixed_bytes) / PACKED_ENTRY_BYTES;
         if entries <= most {
             return (entries, entries);
         }
@@ -214,12 +234,12 @@ impl Budget {
         self.open_bytes(open) <= self.last_resort_bytes
     }
 
-    /// The heap that entries can take without the agent. A broker that runs with a heap too small
+    /// The heap that all state can take without the agent. A broker that runs with a heap too small
     /// for the log cleaner's buffer must have a smaller buffer than we were told.
-    pub fn bytes_for_entries(&self) -> u64 {
+    pub fn bytes_for_state(&self) -> u64 {
         let (heap, cleaner_bytes) = (self.broker_heap_bytes, self.settings.cleaner_bytes);
         let cleaner_bytes = if cleaner_fits(heap, cleaner_bytes) { cleaner_bytes } else { 0 };
-        spare_bytes(heap, cleaner_bytes).saturating_sub(self.transactional_id_bytes)
+        spare_bytes(heap, cleaner_bytes)
     }
 
     /// Above so many entries beside the transactional IDs, the agent packs.
@@ -227,25 +247,29 @@ impl Budget {
         self.budget_bytes.saturating_sub(self.transactional_id_bytes) / entry_bytes(self.broker_heap_bytes)
     }
 
-    pub fn entries_at_refusal(&self) -> u64 {
-        self.packed_entries(self.refusal_bytes, 0)
+    pub fn entries_at_forgetting(&self) -> u64 {
+        self.packed_bytes_at_forgetting / PACKED_ENTRY_BYTES
     }
 
-    pub fn entries_at_last_resort(&self) -> u64 {
-        self.packed_entries(self.last_resort_bytes, 0)
+    /// Transactional IDs get the room that the entries leave. Idle entries keep their budget.
+    pub fn refuses_transactional_ids(&self, demand: Option<&Demand>) -> bool {
+        let packed = demand.map_or(0, |demand| demand.entries.min(demand.in_use.max(self.budget_entries)));
+        self.transactional_id_bytes >= (self.budget_bytes / SLACK_DIVISOR).max(1)
+            && packed.saturating_mul(PACKED_ENTRY_BYTES)
+                >= self.refusal_bytes.saturating_sub(self.transactional_id_bytes)
     }
 
     pub fn step(&self, demand: &Demand) -> Step {
         let long_lived = demand.in_use.saturating_sub(demand.added);
         // Once the entries in use are a danger, the agent bears only a fifth of its reserve.
         let reserve = self.last_resort_entries - self.refusal_entries;
-        let refusal_entries = self.entries_at_refusal();
-        let last_resort_entries = self.entries_at_last_resort();
+        let refusal_entries = self.packed_bytes_at_refusal / PACKED_ENTRY_BYTES;
+        let last_resort_entries = self.packed_bytes_at_last_resort / PACKED_ENTRY_BYTES;
         let is_refused = demand.in_use >= refusal_entries && demand.added > reserve / 5;
-        if demand.entries <= self.budget_entries {
-            Step::None
-        } else if is_refused && long_lived < last_resort_entries {
+        if is_refused && long_lived < last_resort_entries {
             Step::Refuse
+        } else if demand.entries <= self.entries_at_forgetting() {
+            Step::None
         } else if demand.in_use >= last_resort_entries {
             Step::LastResort
         } else {
@@ -277,7 +301,7 @@ impl Budget {
             step,
             idle_kept_ms,
             refuses_bursts: step == Some(Step::ForgetIdle) && step_in_burst == Some(Step::Refuse),
-            refuses_transactional_ids: self.transactional_id_bytes >= self.budget_bytes.max(1),
+            refuses_transactional_ids: self.refuses_transactional_ids(demand),
             switched_off_by: None,
             only_packs: false,
         }
@@ -303,8 +327,8 @@ impl Outlook {
         self.refuses_transactional_ids = false;
     }
 
-    /// `load` says where the entries and their rate come from.
-    pub fn report(&self, report: &mut Report, load: &str) {
+    /// `load` says where the entries and their rate come from. Without it, there is no verdict.
+    pub fn report(&self, report: &mut Report, load: Option<&str>) {
         let budget = &self.budget;
         report.heading(format!(
             "What the agent does with {} of heap",
@@ -344,13 +368,20 @@ impl Outlook {
                 format!("at most {}, for a start without the agent", entries(budget.snapshot_entries)),
             ),
         ]);
-        if let Some((entries, rate)) = self.entries.zip(self.new_entries_per_hour) {
+        if let (Some(load), Some(entries), Some(rate)) = (load, self.entries, self.new_entries_per_hour) {
             let (entries, rate) = (thousands(entries), thousands(rate));
             table.row([load.to_owned(), format!("{entries} entries, up to {rate} new ones per hour")]);
         }
         report.table(table);
-        if let Some(step) = self.step.filter(|_| self.switched_off_by.is_none()) {
-            self.report_step(report, step);
+        if let Some(step) = self.step.filter(|_| load.is_some()) {
+            report.paragraph(self.verdict(step));
+        }
+        if budget.transactional_id_bytes > 0 && self.switched_off_by.is_none() {
+            report.paragraph(format!(
+                "Transactional IDs take {}, and the agent can neither pack nor forget them. So its steps can come \
+                 earlier than the table says.",
+                heap_size(budget.transactional_id_bytes as f64)
+            ));
         }
         report.paragraph(format!(
             "{PACKED_ENTRY_BYTES} bytes are enough for most packed entries of producers that sent one batch. One \
@@ -365,24 +396,6 @@ impl Outlook {
             report.paragraph(
                 "That buffer takes half of this heap or more. Make it smaller, to leave room for producers.",
             );
-        }
-    }
-
-    fn report_step(&self, report: &mut Report, step: Step) {
-        // That verdict says that nobody is refused.
-        if !(self.refuses_transactional_ids && step == Step::None) {
-            report.paragraph(self.verdict(step));
-        }
-        if self.budget.transactional_id_bytes > 0 {
-            let effect = if self.refuses_transactional_ids {
-                "That is too much: it refuses new ones of the clients that add most."
-            } else {
-                "So it packs and refuses entries that much earlier than the table says."
-            };
-            report.paragraph(format!(
-                "Transactional IDs take {}, and the agent can neither pack nor forget them. {effect}",
-                heap_size(self.budget.transactional_id_bytes as f64)
-            ));
         }
     }
 
@@ -468,10 +481,10 @@ mod tests {
     }
 
     #[test]
-    fn open_transactions_take_room_from_a_start_but_leave_one_budget() {
+    fn open_transactions_take_room_from_a_start_but_leave_an_eighth_of_a_budget() {
         let budget = Budget::new(128 * MIB, Settings::DEFAULT);
         assert_eq!(budget.kept_at_start(9_000_000, 1_600).1, 2_621_440 - 60_000);
-        assert_eq!(budget.kept_at_start(9_000_000, 90_000).1, budget.budget_entries);
+        assert_eq!(budget.kept_at_start(9_000_000, 90_000).1, budget.budget_entries / 8);
         assert!(budget.bears_open(69_905) && !budget.bears_open(69_906));
     }
 }

@@ -263,7 +263,7 @@ impl Answer {
             report.paragraph("That leaves out the agent's heap budget. Add the broker's heap, such as --heap 6G, to see it.");
             return report;
         };
-        agent.report(&mut report, "the worst case");
+        agent.report(&mut report, Some("the worst case"));
         report
     }
 }

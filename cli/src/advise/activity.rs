@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use super::producers::Producer;
 use super::times::seconds;
-use crate::budget::{Budget, Demand};
 
 const MINUTE_MS: u64 = 60_000;
 /// Only the newest minutes with entries are kept: at least a week.
@@ -72,27 +71,9 @@ impl Activity {
         self.last_used.iter().filter_map(expiring).collect()
     }
 
-    /// `entries` are those that Kafka keeps at `as_of_ms`.
-    pub fn demand(&self, entries: u64, as_of_ms: i64, expiration_ms: u64, budget: &Budget) -> Demand {
-        let window_ms = budget.settings.window_ms();
-        let minutes = window_ms.div_ceil(MINUTE_MS);
-        let span_until = |last: u32| last.saturating_sub(minutes as u32 - 1);
-        let now = seconds(as_of_ms) / 60;
-        let expired = seconds(as_of_ms.saturating_sub_unsigned(expiration_ms)) / 60;
-        let in_use = self.in_use(as_of_ms, window_ms).all;
-        let added_until = |minute| self.added.range(span_until(minute)..=minute).map(|(_, new)| new).sum();
-        let added = self.added.range(expired..).map(|(minute, _)| added_until(*minute)).max().unwrap_or(0u64);
-        // The window may end within a minute.
-        let added = (added as f64 * (window_ms as f64 / (minutes * MINUTE_MS) as f64)) as u64;
-        let fitting_idle_ms =
-            u64::from(now.saturating_sub(self.filled_since(budget.budget_entries))) * MINUTE_MS;
-        Demand {
-            entries,
-            in_use: in_use.max(added).min(entries),
-            added,
-            burst: 0,
-            fitting_idle_ms: fitting_idle_ms.min(expiration_ms),
-        }
+    /// In how long a time before `as_of_ms` so many entries were last used.
+    pub fn filled_in_ms(&self, entries: u64, as_of_ms: i64) -> u64 {
+        u64::from((seconds(as_of_ms) / 60).saturating_sub(self.filled_since(entries))) * MINUTE_MS
     }
 
     /// The last minute since which more than so many entries were used, or else the first one.

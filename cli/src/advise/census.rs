@@ -8,7 +8,6 @@ use super::period::Period;
 use super::principals::Principals;
 use super::producers::Producer;
 use super::scan::Scan;
-use crate::budget::{Budget, Outlook};
 use crate::text::time;
 
 pub struct Census<'a> {
@@ -89,17 +88,6 @@ impl<'a> Census<'a> {
     /// The average, rounded up.
     pub fn partitions_per_id(&self) -> u64 {
         self.entries.div_ceil(self.all.counts.alive.max(1)).max(1)
-    }
-
-    /// What the agent does with these entries under this budget.
-    pub fn outlook(&self, budget: Budget) -> Outlook {
-        let demand = self.scan.activity.demand(self.entries, self.as_of_ms, self.expiration_ms, &budget);
-        let mut outlook = budget.outlook(self.partitions_per_id(), Some(&demand));
-        outlook.only_packs = self.only_packs;
-        if let Some(setting) = self.budget_off {
-            outlook.switch_off(setting);
-        }
-        outlook
     }
 }
 

@@ -3,14 +3,18 @@
 //! The broker may come to lead each partition of which it has a replica, so all of them count. It
 //! loads one after the other, after its logs, and keeps even expired IDs until its next clean-up.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde::Serialize;
 
 use super::broker::Broker;
 use super::findings::Findings;
-use super::id_table::IdTable;
+use super::growth::Growth;
+use super::id_table::{Id, IdTable};
+use super::inflow::Inflow;
 use super::reading::Options;
+use super::times::{seconds, HOUR_MS, HOUR_S};
 use crate::kafka_log::records::{self, Fault, Record};
 use crate::kafka_log::transaction_log::{self, Change, Transaction};
 use crate::kafka_log::{BatchHeader, Finding, FindingKind, Item, LogDirectory, PartitionFiles, Segment};
@@ -41,6 +45,12 @@ pub struct Coordinator {
     pub one_in: u64,
     /// Something was not read, so there may be more IDs.
     pub has_gaps: bool,
+    /// The bytes of the IDs, by the time of their first record.
+    pub inflow: Inflow,
+    /// The same by the hour since 1970 in which they were last used.
+    last_used: BTreeMap<u32, u64>,
+    oldest_s: Option<u32>,
+    expiration_ms: u64,
 }
 
 pub fn partitions(directory: &LogDirectory) -> impl Iterator<Item = &PartitionFiles> {
@@ -53,7 +63,7 @@ impl Coordinator {
         let own_ms = broker.transactional_id_expiration_ms;
         let expirations_ms = [own_ms].into_iter().chain(EXPIRATIONS_MS.into_iter().filter(|ms| *ms < own_ms));
         let kept = expirations_ms.map(|ms| (ms, Amount::default())).collect();
-        let mut coordinator = Self { kept, one_in: 1, ..Self::default() };
+        let mut coordinator = Self { kept, one_in: 1, expiration_ms: own_ms, ..Self::default() };
         let mut findings = Findings::default();
         for directory in &broker.directories {
             for files in partitions(directory) {
@@ -80,6 +90,7 @@ impl Coordinator {
                 amount.heap_bytes += table.one_in * u64::from(id.heap_bytes);
             };
             add_to(&mut self.all);
+            self.add_times(id, table.one_in * u64::from(id.heap_bytes), at_ms);
             if id.is_open {
                 add_to(&mut self.open);
             }
@@ -95,6 +106,33 @@ impl Coordinator {
         }
         self.one_in = self.one_in.max(table.one_in);
         self.has_gaps |= replay.has_gaps;
+    }
+
+    fn add_times(&mut self, id: &Id, bytes: u64, at_ms: i64) {
+        let now_s = seconds(at_ms);
+        if id.first_s <= now_s {
+            self.inflow.add(id.first_s, bytes, 0);
+            self.oldest_s = Some(self.oldest_s.map_or(id.first_s, |oldest_s| oldest_s.min(id.first_s)));
+        }
+        let used_s = if id.is_open { now_s } else { seconds(id.updated_ms).min(now_s) };
+        *self.last_used.entry(used_s / HOUR_S).or_default() += bytes;
+    }
+
+    /// In bytes. Kafka removes IDs once an hour, so each counts as used at its hour's end.
+    pub fn growth(&self, as_of_ms: i64) -> Growth {
+        let end_s = seconds(as_of_ms);
+        let expiring = |(hour, bytes): (&u32, &u64)| {
+            let used_ms = (u64::from(*hour) + 1) * HOUR_MS.unsigned_abs();
+            (used_ms.saturating_add(self.expiration_ms).saturating_sub(u64::from(end_s) * 1_000), *bytes)
+        };
+        let pace = self.inflow.pace((self.oldest_s.unwrap_or(end_s), end_s));
+        Growth::new(
+            self.all.heap_bytes,
+            self.last_used.iter().map(expiring).collect(),
+            0,
+            pace,
+            self.expiration_ms,
+        )
     }
 }
 

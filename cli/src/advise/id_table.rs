@@ -7,11 +7,12 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use hashbrown::HashMap;
 
+use super::times::seconds;
 use crate::kafka_log::transaction_log::Transaction;
 
 // What Kafka keeps, with compressed pointers. These are upper figures, and the agent counts the
 // same for an ID. TransactionalIdHeapIT compares them with the heap of a real broker.
-const ID_BYTES: u64 = 400;
+pub const ID_BYTES: u64 = 400;
 const TOPIC_BYTES: u64 = 64;
 const PARTITION_BYTES: u64 = 80;
 /// What a row of this table takes at most, while the table grows.
@@ -21,6 +22,8 @@ pub struct Id {
     pub heap_bytes: u32,
     pub is_open: bool,
     pub updated_ms: i64,
+    /// The time of its first record in the log, in seconds since 1970.
+    pub first_s: u32,
 }
 
 pub struct IdTable {
@@ -49,7 +52,8 @@ impl IdTable {
         let of_transaction = topics * TOPIC_BYTES + topic_bytes + partitions * PARTITION_BYTES;
         let heap_bytes = u32::try_from(ID_BYTES + string_bytes(name) + of_transaction).unwrap_or(u32::MAX);
         self.heap_bytes += u64::from(heap_bytes);
-        if let Some(replaced) = self.ids.insert(hash, Id { heap_bytes, is_open, updated_ms }) {
+        let first_s = self.ids.get(&hash).map_or(seconds(updated_ms), |id| id.first_s);
+        if let Some(replaced) = self.ids.insert(hash, Id { heap_bytes, is_open, updated_ms, first_s }) {
             self.heap_bytes -= u64::from(replaced.heap_bytes);
         }
         if self.ids.len() > self.most_ids {

@@ -89,12 +89,12 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
         let id_bytes = id_room::size_in(heap, coordinator.all.heap_bytes);
         Budget::new(heap, broker.budget_settings).beside_transactional_ids(id_bytes)
     });
-    let has_leak = recommendation.as_ref().is_some_and(|it| !it.leaks.is_empty());
+    let forecast = Forecast::new(&census, &coordinator, budget);
     let advice = Advice {
-        forecast: Forecast::new(&census, has_leak, budget.as_ref()),
         candidates,
         recommendation,
-        agent: budget.map(|budget| census.outlook(budget)),
+        agent: budget.map(|budget| forecast.outlook(&census, budget)),
+        forecast,
         restart: Restart::new(&scan.on_disk, &coordinator, &broker, budget),
     };
 

@@ -23,7 +23,10 @@ fn advise(log: &LogDir, arguments: &[&str]) -> (Value, String) {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         String::from_utf8(output.stdout).unwrap()
     };
-    (serde_json::from_str(&run(&["--json"])).unwrap(), run(&[]).replace('\n', " "))
+    (
+        serde_json::from_str(&run(&["--json"])).unwrap(),
+        run(&[]).split_whitespace().collect::<Vec<_>>().join(" "),
+    )
 }
 
 /// With the share [`SHARE`].
@@ -63,7 +66,7 @@ fn within_the_budget_nothing_changes() {
         "3,660,483 entries of 440 bytes",
         "100,663,296 entries of 16 bytes",
         "402,653,184 new entries per hour: 40,265,318 IDs in 10 partitions each",
-        "the agent changes nothing",
+        "so it packs none. It forgets and refuses nobody.",
         "producer.id.quota.heap.share=0.25",
         "the broker starts and keeps all 10,000",
     ] {
@@ -83,7 +86,10 @@ fn over_the_budget_all_producers_stay_packed() {
     let (answer, text) = advise(&log("heap_packs", one_id_a_minute), &["--heap", SMALL]);
     assert_eq!((verdict(&answer), &answer["agent"]["packs"]), (json!(["none", null, 600]), &json!(true)));
     assert_eq!(answer["restart"]["with_agent"]["least_entries"], 10_000);
-    assert!(text.contains("the agent packs producers. It forgets none"), "{text}");
+    assert!(
+        text.contains("it packs entries now, which loses nothing. It forgets and refuses nobody."),
+        "{text}"
+    );
 }
 
 #[test]
@@ -97,24 +103,31 @@ fn over_the_budget_when_packed_idle_producers_stay_as_long_as_they_fit() {
         json!({"least_entries": 2_680, "most_entries": 2_978, "fits": true})
     );
     let page = fs::read_to_string(page).unwrap();
-    for said in
-        ["keeps idle producers for about 3h 58m. It refuses nobody.", "It keeps 2,680 to 2,978 of 10,000"]
-    {
+    for said in [
+        "It refuses nobody. It then keeps idle producers for about 3h 58m.",
+        "It keeps 2,680 to 2,978 of 10,000",
+    ] {
         assert!(text.contains(said) && page.contains(said), "{said}: {text}");
     }
 }
 
 /// Spread over its clock hour, this flood would be slow enough.
 #[test]
-fn a_flood_of_a_few_minutes_is_refused_also_if_it_is_over() {
-    let log = log("heap_flood", |id| batch(id, 0, AT_MS - 60 * MINUTE_MS + id * 100));
-    let (answer, text) = advise_with_small_share(&log, &["--heap", "8m"]);
-    assert_eq!(verdict(&answer), json!(["refuse", 15 * MINUTE_MS, 40_000]));
-    assert!(text.contains("the agent refuses new producers"), "{text}");
+fn a_flood_of_a_few_minutes_is_refused_unless_it_is_over() {
+    let flood = |until_ms: i64| log("heap_flood", |id| batch(id, 0, until_ms - (999 - id) * 100));
+    let (answer, text) = advise_with_small_share(&flood(AT_MS), &["--heap", "8m"]);
     assert_eq!(
-        verdict(&advise_with_small_share(&log, &["--heap", "8m", "--expiration", "30m"]).0),
-        json!(["none", null, 0])
+        json!([answer["agent"]["step"], answer["agent"]["idle_kept_ms"]]),
+        json!(["refuse", 15 * MINUTE_MS])
     );
+    // The tool counts by whole seconds, and the flood lasts for 100.
+    assert!(answer["agent"]["new_entries_per_hour"].as_u64().unwrap().abs_diff(360_000) <= 3_600, "{answer}");
+    assert!(text.contains("It refuses new producers of the clients that add most now"), "{text}");
+
+    let over = flood(AT_MS - 58 * MINUTE_MS);
+    let (answer, text) = advise_with_small_share(&over, &["--heap", "8m"]);
+    assert_eq!(answer["agent"]["step"], "forget_idle");
+    assert!(text.contains("Leak: yes, in flood") && text.contains("Too early to tell"), "{text}");
 }
 
 #[test]

@@ -53,7 +53,7 @@ fn the_least_idle_time_decides_which_step_the_agent_takes() {
     for (min_idle_ms, step, absorbed, said) in [
         (0, "forget_idle", 12_078_000, "for about 5h 35m"),
         (900_000, "forget_idle", 13_420, "for about 5h 35m"),
-        (43_200_000, "refuse", 279, "It keeps idle producers for 12h."),
+        (43_200_000, "refuse", 279, "keeps idle producers for about 12h."),
     ] {
         let settings =
             format!("producer.id.quota.heap.share=0.0002\nproducer.id.quota.min.idle.ms={min_idle_ms}");

@@ -126,7 +126,7 @@ fn each_step_of_the_agent_has_its_time() {
 
     let slow = log("slow", &leak(0, 20 * MINUTE_MS, 1_000));
     assert_eq!(minutes(&slow), json!([0, 33, null, null]));
-    assert_says(&said(&slow), &["It forgets idle producers in about 33m (step 1). It refuses nobody."]);
+    assert_says(&said(&slow), &["It forgets idle producers in about 34m (step 1). It refuses nobody."]);
 
     let fast = log("fast", &leak(0, 3 * MINUTE_MS, 100));
     assert_eq!(minutes(&fast), json!([0, 2, 7, null]));

@@ -238,16 +238,20 @@ fn the_agent_counts_the_ids_as_state_that_cannot_go() {
     log.segment("orders-0", 0, &(0..10_000).map(|id| batch(id, 0, AT_MS)).collect::<Vec<_>>());
     let with_share =
         |share| advise(&log, &format!("producer.id.quota.heap.share={share}"), &["--heap", "1G"]);
-    let does =
-        |said: &Said| ["packs", "refuses_transactional_ids"].map(|it| said.answer["agent"][it] == true);
+    let does = |said: &Said| {
+        [
+            said.answer["forecast"]["packs_in_ms"] == 0,
+            said.answer["agent"]["refuses_transactional_ids"] == true,
+        ]
+    };
     assert_eq!(does(&with_share(0.02)), [false, false]);
-    assert_eq!(does(&with_share(0.01)), [true, false]);
-    let refuses = with_share(0.006);
+    assert_eq!(does(&with_share(0.006)), [true, false]);
+    let refuses = with_share(0.004);
     assert_eq!(does(&refuses), [true, true]);
-    refuses.assert_says(&["Transactional IDs take 9.54 MiB", "it refuses new ones"]);
+    refuses.assert_says(&["Transactional IDs take 9.54 MiB", "It refuses new transactional IDs now"]);
     assert!(!refuses.text.contains("refuses nobody"), "{}", refuses.text);
-    // The entries keep one budget, and not two and a half.
-    assert_eq!(with_share(0.0001).answer["restart"]["with_agent"]["most_entries"], 6_710);
+    // The entries keep an eighth of a budget, and not two and a half.
+    assert_eq!(with_share(0.0001).answer["restart"]["with_agent"]["most_entries"], 838);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 mod common;
 
 mod advise;
+mod advise_forecast;
 mod advise_heap;
 mod advise_input;
 mod advise_live;

@@ -6,12 +6,15 @@ use super::Answer;
 use crate::advise::forecast::Forecast;
 use crate::advise::recommend::Leak;
 use crate::advise::times::HOUR_MS;
-use crate::budget::{cleaner_fits, switched_off, Outlook, ONLY_PACKS};
+use crate::budget::{cleaner_fits, switched_off, Outlook, Step, ONLY_PACKS};
 use crate::report::Report;
-use crate::text::{about, count, heap_size, number, share, thousands, time};
+use crate::text::{about, count, duration, heap_size, number, share, thousands, time};
 
 /// Leaks that are named. The others are counted.
 const MOST_LEAKS: usize = 3;
+const TOO_SHORT: &str =
+    "the log is shorter than an hour, or ends in a surge. That can be a deployment or the \
+    beginning of a leak. If you can, run this command again in an hour.";
 
 fn when(in_ms: u64) -> String {
     if in_ms == 0 {
@@ -19,6 +22,10 @@ fn when(in_ms: u64) -> String {
     } else {
         format!("in about {}", about(in_ms))
     }
+}
+
+fn in_minutes(ms: u64) -> String {
+    duration(if ms < 60_000 { ms } else { ms / 60_000 * 60_000 })
 }
 
 impl Answer {
@@ -30,6 +37,9 @@ impl Answer {
         } else {
             let hint = "Add the broker's heap, such as --heap 6G, to see when it is full and what the agent would do.";
             lines.push(("Without the agent", format!("{} {hint}", self.peak())));
+        }
+        if self.forecast.is_too_short {
+            lines.push(("Too early to tell", TOO_SHORT.to_owned()));
         }
         lines.extend(self.restart.summary().map(|text| ("A restart", text)));
         lines.extend(self.quota().map(|text| ("A quota", text)));
@@ -45,11 +55,27 @@ impl Answer {
     }
 
     fn leaks(&self) -> String {
-        let Some(recommended) = &self.recommendation else {
-            return "none found, because the log has no batch with a producer ID.".to_owned();
-        };
+        let ids = "Transactional IDs keep growing. Let their client reuse them: in Flink, set the transaction naming \
+                   strategy POOLING.";
+        match (self.leaks_of_entries(), self.forecast.has_growing_ids) {
+            (Some(entries), true) => format!("{entries} {ids}"),
+            (Some(entries), false) => entries,
+            (None, true) => format!("likely. {ids}"),
+            (None, false) if self.recommendation.is_none() => {
+                "none found, because the log has no batch with a producer ID.".to_owned()
+            }
+            (None, false) => "none found.".to_owned(),
+        }
+    }
+
+    fn leaks_of_entries(&self) -> Option<String> {
+        let recommended = self.recommendation.as_ref()?;
         if recommended.leaks.is_empty() {
-            return "none found.".to_owned();
+            let topic = self.forecast.growing_topic.as_ref()?;
+            return Some(format!(
+                "likely. New entries keep coming, and {topic} has most new producer IDs. Let each client there \
+                 reuse one producer."
+            ));
         }
         let named = |Leak { topic, most_per_hour, last_ms }: &Leak| {
             let has_stopped = self.as_of_ms - last_ms > HOUR_MS;
@@ -61,10 +87,21 @@ impl Answer {
             topics
                 .push(format!("and {}", count((recommended.leaks.len() - MOST_LEAKS) as u64, "more topic")));
         }
-        format!("yes, in {}. Let each client there reuse one producer.", topics.join(", "))
+        Some(format!("yes, in {}. Let each client there reuse one producer.", topics.join(", ")))
     }
 
     fn state(&self) -> String {
+        match self.forecast.new_transactional_id_bytes_per_hour {
+            0 => self.state_of_entries(),
+            bytes => format!(
+                "{} New transactional IDs are assumed to add {} per hour.",
+                self.state_of_entries(),
+                heap_size(bytes as f64)
+            ),
+        }
+    }
+
+    fn state_of_entries(&self) -> String {
         let entries = self.total.entries;
         let mut of_topics: BTreeMap<&str, u64> = BTreeMap::new();
         for partition in &self.partitions {
@@ -87,9 +124,16 @@ impl Answer {
     }
 
     fn peak(&self) -> String {
+        let ids = match self.forecast.peak_transactional_id_bytes {
+            0 => String::new(),
+            bytes => format!(", and the transactional IDs up to {}", heap_size(bytes as f64)),
+        };
         match self.forecast.peak_entries {
             Some(entries) => {
-                format!("the entries take up to {}.", heap_size(entries as f64 * self.forecast.entry_bytes))
+                format!(
+                    "the entries take up to {}{ids}.",
+                    heap_size(entries as f64 * self.forecast.entry_bytes)
+                )
             }
             None => "the entries grow without end, because their timestamps are in the future.".to_owned(),
         }
@@ -112,9 +156,8 @@ impl Answer {
         if let Some(setting) = &agent.switched_off_by {
             return format!("the same. {}", switched_off(setting));
         }
-        let Forecast { packs_in_ms, forgets_idle_in_ms, refuses_in_ms, forgets_active_in_ms, .. } =
-            self.forecast;
-        let mut sentences = vec![match packs_in_ms {
+        let forecast = &self.forecast;
+        let mut sentences = vec![match forecast.packs_in_ms {
             Some(in_ms) => format!("it packs entries {}, which loses nothing.", when(in_ms)),
             None => "the entries stay within its budget, so it packs none.".to_owned(),
         }];
@@ -122,19 +165,24 @@ impl Answer {
             sentences.push(ONLY_PACKS.to_owned());
         }
         for (in_ms, step, what) in [
-            (forgets_idle_in_ms, 1, "forgets idle producers"),
-            (refuses_in_ms, 2, "refuses new producers of the clients that add most"),
-            (forgets_active_in_ms, 3, "forgets active producers"),
+            (forecast.forgets_idle_in_ms, 1, "forgets idle producers"),
+            (forecast.refuses_entries_in_ms, 2, "refuses new producers of the clients that add most"),
+            (forecast.refuses_transactional_ids_in_ms, 2, "refuses new transactional IDs"),
+            (forecast.forgets_active_in_ms, 3, "forgets active producers"),
         ] {
             sentences.extend(in_ms.map(|in_ms| format!("It {what} {} (step {step}).", when(in_ms))));
         }
-        if agent.refuses_transactional_ids {
-            sentences.push("It refuses new transactional IDs now.".to_owned());
-        } else if forgets_idle_in_ms.is_none() {
-            sentences.push("It forgets and refuses nobody.".to_owned());
-        } else if refuses_in_ms.is_none() {
-            sentences.push("It refuses nobody.".to_owned());
-        }
+        sentences.extend(match agent.step {
+            Some(Step::None) => Some("It forgets and refuses nobody.".to_owned()),
+            Some(Step::ForgetIdle) => Some("It refuses nobody.".to_owned()),
+            Some(Step::LastResort) => Some("Give the broker more heap.".to_owned()),
+            Some(Step::Refuse) | None => None,
+        });
+        sentences.extend(
+            agent
+                .idle_kept_ms
+                .map(|ms| format!("It then keeps idle producers for about {}.", in_minutes(ms))),
+        );
         sentences.join(" ")
     }
 

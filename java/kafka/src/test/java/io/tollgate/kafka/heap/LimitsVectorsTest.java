@@ -1,10 +1,16 @@
 package io.tollgate.kafka.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.policy.Amounts;
+import io.tollgate.kafka.heap.policy.Census;
+import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.Map;
@@ -25,7 +31,11 @@ class LimitsVectorsTest {
             long refusalBytes,
             long lastResortBytes,
             long packingEntries,
-            long snapshotEntries) {
+            long snapshotEntries,
+            long idBytes,
+            long atForgetting,
+            long atRefusal,
+            long atLastResort) {
         Settings settings = Simulation.settings(Map.ofEntries(
                 Map.entry("producer.id.quota.heap.share", share),
                 Map.entry("log.cleaner.enable", "true"),
@@ -39,5 +49,16 @@ class LimitsVectorsTest {
                 Policy.limitsForLoads(settings, heapBytes, Jvm.real().workingBytes())
                                 .refuseAbove()
                         / entryBytes);
+
+        Plan plan = inFlood(policy, idBytes, atRefusal);
+        assertEquals(atForgetting, plan.ladder().get(0).room().bytes());
+        assertEquals(atLastResort, plan.lastResort().bytes());
+        assertTrue(plan.limited().contains(Kind.PACKED));
+        assertFalse(inFlood(policy, idBytes, atRefusal - 1).limited().contains(Kind.PACKED));
+    }
+
+    private static Plan inFlood(Policy policy, long idBytes, long packedBytes) {
+        Amounts state = Amounts.NONE.plus(Kind.TRANSACTIONAL_IDS, idBytes).plus(Kind.PACKED, packedBytes);
+        return Plan.of(policy, new Census(state, state, 0, packedBytes, 1, false, false));
     }
 }
