@@ -35,6 +35,8 @@
     <!-- Fixed, so that two builds of a commit give the same jar. -->
     <project.build.outputTimestamp>2026-11-30T00:00:00Z</project.build.outputTimestamp>
 
+    <!-- scripts/maven sets it. -->
+    <tollgate.commit>unknown</tollgate.commit>
     <!-- The repository's root: all modules that need it are two levels down. -->
     <tollgate.root>${project.basedir}/../..</tollgate.root>
     <!-- Where cargo builds libtollgate.so with the feature `jni`. -->

@@ -30,9 +30,16 @@ pub mod trace;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::sync::LazyLock;
 
 use clap::{CommandFactory, Parser, Subcommand};
 use clap_complete::Shell;
+
+/// scripts/build-cli names the commit.
+static VERSION: LazyLock<String> = LazyLock::new(|| match option_env!("TOLLGATE_COMMIT") {
+    None | Some("unknown") => env!("CARGO_PKG_VERSION").to_owned(),
+    Some(commit) => format!("{} (commit {commit})", env!("CARGO_PKG_VERSION")),
+});
 
 /// How a command succeeded.
 enum Success {
@@ -42,7 +49,7 @@ enum Success {
 }
 
 #[derive(Parser)]
-#[command(name = "tollgate", version, about)]
+#[command(name = "tollgate", version = VERSION.as_str(), about)]
 #[command(after_help = "Examples:
   tollgate size --heap 6G
   tollgate size --rate 1000 --principals 200 --partitions 50

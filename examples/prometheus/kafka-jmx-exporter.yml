@@ -291,3 +291,9 @@ rules:
     help: "The agent's version."
     labels: { version: '$1' }
     value: 1
+  - pattern: '^kafka.server<type=ProducerIds><>Commit: (.*)'
+    name: tollgate_commit
+    type: GAUGE
+    help: "The commit that the agent was built from, or unknown."
+    labels: { commit: '$1' }
+    value: 1

@@ -175,6 +175,7 @@
           <systemPropertyVariables>
             <junit.jupiter.execution.timeout.default>${it.test.timeout.s}</junit.jupiter.execution.timeout.default>
             <tollgate.version>${project.version}</tollgate.version>
+            <tollgate.test.commit>${tollgate.commit}</tollgate.test.commit>
           </systemPropertyVariables>
         </configuration>
         <executions>

@@ -146,6 +146,8 @@ class WatchIT {
         assertEquals(2.0, samples.get(Exporter.ofUser("tollgate_user_throttled_requests_total", label(EVE))));
         assertEquals((double) broker.producerIdCount(), samples.get("kafka_server_replicamanager_produceridcount"));
         assertEquals(1.0, samples.get("tollgate_version{version=\"" + System.getProperty("tollgate.version") + "\"}"));
+        assertEquals(
+                1.0, samples.get("tollgate_commit{commit=\"" + System.getProperty("tollgate.test.commit") + "\"}"));
         assertEquals(0.0, samples.get("jmx_scrape_error"));
     }
 

@@ -53,8 +53,10 @@ class UnguardedIT {
             "Tollgate is disabled, so producer ID quotas are not enforced on this broker: ";
     private static final String UNBOUNDED = ". Producer state can fill the heap";
     private static final String VERSION = System.getProperty("tollgate.version");
+    private static final String COMMIT = System.getProperty("tollgate.test.commit");
+    private static final String BUILD = VERSION + (COMMIT.equals("unknown") ? "" : ", commit " + COMMIT);
     private static final String STILL_PACKS =
-            ". Only packing and forgetting go on (heap budget 128 MB, version " + VERSION + "). Nobody is"
+            ". Only packing and forgetting go on (heap budget 128 MB, version " + BUILD + "). Nobody is"
                     + " refused, so transactions can fill the heap, and a large flood can cost active producers"
                     + " their entries";
     private static final String ADVICE = "remove this setting to use the library inside the jar";
@@ -111,6 +113,7 @@ class UnguardedIT {
         assertAllAreStored(broker, topic);
         assertEquals("engine", broker.attribute(Guarded.TOTALS, "PartsOffNames"));
         assertEquals(VERSION, broker.attribute(Guarded.TOTALS, "Version"));
+        assertEquals(COMMIT, broker.attribute(Guarded.TOTALS, "Commit"));
         assertEquals(0, Guarded.total(broker, "Faults"));
     }
 
@@ -305,7 +308,7 @@ class UnguardedIT {
                         .startsWith("INFO Tollgate guards this broker: mode enforce,"
                                 + " default quota 1 new producer IDs per hour"),
                 lines.get(0));
-        assertTrue(lines.get(0).endsWith(", version " + VERSION + " (io.tollgate.kafka)"), lines.get(0));
+        assertTrue(lines.get(0).endsWith(", version " + BUILD + " (io.tollgate.kafka)"), lines.get(0));
         try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
             assertEquals(Errors.NONE, raw.send("files", 1, ++lastPid).error());
             assertEquals(

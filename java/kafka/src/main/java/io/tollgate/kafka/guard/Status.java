@@ -21,6 +21,7 @@ final class Status {
         beans.attribute("PartsOffNames", Part::namesOfThoseOff);
         beans.attribute("Mode", () -> context.mode().get().word());
         beans.attribute("Version", () -> Version.NUMBER);
+        beans.attribute("Commit", () -> Version.COMMIT);
     }
 
     static void changeMode(CurrentMode mode, Settings settings) {

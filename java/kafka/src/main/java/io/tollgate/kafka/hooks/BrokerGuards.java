@@ -125,7 +125,7 @@ final class BrokerGuards {
         if (settings.hasQuotas()) {
             AgentLog.notice("Tollgate guards this broker: " + settings
                     + (broker.node.isEmpty() ? ", " + runtime.budget : broker.node + ", JMX " + guard.jmxName())
-                    + ", version " + Version.NUMBER);
+                    + ", version " + Version.NUMBER + Version.AFTER_NUMBER);
         }
         reportWrong(broker, settings, heap != null);
     }
@@ -170,7 +170,8 @@ final class BrokerGuards {
         }
         runtime.quotas.of(broker.quotaManagers).disable();
         broker.guard = new PackingGuard(settings, runtime.budget, heap);
-        AgentLog.withoutEngine(why.getMessage() + broker.node, runtime.budget + ", version " + Version.NUMBER);
+        AgentLog.withoutEngine(
+                why.getMessage() + broker.node, runtime.budget + ", version " + Version.NUMBER + Version.AFTER_NUMBER);
         reportWrong(broker, settings, true);
     }
 

@@ -193,7 +193,8 @@ class BrokerCallbacksTest {
         assertEquals(2, said.size(), said.toString());
         assertTrue(said.get(0).matches("Tollgate does not bound the heap .*addProducerId.* is missing.*"), said.get(0));
         assertTrue(said.get(0).contains("it charges a running producer again"), said.get(0));
-        assertTrue(said.get(1).endsWith(", no heap budget, version " + attribute(1, "Version")), said.get(1));
+        String commit = attribute(1, "Commit").equals("unknown") ? "" : ", commit " + attribute(1, "Commit");
+        assertTrue(said.get(1).endsWith(", no heap budget, version " + attribute(1, "Version") + commit), said.get(1));
     }
 
     @Test
