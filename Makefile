@@ -52,7 +52,7 @@ test-all: ## All tests, for a release: in hours, with more tools; resumes where 
 test-compat: build lib broker-jars ## What worked with an older release still works: see tests/compat
 	tests/compat/run
 
-demo: tools build reports ## The same flood on two real brokers, one with the agent; QUICK=1 takes a minute
+demo: tools java ## The same flood on two real brokers, one with the agent; QUICK=1 is shorter
 	scripts/demo
 
 ## Build
@@ -103,6 +103,7 @@ engine-jni:
 
 # Leaves out the benchmarks, which no other target needs.
 java: engine-jni
+	@echo "Maven builds the jars and fetches Kafka. The first time, that takes a few minutes."
 	scripts/maven package -DskipTests -pl '!bench'
 
 # The program that writes measured results into docs/.
@@ -256,7 +257,7 @@ test-platforms:
 	$(MAKE) release
 	scripts/test-platforms
 
-test-demo: build reports
+test-demo: java
 	QUICK=1 scripts/demo
 
 # Three brokers under floods, restarts and leader moves, one class at a time. QUICK=1 runs those with
@@ -319,6 +320,7 @@ bench: ## docs/measurements.md: Tollgate and other libraries, in about twenty mi
 # JMH=... are arguments for JMH, such as KnownNewest.caffeine. JMH empties its output file when it
 # starts, so the last results are replaced only after it has finished.
 bench-java: engine-jni
+	@echo "Maven builds the jars and fetches Kafka. The first time, that takes a few minutes."
 	scripts/maven package -DskipTests -pl engine,bench
 	@mkdir -p target/bench
 	$(JAVA) -cp 'java/bench/target/classes:java/bench/target/lib/*' org.openjdk.jmh.Main -foe true -rf json \
