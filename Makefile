@@ -26,57 +26,63 @@ ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost t
 # All targets are commands, except the two files that are built.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
 
+DESCRIBE := awk -F ':.*\#\# ' '/^\#\# / {print "\n" substr($$0, 4)} /^[a-z-]+:.*\#\# / {printf "  make %-17s %s\n", $$1, $$2}'
+
 help:
-	@awk -F ':.*## ' '/^## / {print "\n" substr($$0, 4)} /^[a-z-]+:.*## / {printf "  make %-17s %s\n", $$1, $$2}' Makefile
+	@sed '/^## Update/,$$d' Makefile | $(DESCRIBE)
+	@printf '\nmake help-all also lists the measurements, and the parts of the tests.\n'
+
+help-all:
+	@$(DESCRIBE) Makefile
 	@printf '\nParts of the tests, each a target of its own\n'
 	@printf '%s\n' $(sort test-c $(TEST_COMPUTES) $(TEST_WAITS) $(TEST_ALONE) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
 
 ## Every day
 
-check: ## Format, lints and the tests of cargo test, in about three minutes
+check: ## Format, lints and cargo test, in about three minutes
 	@scripts/parts "lint test-rust"
 	@scripts/also-run
 
-test: ## The main tests, in about ten minutes, and then test-compat
+test: ## The main tests, in about a quarter of an hour
 	@scripts/check-tools test
 	@scripts/parts "$(TEST_COMPUTES)" "$(TEST_WAITS)" then "$(TEST_ALONE)"
 
-test-ci: ## What CI runs after make test, in about twenty minutes, with more tools
+test-ci: ## What CI runs after that, with more tools
 	@scripts/check-tools ci
 	@scripts/parts "$(CI_COMPUTES)" "$(CI_WAITS)"
 
-test-all: ## All tests, for a release: in hours, with more tools; resumes where it stopped
+test-all: ## All tests, for a release: takes hours, and resumes
 	@scripts/check-tools all
 	@scripts/parts --resume "$(ALL_COMPUTES)" "$(ALL_WAITS)" then "$(ALL_ALONE)"
 
-test-compat: build lib broker-jars ## What worked with an older release still works: see tests/compat
+test-compat: build lib broker-jars ## What worked with an older release still works
 	tests/compat/run
 
-demo: tools java ## The same flood on two real brokers, one with the agent; QUICK=1 is shorter
+demo: tools java ## A flood on a stock and a guarded broker; QUICK=1 is short
 	scripts/demo
 
 ## Build
 
-build: engine-jni cli java ## The agent's jar, the jar for Java programs, the operator's tool
+build: engine-jni cli java ## The agent, the jar for Java programs, and the tool
 
 cli: ## The operator's tool: target/release/tollgate
 	scripts/build-cli
 
 lib: $(C_LIBRARY) ## The library for C and C++: target/c/release
 
-examples: lib ## The C and C++ programs of examples/: target/examples-c
+examples: lib ## The C and C++ examples: target/examples-c
 	@$(MAKE) --no-print-directory -C examples
 
-image: ## The agent's jar as an image for Kubernetes, from dist/ into dist/
+image: ## The agent as an image for Kubernetes, into dist/
 	@scripts/image
 
-install: $(C_LIBRARY) ## The C library with its headers, under PREFIX; `make uninstall` removes it
+install: $(C_LIBRARY) ## The C library under PREFIX; see make uninstall
 	@scripts/install
 
-install-cli: $(CLI) ## The tool with its manual pages and completions; `make uninstall-cli` removes it
+install-cli: $(CLI) ## The tool under PREFIX; see make uninstall-cli
 	@scripts/install-cli
 
-release: tools ## dist/: all files of a release, for x86-64 and ARM64; GPG_KEY=ID signs them
+release: tools ## All files of a release, in dist/; GPG_KEY=ID signs them
 	@scripts/release
 
 clean:
