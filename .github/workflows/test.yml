@@ -1,4 +1,4 @@
-# Runs .ci/run, and the engine's tests on macOS.
+# Runs .ci/run, checks the crates' licences, and runs the engine's tests on macOS.
 #
 # Checked with actionlint only: this file has never run on GitHub's runners, and no test has ever
 # run on macOS.
@@ -36,6 +36,15 @@ jobs:
             java/*/target/*-reports
             java/it/target/brokers/**/*.log
           if-no-files-found: ignore
+
+  licences:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+      - uses: EmbarkStudios/cargo-deny-action@v2
+        with:
+          command: check licenses sources
 
   engine-on-macos:
     runs-on: macos-26
