@@ -1,6 +1,8 @@
 /**
- * The agent that protects an unmodified Kafka broker from floods of producer IDs. It is one jar,
- * loaded by one {@code -javaagent} line, with its settings in the broker's own properties file.
+ * The agent that keeps producer state from filling the heap of an unmodified Kafka broker. It packs
+ * that state, and forgets or refuses producers only if packing is not enough. It also has a quota.
+ * It is one jar, loaded by one {@code -javaagent} line, with its settings in the broker's own
+ * properties file.
  *
  * <p>Priorities, in this order:
  * <ol>
@@ -17,6 +19,6 @@
  * <p>This package starts the agent. docs/design.md lists the others, and which may use which.
  * Their public classes are internal, and may change with any release.
  *
- * <p>docs/quotas.md says what is charged, and what gets past the quota.
+ * <p>docs/heap.md says what is bounded, and docs/quotas.md what a quota charges.
  */
 package io.tollgate.kafka;
