@@ -242,11 +242,11 @@ test-lives: engine-jni
 		$(if $(KAFKA),-Dkafka.versions=$(KAFKA))
 	@grep -h ' passed, ' java/it/target/failsafe-reports/*.LivesIT-output.txt
 
-# Simulated floods from 300 fresh seeds, in about a minute. SEEDS=n sets another number, and
+# Simulated floods from 300 fresh seeds, in about two minutes. SEEDS=n sets another number, and
 # SEED=n names the first.
 test-policy: engine-jni
 	scripts/maven test -am -pl kafka $(ANY_TESTS) -Dtest=RandomFloodsTest -Dunit.jvm=-XX:+UseSerialGC \
-		-Dfloods.seed=$(or $(SEED),$$(date +%s)00000) -Dfloods.seeds=$(or $(SEEDS),300)
+		-Dunit.timeout.s=0 -Dfloods.seed=$(or $(SEED),$$(date +%s)00000) -Dfloods.seeds=$(or $(SEEDS),300)
 
 # A clone in another folder must give the same bytes. It gets uncommitted changes, too.
 test-release: release

@@ -29,6 +29,7 @@
 
   <properties>
     <unit.jvm>-XX:TieredStopAtLevel=1</unit.jvm>
+    <unit.timeout.s>1800</unit.timeout.s>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
@@ -218,7 +219,7 @@
               <junit.jupiter.execution.timeout.default>10 m</junit.jupiter.execution.timeout.default>
             </systemPropertyVariables>
             <!-- For a test that ignores JUnit's interrupt. -->
-            <forkedProcessTimeoutInSeconds>1800</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${unit.timeout.s}</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
           </configuration>
