@@ -367,6 +367,9 @@ final class Broker {
      */
     private void compare(List<Partition> changed) throws Exception {
         for (Partition one : changed) {
+            one.histories.sawOpen(one.stock.openTransactions());
+        }
+        for (Partition one : changed) {
             one.compareLogs();
         }
         findLosses();

@@ -32,6 +32,8 @@ final class Histories {
     private final Map<Long, History> byId = new HashMap<>();
     private long expiredUpToMs;
     private long highestOffset;
+    private long open;
+    private long mostOpen;
 
     /** The clock or the expiration has changed. */
     void setExpiredUpTo(long timeMs) {
@@ -51,6 +53,24 @@ final class Histories {
             next += batch.records();
         }
         highestOffset = Math.max(highestOffset, next);
+        // Kafka begins all transactions of one append before it ends any.
+        long begun = batches.stream()
+                .filter(batch -> batch.kind() == RawBatch.Kind.TRANSACTIONAL)
+                .mapToLong(RawBatch::producerId)
+                .distinct()
+                .count();
+        mostOpen = Math.max(mostOpen, open + begun);
+    }
+
+    /** The stock twin has so many open transactions now. */
+    void sawOpen(int transactions) {
+        open = transactions;
+        mostOpen = Math.max(mostOpen, open);
+    }
+
+    /** A replay or a truncation may bring back any earlier number. */
+    long mostOpen() {
+        return mostOpen;
     }
 
     void forgotten(long producerId) {

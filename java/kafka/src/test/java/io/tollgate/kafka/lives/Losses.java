@@ -17,6 +17,8 @@ final class Losses {
             Pattern.compile("Tollgate has lost packed producers of (\\S+): it cannot use (\\S+),"
                     + " .* (\\d+) other entries.* offset (\\d+)");
 
+    private static final int OPEN_TRANSACTION_BYTES = 600;
+
     private final Twins twins;
     private final List<Partition> partitions;
     // Of the agent's current run:
@@ -112,10 +114,14 @@ final class Losses {
         long livingBytes = partitions.stream()
                 .mapToLong(one -> one.histories.livingBytes(one.clients.areOdd))
                 .sum();
-        if (livingBytes <= budgetBytes) {
+        long openBytes = OPEN_TRANSACTION_BYTES
+                * partitions.stream().mapToLong(one -> one.histories.mostOpen()).sum();
+        // As heap.md says: one budget, or what fixed state leaves just below step 2, or an eighth.
+        long roomBytes = Math.max(budgetBytes / 8, Math.min(budgetBytes, budgetBytes * 31 / 16 - openBytes));
+        if (livingBytes <= roomBytes) {
             throw new AssertionError(
                     "the agent has forgotten entries, although those that have not expired take at most " + livingBytes
-                            + " bytes of a budget of " + budgetBytes);
+                            + " bytes of a room of " + roomBytes);
         }
         checkCount(
                 removed.entrySet().stream()
