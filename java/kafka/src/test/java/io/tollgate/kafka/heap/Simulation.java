@@ -177,10 +177,11 @@ abstract class Simulation {
         return held;
     }
 
-    /** Those of the budget. The guard writes some of its own. */
+    /** Those of the budget's steps. The guard writes some of its own, and so does the forecast. */
     List<String> lines(String beginning) {
         return lines.soFar().stream()
                 .filter(line -> line.startsWith(beginning))
+                .filter(line -> !line.startsWith("Tollgate expects") || !beginning.isEmpty())
                 .filter(line -> !line.startsWith("Tollgate sees a flood") && !line.startsWith("Tollgate mode changed"))
                 .toList();
     }
