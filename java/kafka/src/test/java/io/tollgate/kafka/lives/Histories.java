@@ -28,6 +28,8 @@ final class Histories {
     private static final int ENTRY_BYTES = 8;
     private static final int BATCH_BYTES = 8;
     private static final int ODD_BATCH_BYTES = 32;
+    /** The first block and its index. Later ones are shared by enough entries. */
+    private static final int LOG_BYTES = 256;
 
     private final Map<Long, History> byId = new HashMap<>();
     private long expiredUpToMs;
@@ -108,11 +110,12 @@ final class Histories {
 
     /** At most what the entries that have not expired take when they are packed. */
     long livingBytes(boolean areOdd) {
-        return byId.values().stream()
-                .filter(one -> one.newestMs > expiredUpToMs)
-                .mapToLong(one -> ENTRY_BYTES
-                        + Math.min(one.writes.size(), 5)
-                                * (areOdd && one.writes.size() > 1 ? ODD_BATCH_BYTES : BATCH_BYTES))
-                .sum();
+        return LOG_BYTES
+                + byId.values().stream()
+                        .filter(one -> one.newestMs > expiredUpToMs)
+                        .mapToLong(one -> ENTRY_BYTES
+                                + Math.min(one.writes.size(), 5)
+                                        * (areOdd && one.writes.size() > 1 ? ODD_BATCH_BYTES : BATCH_BYTES))
+                        .sum();
     }
 }
