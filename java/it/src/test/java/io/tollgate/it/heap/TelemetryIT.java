@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.GetTelemetrySubscriptionsRequestData;
 import org.apache.kafka.common.message.GetTelemetrySubscriptionsResponseData;
+import org.apache.kafka.common.metrics.JmxReporter;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
@@ -26,6 +27,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Ci
 class TelemetryIT {
     private static final int CLIENTS = 300;
+    /** Since Kafka 4.0, the setting replaces the reporter for JMX. */
+    private static final String REPORTERS = TelemetryPlugIn.class.getName() + "," + JmxReporter.class.getName();
 
     /** The first keeps the sensors of closed clients. */
     static Stream<KafkaVersion> versions() {
@@ -38,7 +41,7 @@ class TelemetryIT {
     void their_sensors_are_counted_and_go(KafkaVersion version, @TempDir Path directory) throws Exception {
         try (BrokerProcess broker = version.guarded("telemetry")
                         .jvmArgument(AgentJar.option(TelemetryPlugIn.class, directory))
-                        .property("metric.reporters", TelemetryPlugIn.class.getName())
+                        .property("metric.reporters", REPORTERS)
                         .property(Heap.SHARE, "0.001")
                         .start();
                 RawProducer connection = new RawProducer(broker, "", 20_000);
