@@ -119,13 +119,13 @@ impl Coordinator {
     }
 
     /// In bytes. Kafka removes IDs once an hour, so each counts as used at its hour's end.
-    pub fn growth(&self, as_of_ms: i64) -> Growth {
+    pub fn growth(&self, as_of_ms: i64, least_flood: u64) -> Growth {
         let end_s = seconds(as_of_ms);
         let expiring = |(hour, bytes): (&u32, &u64)| {
             let used_ms = (u64::from(*hour) + 1) * HOUR_MS.unsigned_abs();
             (used_ms.saturating_add(self.expiration_ms).saturating_sub(u64::from(end_s) * 1_000), *bytes)
         };
-        let pace = self.inflow.pace((self.oldest_s.unwrap_or(end_s), end_s));
+        let pace = self.inflow.pace((self.oldest_s.unwrap_or(end_s), end_s), least_flood);
         Growth::new(
             self.all.heap_bytes,
             self.last_used.iter().map(expiring).collect(),

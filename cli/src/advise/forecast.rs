@@ -87,7 +87,7 @@ impl Forecast {
         let end_s = seconds(census.as_of_ms);
         let from_s = census.period.earliest_s.unwrap_or(census.scan.batches.period_s().0);
         let entries = growth_of_entries(census, (from_s, end_s));
-        let ids = coordinator.growth(census.as_of_ms);
+        let ids = coordinator.growth(census.as_of_ms, LEAST_LEAK * ID_BYTES);
         let partitions = census.scan.partitions.iter();
         let heap_bytes: f64 = partitions.map(|it| it.last_uses.after(census.alive_after_s).1).sum();
         let id_size = |bytes| size_in(budget.map_or(0, |budget| budget.broker_heap_bytes), bytes);
@@ -212,7 +212,7 @@ fn growth_of_entries(census: &Census<'_>, log_s: (u32, u32)) -> Growth {
         census.entries,
         activity.expiring(census.as_of_ms, census.expiration_ms),
         (long_lived + inflow.lasting).min(census.entries),
-        inflow.pace(log_s),
+        inflow.pace(log_s, LEAST_LEAK),
         census.expiration_ms,
     )
 }

@@ -77,8 +77,16 @@ impl Inflow {
     }
 
     /// The fastest steady pace, or the average of the last day if that is clearly faster.
-    pub fn pace(&self, log_s: (u32, u32)) -> Pace {
+    ///
+    /// A log of a few minutes cannot tell a flood from a burst, so `least_flood` decides.
+    pub fn pace(&self, log_s: (u32, u32), least_flood: u64) -> Pace {
         let length_s = log_s.1.saturating_sub(log_s.0);
+        if (1..4 * SHORTEST_QUARTER_S).contains(&length_s) {
+            let whole = self.average(log_s.1, length_s + 1);
+            if whole.per_ms * f64::from(whole.span_s) * 1e3 >= least_flood as f64 {
+                return Pace { is_steady: true, ..whole };
+            }
+        }
         // A log that is shorter than a span has only its own length to show the pace in.
         let longest_s = (length_s.min(DAY_S) / 4).max(1);
         let quarters_s = successors(Some(SHORTEST_QUARTER_S), |quarter_s| Some(quarter_s + quarter_s / 4));
