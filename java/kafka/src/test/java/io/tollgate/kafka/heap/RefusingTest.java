@@ -269,6 +269,20 @@ class RefusingTest extends Simulation {
     }
 
     @Test
+    void a_reserve_that_shrinks_in_a_flood_still_has_room_for_a_neighbour() {
+        Policy policy = budget.planner.policy();
+        Amounts state = Amounts.NONE.plus(Kind.PACKED, 2 * BUDGET_BYTES);
+        Amounts entry = Amounts.NONE.plus(Kind.PACKED, 39);
+        Plan oneReplica = Plan.of(policy, new Census(state, state, 0, 0, 1, false, false));
+        Ledger ledger = new Ledger();
+        for (int n = 0; n < 10_000; n++) {
+            ledger.charge(new Applicant("user-" + n / 1_000, null, 1, false), null, entry, oneReplica, 0);
+        }
+        Plan threeReplicas = Plan.of(policy, new Census(state, state, 0, 0, 3, false, false));
+        assertEquals(0, ledger.waitMs(new Applicant("neighbour", null, 1, false), entry, threeReplicas, 0));
+    }
+
+    @Test
     void a_name_counts_with_the_bytes_that_java_takes_for_it() {
         HeapGuard guard = new HeapGuard(budget.planner, budget.coordinators, budget.refuser, null, 0);
         guard.admitTransactionalId(

@@ -30,6 +30,12 @@ import java.util.stream.Stream;
 public final class Ledger {
     public static final int ACCOUNTS = 16_384;
 
+    /**
+     * A pool counts what it has spent in parts of itself, and has so many. In bytes, it could be
+     * overdrawn as soon as a setting, a further replica or a full heap makes it smaller.
+     */
+    private static final double WHOLE_POOL = 1L << 48;
+
     /** A user and what it holds. The user is null for all those that share one account. */
     public record Share(String user, long bytes) {}
 
@@ -104,7 +110,7 @@ public final class Ledger {
         if (amounts.of(plan.limited()) > 0) {
             Account pool = poolFor(who, amounts, plan, nowMs);
             if (pool != null) {
-                pool.add(amounts, plan.limited(), plan::poolMs, nowMs);
+                pool.add(partsOfPool(amounts, plan), plan.limited(), plan::poolMs, nowMs);
             } else {
                 takeTurn(amounts, plan, nowMs);
             }
@@ -148,7 +154,11 @@ public final class Ledger {
 
     /** Of all kinds. One that is limited again later would otherwise find its part given away. */
     private static long spent(Account pool, Plan plan, long nowMs) {
-        return pool.held(Kind.ALL, plan::poolMs, nowMs);
+        return (long) (pool.held(Kind.ALL, plan::poolMs, nowMs) / WHOLE_POOL * plan.poolBytes());
+    }
+
+    private static Amounts partsOfPool(Amounts amounts, Plan plan) {
+        return Amounts.from(kind -> (long) Math.ceil(WHOLE_POOL * amounts.of(kind) / plan.poolBytes()));
     }
 
     private void takeTurn(Amounts amounts, Plan plan, long nowMs) {
