@@ -20,7 +20,7 @@ public final class Trend {
     /** Kafka removes expired state up to an hour apart. The rise between two times is no growth. */
     private static final int SAMPLES_OF_PEAK = (int) (90 * 60_000 / SAMPLE_MS);
 
-    /** Of a pace. If slices of twice the length show so much of it, they measure it better. */
+    /** Of a pace. If longer slices show so much of it, they measure it better. */
     private static final double SIMILAR = 0.75;
 
     /** A steady growth, which ends when the amount has grown by {@code most}. */
@@ -60,7 +60,7 @@ public final class Trend {
      */
     public Rise rise(int slice, long expirationMs) {
         double[] paces = paces(slice, expirationMs);
-        if (paces[0] <= 0 || paces(2 * slice, expirationMs)[0] >= SIMILAR * paces[0]) {
+        if (paces[0] <= 0 || fastestOfLonger(slice, expirationMs) >= SIMILAR * paces[0]) {
             return Rise.NONE;
         }
         // The slowest slice may have the end of the growth in it.
@@ -68,6 +68,15 @@ public final class Trend {
         double grown = grown(SLICES * slice, paces[0] / 2);
         // If it has grown by more than the expiration explains, it may go as far beyond that again.
         return new Rise(paces[0], Math.min(paces[0] * expirationMs, Math.abs(whole - grown)));
+    }
+
+    /** Of all lengths, because the next one can be out of step with a client's period. */
+    private double fastestOfLonger(int slice, long expirationMs) {
+        double fastest = 0;
+        for (int longer = 2 * slice; longer <= LONGEST_SLICE; longer *= 2) {
+            fastest = Math.max(fastest, paces(longer, expirationMs)[0]);
+        }
+        return fastest;
     }
 
     /** Those of the last slices, the slowest first. All are 0 if such slices cannot tell. */

@@ -50,6 +50,17 @@ class TrendTest {
     }
 
     @Test
+    void a_job_whose_period_is_a_little_longer_than_a_sample_does_not_seem_faster_than_it_is() {
+        // Five runs in six samples: four samples in a row can each have one.
+        LongUnaryOperator job = time -> time * 5 / 6 * 12;
+        runUntil(HOUR, job);
+        while (now < 2 * HOUR) {
+            runUntil(now + 1, job);
+            assertTrue(toCome(WEEK) <= 1.05 * 10 * WEEK, toCome(WEEK) + " at " + now);
+        }
+    }
+
+    @Test
     void the_rise_between_two_removals_of_expired_state_is_no_growth() {
         LongUnaryOperator sawtooth = time -> 10 * (time - Math.max(0, time / HOUR * HOUR - DAY));
         runUntil(DAY + 4 * HOUR, sawtooth);
