@@ -38,6 +38,9 @@ final class FloodRun implements AutoCloseable {
     private static final double ABOUT = 0.25;
 
     private static final double RESERVE = STEP_3 - STEP_2;
+    /** The part of the reserve that clients get. */
+    private static final double POOLS = RESERVE * 4 / 5;
+
     private static final double SENSORS = 0.5;
     private static final double LEAST_SENSORS = 0.125;
     private static final double LEAST_PACKED = 0.125;
@@ -160,6 +163,7 @@ final class FloodRun implements AutoCloseable {
             } else {
                 sendRequests();
                 checkBounds();
+                allowLastResortInInheritedReserve();
                 broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
             }
             checkOrderOfHarm(nowMs());
@@ -274,6 +278,13 @@ final class FloodRun implements AutoCloseable {
         long entries = broker.logs.stream().mapToLong(FakeLog::entries).sum();
         if (entries * scenario.entryBytes() + broker.fixedBytes() > STEP_2 * budgetBytes) {
             lastResortUntilMs = Math.max(lastResortUntilMs, nowMs() + minIdleMs * 5 / 4);
+        }
+    }
+
+    /** Fixed state that this broker has not admitted stays in the reserve until Kafka ends it. */
+    private void allowLastResortInInheritedReserve() {
+        if (Math.min(inheritedBytes, broker.fixedBytes()) > (STEP_3 - POOLS) * budgetBytes) {
+            lastResortUntilMs = Math.max(lastResortUntilMs, nowMs());
         }
     }
 
