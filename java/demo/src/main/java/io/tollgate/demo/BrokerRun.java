@@ -5,7 +5,8 @@ import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.broker.Outcome;
 import io.tollgate.it.broker.Relay;
-import io.tollgate.it.client.RawFlood;
+import io.tollgate.it.client.Flood;
+import io.tollgate.it.client.RawProducer;
 import io.tollgate.it.client.RogueProducers;
 import java.io.IOException;
 import java.time.Duration;
@@ -114,7 +115,7 @@ final class BrokerRun {
         broker.createTopic(INVOICES, 1);
         double heapAtStart = heapAfterFullGc();
         RogueProducers.Totals producers;
-        RawFlood.Totals raw;
+        Flood.Totals raw;
         wellBehaved = new WellBehaved(
                 broker, WELL_BEHAVED, ORDERS, scenario.wellBehavedProducers(), scenario.wellBehavedRate());
         restarts = new Restarts(broker, INVOICES, scenario.calmS(), scenario.restarts());
@@ -177,45 +178,33 @@ final class BrokerRun {
         return producers.totals();
     }
 
-    private RawFlood.Totals rawFlood() throws InterruptedException {
+    private Flood.Totals rawFlood() throws InterruptedException {
         double from = now();
-        double rate = scenario.rawRate() / RAW_CLIENTS;
-        long most = (long) (rate * scenario.rawS());
-        List<RawFlood> clients = IntStream.rangeClosed(1, RAW_CLIENTS)
-                .mapToObj(i -> new RawFlood(
-                        broker,
-                        ROGUE,
-                        Pods.part(i - 1, RAW_CLIENTS, NETWORK),
-                        RAW_PATIENCE_MS,
-                        EVENTS,
-                        scenario.roguePartitions(),
-                        i * FIRST_RAW_PID,
-                        rate,
-                        most))
+        List<Flood.Client> clients = IntStream.range(0, RAW_CLIENTS)
+                .mapToObj(i -> new Flood.Client(
+                        Pods.part(i, RAW_CLIENTS, NETWORK).stream()
+                                .map(this::routeOf)
+                                .toList(),
+                        Flood.newProducer(EVENTS, 0, scenario.roguePartitions(), 1)))
                 .toList();
-        try {
-            rogue = () -> describe(sum(clients));
+        Flood flood =
+                new Flood(clients, FIRST_RAW_PID, scenario.rawRate(), (long) (scenario.rawRate() * scenario.rawS()));
+        try (flood) {
+            rogue = () -> describe(flood.totals());
             BooleanSupplier isReached =
                     () -> goal.isReached(newest(Sample::producerIds, 0L), now() - from >= scenario.rawS());
             phase("raw flood", scenario.longestRawS(), () -> failedAt != null || isReached.getAsBoolean());
             rawSeconds = (failedAt == null ? now() : failedAt) - from;
-        } finally {
-            clients.forEach(RawFlood::stop);
-            clients.forEach(RawFlood::close);
         }
-        return sum(clients);
+        return flood.totals();
     }
 
-    private static RawFlood.Totals sum(List<RawFlood> clients) {
-        return clients.stream()
-                .map(RawFlood::totals)
-                .reduce(
-                        new RawFlood.Totals(0, 0, 0, 0),
-                        (a, b) -> new RawFlood.Totals(
-                                a.sent() + b.sent(),
-                                a.accepted() + b.accepted(),
-                                a.refused() + b.refused(),
-                                a.connections() + b.connections()));
+    private Flood.Route routeOf(Pods.Pod pod) {
+        return () -> {
+            RawProducer connection = new RawProducer(broker, ROGUE, RAW_PATIENCE_MS, pod.address());
+            connection.setClientId(pod.clientId());
+            return connection;
+        };
     }
 
     private void phase(String name, int seconds) throws InterruptedException {
@@ -338,7 +327,7 @@ final class BrokerRun {
                 totals.gaveUp());
     }
 
-    private static String describe(RawFlood.Totals totals) {
+    private static String describe(Flood.Totals totals) {
         return String.format(
                 Locale.ROOT,
                 "%,d requests sent, %,d accepted, %,d refused, %,d connections",

@@ -1,6 +1,5 @@
 package io.tollgate.demo;
 
-import io.tollgate.it.client.RawFlood.Pod;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -13,6 +12,8 @@ final class Pods {
 
     /** Kubernetes ends the name of a pod with five of these. */
     private static final String ALPHABET = "bcdfghjklmnpqrstvwxz2456789";
+
+    record Pod(String address, String clientId) {}
 
     private Pods() {}
 

@@ -3,7 +3,7 @@ package io.tollgate.demo;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.SerializationFeature;
-import io.tollgate.it.client.RawFlood;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.RogueProducers;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ final class Report {
             double rawS,
             Restarts.Totals restarts,
             RogueProducers.Totals rogueProducers,
-            RawFlood.Totals raw,
+            Flood.Totals raw,
             List<RunResult.Phase> phases,
             List<Sample> samples) {}
 

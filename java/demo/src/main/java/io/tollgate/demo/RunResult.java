@@ -1,7 +1,7 @@
 package io.tollgate.demo;
 
 import io.tollgate.it.broker.Outcome;
-import io.tollgate.it.client.RawFlood;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.RogueProducers;
 import java.util.List;
 
@@ -34,7 +34,7 @@ record RunResult(
         String lastError,
         Restarts.Totals restarts,
         RogueProducers.Totals rogueProducers,
-        RawFlood.Totals raw,
+        Flood.Totals raw,
         String warning,
         BrokerRestart afterRestart,
         List<Phase> phases,

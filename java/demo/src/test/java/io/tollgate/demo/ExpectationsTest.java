@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.broker.Outcome;
-import io.tollgate.it.client.RawFlood;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.RogueProducers;
 import java.util.List;
 import java.util.function.Consumer;
@@ -52,7 +52,7 @@ class ExpectationsTest {
                     "org.Example: why",
                     new Restarts.Totals(started, 70, retriesOfService, 90L, 200L),
                     new RogueProducers.Totals(300, 100, 200),
-                    new RawFlood.Totals(floodAccepted + floodErrors, floodAccepted, floodErrors, 4),
+                    new Flood.Totals(floodAccepted + floodErrors, floodAccepted, floodErrors, 4),
                     warning,
                     afterRestart,
                     List.of(),

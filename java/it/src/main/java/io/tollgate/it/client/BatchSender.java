@@ -45,7 +45,11 @@ public final class BatchSender implements AutoCloseable {
 
     /** @param address the client's own, in 127.0.0.0/8 */
     public BatchSender(BrokerProcess broker, String user, String address) throws IOException {
-        connection = new RawProducer(broker, user, PATIENCE_MS, address);
+        this(new RawProducer(broker, user, PATIENCE_MS, address));
+    }
+
+    public BatchSender(RawProducer connection) {
+        this.connection = connection;
     }
 
     public RawProducer connection() {

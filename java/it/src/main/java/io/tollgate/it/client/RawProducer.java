@@ -70,7 +70,7 @@ public final class RawProducer implements AutoCloseable {
     }
 
     /** @param address the client's own, in 127.0.0.0/8; null for any */
-    RawProducer(BrokerProcess broker, String user, int answerTimeoutMs, String address) throws IOException {
+    public RawProducer(BrokerProcess broker, String user, int answerTimeoutMs, String address) throws IOException {
         try {
             if (address != null) {
                 socket.bind(new InetSocketAddress(address, 0));

@@ -8,6 +8,7 @@ import io.tollgate.it.Size;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.Log;
 import io.tollgate.it.cluster.Writer.Kind;
 import java.math.BigDecimal;
@@ -21,6 +22,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.DescribeProducersOptions;
 import org.apache.kafka.clients.admin.ProducerState;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,9 +53,15 @@ class ExactlyOnce {
 
     private static final double BUDGET_ENTRIES = SHARE * (HEAP_MB << 20) / PACKED_BYTES;
     private static final int FLOOD_THAT_FITS = (int) (BUDGET_ENTRIES / 2);
-    // Entries per second. The heap bears one budget in the least idle time.
-    private static final double SLOW_FLOOD = 0.5 * BUDGET_ENTRIES / MIN_IDLE_S;
-    private static final double FAST_FLOOD = 8 * BUDGET_ENTRIES / MIN_IDLE_S;
+    // Requests per second. The heap bears one budget in the least idle time.
+    private static final double SLOW_FLOOD = 0.5 * BUDGET_ENTRIES / PARTITIONS_EACH / MIN_IDLE_S;
+    private static final double FAST_FLOOD = 8 * BUDGET_ENTRIES / PARTITIONS_EACH / MIN_IDLE_S;
+
+    private static final int CONNECTIONS_EACH = 12;
+    /** Far above the IDs that the brokers give to real producers. */
+    private static final long FIRST_FLOOD_ID = 1_000_000_000;
+
+    private static final long MOST_FLOOD_IDS = 2_000_000;
     private static final int ROUNDS = Size.of(1, NODES);
     private static final Pattern CAUSE = Pattern.compile("Out of order sequence number.*|.*Tollgate forgets active");
 
@@ -65,7 +73,7 @@ class ExactlyOnce {
     private BrokerCluster cluster;
     private Admin admin;
     private Writers writers;
-    private ClusterFlood flood;
+    private Flood flood;
 
     @BeforeEach
     void start() throws Exception {
@@ -105,8 +113,8 @@ class ExactlyOnce {
     @Test
     void each_acknowledged_message_is_in_the_log_once_and_in_order() throws Exception {
         startWriters();
-        flood = new ClusterFlood(cluster, ROGUE, TOPIC, PARTITIONS_EACH, SLOW_FLOOD);
-        flood.pauseAt(FLOOD_THAT_FITS);
+        flood = floodAllLeaders();
+        flood.pauseAt(FLOOD_THAT_FITS / PARTITIONS_EACH + 1);
         restartAndCrash(1);
         comeBackUnforgotten();
 
@@ -139,6 +147,24 @@ class ExactlyOnce {
     }
 
     /** Each partition gets a writer that pauses, and a busy one. */
+    /** Each ID writes to the partitions that one broker led at first, wherever they are now. */
+    private Flood floodAllLeaders() {
+        List<Flood.Client> clients = new ArrayList<>();
+        for (int i = 0; i < cluster.size() * CONNECTIONS_EACH; i++) {
+            int first = i % cluster.size() * PARTITIONS_EACH;
+            clients.add(new Flood.Client(
+                    List.of(LeaderConnection.route(cluster, admin, ROGUE, TOPIC, first)),
+                    // With acks=all, the followers of a busy machine do not fall behind by a budget.
+                    Flood.newProducer(TOPIC, first, PARTITIONS_EACH, -1),
+                    Errors.NOT_LEADER_OR_FOLLOWER::equals));
+        }
+        return new Flood(clients, FIRST_FLOOD_ID, SLOW_FLOOD, MOST_FLOOD_IDS);
+    }
+
+    private long floodEntries() {
+        return flood.totals().accepted() * PARTITIONS_EACH;
+    }
+
     private void startWriters() throws Exception {
         for (int partition = 0; partition < PARTITIONS; partition++) {
             writers.add(APP, partition, Kind.values()[partition % Kind.values().length]);
@@ -167,11 +193,11 @@ class ExactlyOnce {
         refused.forEach(writers::keepBusy);
         BrokerCluster.await(
                 "the refusal of a real producer", () -> refused.stream().anyMatch(Writer::wasThrottled));
-        progress.tell("all brokers refuse the flood, after %,d entries", flood.entries());
+        progress.tell("all brokers refuse the flood, after %,d entries", floodEntries());
     }
 
     private void comeBackUnforgotten() throws Exception {
-        BrokerCluster.await("the first flood", () -> flood.entries() >= FLOOD_THAT_FITS);
+        BrokerCluster.await("the first flood", () -> floodEntries() >= FLOOD_THAT_FITS);
         for (Kind kind : Kind.values()) {
             assertKnownToAll(kind);
         }
@@ -280,7 +306,7 @@ class ExactlyOnce {
         }
         progress.tell(
                 "%,d messages are in the log once and in order, beside %,d of the flood and %,d aborted ones",
-                log.size(), flood.entries(), aborted);
+                log.size(), floodEntries(), aborted);
     }
 
     /** Tells a batch that Kafka did not recognise from an entry that the agent forgot early. */

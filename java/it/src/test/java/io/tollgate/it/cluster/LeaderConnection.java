@@ -1,6 +1,7 @@
 package io.tollgate.it.cluster;
 
 import io.tollgate.it.broker.BrokerCluster;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.RawProducer;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
@@ -15,38 +16,32 @@ import org.apache.kafka.common.Node;
 final class LeaderConnection implements AutoCloseable {
     private static final int ANSWER_TIMEOUT_MS = 30_000;
 
-    private final BrokerCluster cluster;
-    private final Admin admin;
-    private final String user;
-    private final String topic;
-    private final int partition;
+    private final Flood.Route route;
     private RawProducer open;
 
     LeaderConnection(BrokerCluster cluster, Admin admin, String user, String topic, int partition) {
-        this.cluster = cluster;
-        this.admin = admin;
-        this.user = user;
-        this.topic = topic;
-        this.partition = partition;
+        route = route(cluster, admin, user, topic, partition);
+    }
+
+    static Flood.Route route(BrokerCluster cluster, Admin admin, String user, String topic, int partition) {
+        return () -> {
+            try {
+                Node leader = cluster.partitions(admin, topic).get(partition).leader();
+                if (leader == null) {
+                    throw new IOException("no leader");
+                }
+                return new RawProducer(cluster.node(leader.id()), user, ANSWER_TIMEOUT_MS);
+            } catch (ExecutionException | TimeoutException e) {
+                throw new IOException(e);
+            }
+        };
     }
 
     RawProducer open() throws IOException, InterruptedException {
         if (open == null) {
-            open = new RawProducer(cluster.node(leader()), user, ANSWER_TIMEOUT_MS);
+            open = route.open();
         }
         return open;
-    }
-
-    private int leader() throws IOException, InterruptedException {
-        try {
-            Node leader = cluster.partitions(admin, topic).get(partition).leader();
-            if (leader != null) {
-                return leader.id();
-            }
-        } catch (ExecutionException | TimeoutException e) {
-            throw new IOException(e);
-        }
-        throw new IOException("no leader");
     }
 
     @Override

@@ -1,18 +1,17 @@
 package io.tollgate.it.cluster;
 
 import io.tollgate.it.broker.BrokerCluster;
-import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
+import io.tollgate.it.client.Flood;
+import io.tollgate.it.client.RawProducer;
 import io.tollgate.it.client.TransactionalIds;
 import io.tollgate.it.versions.OldTransaction;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -26,49 +25,47 @@ final class MixedFloods implements AutoCloseable {
 
     private static final int TIMEOUT_MS = 900_000;
     private static final short INIT_VERSION = 4;
-    private static final long PAUSE_MS = 100;
+    private static final int PATIENCE_MS = 120_000;
+    private static final long MOST_REQUESTS = 10_000_000;
+    /** Kafka gives these answers, too, but only while a leader changes. */
+    private static final List<Errors> REFUSALS =
+            List.of(Errors.REQUEST_TIMED_OUT, Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.CONCURRENT_TRANSACTIONS);
 
     enum Kind {
-        ENTRIES(1, 200),
-        NUMBERED_CLIENT_IDS(1, 20),
-        TRANSACTIONAL_IDS(6, 0),
-        WIDE_TRANSACTIONS(3, 0),
-        VERIFICATIONS(3, 0);
+        ENTRIES(1, 5),
+        NUMBERED_CLIENT_IDS(1, 50),
+        TRANSACTIONAL_IDS(6, 5_000),
+        WIDE_TRANSACTIONS(3, 5_000),
+        VERIFICATIONS(3, 5_000);
 
         /** To each broker. A request that waits for other brokers needs several. */
         private final int connections;
-        /** Between two requests, so that a quick flood leaves the processors to the others. */
-        private final int pauseMs;
+        /** The same in a second, so that a quick flood leaves the processors to the others. */
+        private final int requests;
 
-        Kind(int connections, int pauseMs) {
+        Kind(int connections, int requests) {
             this.connections = connections;
-            this.pauseMs = pauseMs;
+            this.requests = requests;
         }
     }
 
-    private final List<Thread> threads = new ArrayList<>();
-    private final AtomicLong numbers = new AtomicLong(1L << 40);
-    private final Map<Kind, AtomicLong> passed = new EnumMap<>(Kind.class);
-    private final Map<Kind, AtomicLong> refused = new EnumMap<>(Kind.class);
-    private final ConcurrentLinkedQueue<RuntimeException> failures = new ConcurrentLinkedQueue<>();
-    private volatile boolean isClosed;
+    private final Map<Kind, Flood> floods = new EnumMap<>(Kind.class);
 
     MixedFloods(BrokerCluster cluster) {
         for (Kind kind : Kind.values()) {
-            passed.put(kind, new AtomicLong());
-            refused.put(kind, new AtomicLong());
+            List<Flood.Client> clients = IntStream.range(0, kind.connections * cluster.size())
+                    .mapToObj(n -> client(kind, cluster, 1 + n % cluster.size()))
+                    .toList();
+            long firstNumber = (1L << 40) + kind.ordinal() * MOST_REQUESTS;
+            floods.put(kind, new Flood(clients, firstNumber, kind.requests * cluster.size(), MOST_REQUESTS));
         }
-        for (Kind kind : Kind.values()) {
-            for (int n = 0; n < kind.connections * cluster.size(); n++) {
-                int id = 1 + n % cluster.size();
-                BrokerProcess broker = cluster.node(id);
-                String topic = topicOf(id);
-                Thread thread = new Thread(() -> run(kind, broker, topic), "flood-" + kind + "-" + id);
-                thread.setDaemon(true);
-                thread.start();
-                threads.add(thread);
-            }
-        }
+    }
+
+    private static Flood.Client client(Kind kind, BrokerCluster cluster, int id) {
+        return new Flood.Client(
+                List.of(() -> new RawProducer(cluster.node(id), kind.name(), PATIENCE_MS, "127.0.0.2")),
+                (connection, number) -> send(kind, new BatchSender(connection), topicOf(id), number),
+                error -> error != Errors.NONE && error != Errors.NOT_COORDINATOR);
     }
 
     static String topicOf(int leader) {
@@ -76,46 +73,11 @@ final class MixedFloods implements AutoCloseable {
     }
 
     long passed(Kind kind) {
-        return passed.get(kind).get();
+        return floods.get(kind).answers(Errors.NONE);
     }
 
     long refused(Kind kind) {
-        return refused.get(kind).get();
-    }
-
-    List<RuntimeException> failures() {
-        return List.copyOf(failures);
-    }
-
-    private void run(Kind kind, BrokerProcess broker, String topic) {
-        while (!isClosed) {
-            try (BatchSender client = new BatchSender(broker, kind.name(), "127.0.0.2")) {
-                Errors error = Errors.NONE;
-                while (!isClosed && (error == Errors.NONE || error == Errors.NOT_COORDINATOR)) {
-                    error = send(kind, client, topic, numbers.incrementAndGet());
-                    passed.get(kind).addAndGet(error == Errors.NONE ? 1 : 0);
-                    LockSupport.parkNanos(kind.pauseMs * 1_000_000L);
-                }
-                refused.get(kind).addAndGet(isRefusal(error) ? 1 : 0);
-            } catch (IOException brokerIsDown) {
-                // It comes back.
-            } catch (RuntimeException e) {
-                failures.add(e);
-                return;
-            }
-            try {
-                Thread.sleep(PAUSE_MS);
-            } catch (InterruptedException e) {
-                return;
-            }
-        }
-    }
-
-    /** Kafka gives these answers, too, but only while a leader changes. */
-    private static boolean isRefusal(Errors error) {
-        return error == Errors.REQUEST_TIMED_OUT
-                || error == Errors.COORDINATOR_LOAD_IN_PROGRESS
-                || error == Errors.CONCURRENT_TRANSACTIONS;
+        return REFUSALS.stream().mapToLong(floods.get(kind)::answers).sum();
     }
 
     /** The names are long only to make the floods quick. */
@@ -159,12 +121,14 @@ final class MixedFloods implements AutoCloseable {
 
     @Override
     public String toString() {
-        return "passed " + passed + ", refused " + refused;
+        return floods.keySet().stream()
+                .map(kind -> kind + ": " + passed(kind) + " passed, " + refused(kind) + " refused")
+                .collect(Collectors.joining("; "));
     }
 
     @Override
     public void close() {
-        isClosed = true;
-        threads.forEach(Thread::interrupt);
+        floods.values().forEach(Flood::stop);
+        floods.values().forEach(Flood::close);
     }
 }

@@ -12,8 +12,8 @@ import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Outcome;
 import io.tollgate.it.broker.Topics;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.RawProducer;
-import io.tollgate.it.memory.PidFlood;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -194,7 +194,7 @@ class SmallFollowers {
     }
 
     private static void flood(long firstPid, int producerIds) throws Exception {
-        try (PidFlood flood = new PidFlood(cluster.node(LEADER), TOPIC, 1, firstPid, producerIds)) {
+        try (Flood flood = Flood.atFullSpeed(cluster.node(LEADER), TOPIC, firstPid, producerIds)) {
             assertTrue(flood.await(1_200_000), flood.totals().toString());
             assertEquals(producerIds, flood.totals().accepted());
         }

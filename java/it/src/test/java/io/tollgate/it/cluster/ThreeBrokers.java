@@ -10,11 +10,13 @@ import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
 import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.Log;
 import io.tollgate.it.client.RawProducer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
@@ -224,7 +226,10 @@ class ThreeBrokers {
         int moves = Size.of(6, 12);
         cluster.createTopic("moving", 1);
         long start = System.nanoTime();
-        try (RogueEverywhere rogue = new RogueEverywhere(cluster, "mover", "moving", NODES, 20_000_000)) {
+        List<Flood> rogue = IntStream.rangeClosed(1, NODES)
+                .mapToObj(ThreeBrokers::floodWhoeverLeads)
+                .toList();
+        try {
             // Move leaders until the quota is used up on each broker, and then so many times more.
             int before = 0;
             while (!throttledOnAll("mover")) {
@@ -234,19 +239,35 @@ class ThreeBrokers {
             for (int move = 0; move < moves; move++) {
                 cluster.moveLeaders(admin, "moving");
             }
-            assertEquals(List.of(), rogue.stop());
+            rogue.forEach(Flood::close);
             int bound = (int) Math.floor(RATE + RATE * (System.nanoTime() - start) / 3.6e12);
             for (int id = 1; id <= NODES; id++) {
+                Flood.Totals totals = rogue.get(id - 1).totals();
+                assertEquals(totals.sent(), totals.accepted() + totals.refused(), "a connection broke");
                 long admitted = Guarded.of(cluster.node(id), "mover", "Admitted");
                 PROGRESS.tell(
                         "broker %d took %d new IDs over %d moves of leaders, and charged %d, at most %d",
-                        id, rogue.accepted(id), before + moves, admitted, bound);
+                        id, totals.accepted(), before + moves, admitted, bound);
                 // A request that is checked just before a move may be appended just after it. Kafka
                 // may also refuse a request that was charged, because the leader has moved on.
-                assertTrue(rogue.accepted(id) <= admitted + before + moves, "broker " + id);
+                assertTrue(totals.accepted() <= admitted + before + moves, "broker " + id);
                 assertTrue(admitted >= RATE && admitted <= bound, "broker " + id);
             }
+        } finally {
+            rogue.forEach(Flood::stop);
         }
+    }
+
+    /**
+     * New producers of each partition come to this broker, so some arrive while it is becoming the
+     * leader. With acks=1, the answer says whether it has appended the batch.
+     */
+    private static Flood floodWhoeverLeads(int id) {
+        List<Flood.Route> route = List.of(() -> new RawProducer(cluster.node(id), "mover", 60_000));
+        List<Flood.Client> clients = IntStream.range(0, NODES)
+                .mapToObj(partition -> new Flood.Client(route, Flood.newProducer("moving", partition, 1, 1)))
+                .toList();
+        return new Flood(clients, id * 20_000_000L, 200 * NODES, 1_000_000);
     }
 
     @Test

@@ -12,10 +12,10 @@ import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.Topics;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.Log;
 import io.tollgate.it.client.RawProducer;
 import io.tollgate.it.cluster.Writer.Kind;
-import io.tollgate.it.memory.PidFlood;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -177,7 +177,7 @@ class TieredStorage {
     }
 
     private void flood(long firstPid, int producerIds) throws Exception {
-        try (PidFlood flood = new PidFlood(cluster.node(FIRST_LEADER), TOPIC, 1, firstPid, producerIds)) {
+        try (Flood flood = Flood.atFullSpeed(cluster.node(FIRST_LEADER), TOPIC, firstPid, producerIds)) {
             assertTrue(flood.await(300_000), flood.totals().toString());
             assertEquals(producerIds, flood.totals().accepted());
         }

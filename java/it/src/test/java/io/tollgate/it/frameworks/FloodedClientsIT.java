@@ -39,7 +39,7 @@ class FloodedClientsIT {
     private static final int FLINK_TIMEOUT_MS = 900_000;
 
     private static BrokerProcess broker;
-    private static Flood flood;
+    private static TurnTaker flood;
 
     @BeforeAll
     static void start() throws Exception {
@@ -60,7 +60,7 @@ class FloodedClientsIT {
                 // The newest entries would stay unpacked for longer than these producers live.
                 .jvmArgument("-Dtollgate.test.unpacked.bytes=0")
                 .start();
-        flood = new Flood(broker);
+        flood = new TurnTaker(broker);
         flood.untilRefused();
         builds.get();
     }

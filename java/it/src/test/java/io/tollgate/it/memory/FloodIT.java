@@ -10,6 +10,8 @@ import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.broker.Outcome;
+import io.tollgate.it.client.BatchSender;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.RawProducer;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -39,42 +41,64 @@ class FloodIT {
 
     @Test
     void a_flood_of_new_producer_ids_leaves_the_heap_of_a_small_broker_flat() throws Exception {
-        try (BrokerProcess broker = Guarded.broker("flood").heapMb(HEAP_MB).property(Guarded.RATE, Integer.toString(RATE))
+        try (BrokerProcess broker = Guarded.broker("flood")
+                .heapMb(HEAP_MB)
+                .property(Guarded.RATE, Integer.toString(RATE))
                 // Kafka mutes a refused connection for this time. A short one keeps the flood fast.
-                .property(Guarded.MAX_THROTTLE, "1").start()) {
+                .property(Guarded.MAX_THROTTLE, "1")
+                .start()) {
             broker.createTopic("flood", 1);
             broker.createTopic("calm", 1);
-            try (Jmx jmx = broker.openJmx(); RawProducer calm = new RawProducer(broker, "", 60_000)) {
+            try (Jmx jmx = broker.openJmx();
+                    RawProducer calm = new RawProducer(broker, "", 60_000)) {
                 assertEquals(Errors.NONE, calm.send("calm", 1, 1).error());
-                try (PidFlood warmUp = new PidFlood(broker, "flood", 1, FIRST, WARM_UP)) {
+                try (Flood warmUp = Flood.atFullSpeed(broker, "flood", FIRST, WARM_UP)) {
                     assertTrue(warmUp.await(300_000), "after " + warmUp.totals());
                 }
                 Jmx.Live before = jmx.live();
 
                 List<Jmx.Live> heap = new ArrayList<>();
                 long start = System.nanoTime();
-                PidFlood.Totals totals;
-                try (PidFlood flood = new PidFlood(broker, "flood", 1, FIRST + WARM_UP, COUNT)) {
+                Flood.Totals totals;
+                try (Flood flood = Flood.atFullSpeed(broker, "flood", FIRST + WARM_UP, COUNT)) {
                     int sequence = 0;
                     while (!flood.await(heap.isEmpty() ? 1_000 : 5_000)) {
                         heap.add(jmx.live());
                         // The producer from before the flood still gets through.
-                        assertEquals(Errors.NONE, calm.send("calm", 0, 1, 1, (short) 0, ++sequence, (short) 1).error());
+                        assertEquals(
+                                Errors.NONE,
+                                calm.send("calm", 0, 1, 1, (short) 0, ++sequence, (short) 1)
+                                        .error());
                     }
                     totals = flood.totals();
                 }
                 double seconds = (System.nanoTime() - start) / 1e9;
                 heap.add(jmx.live());
                 double most = heap.stream().mapToDouble(Jmx.Live::mb).max().orElseThrow();
-                double mostWithoutBytes = heap.stream().mapToDouble(Jmx.Live::withoutBytesMb).max().orElseThrow();
+                double mostWithoutBytes = heap.stream()
+                        .mapToDouble(Jmx.Live::withoutBytesMb)
+                        .max()
+                        .orElseThrow();
                 Jmx.Live after = heap.get(heap.size() - 1);
                 long admitted = Guarded.total(broker, "Admitted");
-                String report = String.format(Locale.ROOT, "%,d producer IDs in %,d s, %,d a second, to a broker with %d MB of heap: "
-                        + "%d admitted in all, %,d refused, %d in the broker%n"
-                        + "heap after a full collection: %.1f MB before, %.1f at most, %.1f at the end; "
-                        + "without byte arrays %.1f, %.1f, %.1f%n",
-                        totals.sent(), Math.round(seconds), Math.round(totals.sent() / seconds), HEAP_MB, admitted, totals.refused(),
-                        jmx.producerIdCount(), before.mb(), most, after.mb(), before.withoutBytesMb(), mostWithoutBytes,
+                String report = String.format(
+                        Locale.ROOT,
+                        "%,d producer IDs in %,d s, %,d a second, to a broker with %d MB of heap: "
+                                + "%d admitted in all, %,d refused, %d in the broker%n"
+                                + "heap after a full collection: %.1f MB before, %.1f at most, %.1f at the end; "
+                                + "without byte arrays %.1f, %.1f, %.1f%n",
+                        totals.sent(),
+                        Math.round(seconds),
+                        Math.round(totals.sent() / seconds),
+                        HEAP_MB,
+                        admitted,
+                        totals.refused(),
+                        jmx.producerIdCount(),
+                        before.mb(),
+                        most,
+                        after.mb(),
+                        before.withoutBytesMb(),
+                        mostWithoutBytes,
                         after.withoutBytesMb());
                 Files.writeString(BuildTree.itTarget().resolve("flood.txt"), report);
 
@@ -84,7 +108,10 @@ class FloodIT {
                 assertTrue(most <= before.mb() + SLACK_MB + BUFFERS_MB, report);
                 assertEquals(admitted, jmx.producerIdCount(), report);
                 // A token comes every 72 s.
-                assertTrue(admitted >= RATE && admitted <= RATE + 2 + RATE * ((System.nanoTime() - start) / 1e9 + 300) / 3_600, report);
+                assertTrue(
+                        admitted >= RATE
+                                && admitted <= RATE + 2 + RATE * ((System.nanoTime() - start) / 1e9 + 300) / 3_600,
+                        report);
                 assertEquals(WARM_UP + COUNT + 1 - admitted, Guarded.total(broker, "Throttled"), report);
                 assertSeveralInOneRequestCountOnce(broker);
                 assertEquals(0, Guarded.total(broker, "Faults"));
@@ -102,10 +129,11 @@ class FloodIT {
         int requests = 1_000;
         broker.createTopic("several", each);
         long before = Guarded.total(broker, "Throttled");
-        try (PidFlood several = new PidFlood(broker, "several", each, 1_000 * FIRST, (long) each * requests)) {
-            assertTrue(several.await(300_000), "after " + several.totals());
-            assertEquals(new PidFlood.Totals((long) each * requests, 0, (long) each * requests), several.totals());
+        long held = broker.producerIdCount();
+        try (BatchSender client = new BatchSender(broker, "", "127.0.0.1")) {
+            assertEquals(requests, client.scatter("several", each, 1_000 * FIRST, requests), "refused");
         }
+        assertEquals(held, broker.producerIdCount());
         assertEquals(before + requests, Guarded.total(broker, "Throttled"));
     }
 }

@@ -17,9 +17,9 @@ import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.broker.Topics;
 import io.tollgate.it.client.BatchSender;
 import io.tollgate.it.client.ClientRun;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.Log;
 import io.tollgate.it.client.Producers;
-import io.tollgate.it.client.RawFlood;
 import io.tollgate.it.client.RawProducer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -106,7 +106,7 @@ class OutOfMemoryIT {
     private void fillTheHeap() throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(10);
         Future<?> large = CompletableFuture.completedFuture(null);
-        try (RawFlood flood = new RawFlood(broker, "", "flood", PARTITIONS, FIRST_PID, 1_000, MOST_IDS)) {
+        try (Flood flood = Flood.steady(broker, "", "flood", PARTITIONS, FIRST_PID, 1_000, MOST_IDS)) {
             while (!(broker.output() + broker.log()).contains("java.lang.OutOfMemoryError")) {
                 assertTrue(System.nanoTime() < deadline, "the heap is not full after " + flood.totals());
                 // Not in this thread: a write to a broker that reads nothing blocks until it is killed.

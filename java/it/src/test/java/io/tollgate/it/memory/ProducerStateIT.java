@@ -9,7 +9,7 @@ import io.tollgate.it.agent.Quota;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.client.ClientRun;
-import io.tollgate.it.client.RawFlood;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.RawProducer;
 import java.io.IOException;
 import javax.management.JMException;
@@ -64,7 +64,7 @@ class ProducerStateIT {
                         .start();
                 Jmx jmx = broker.openJmx()) {
             broker.createTopic("held", partitions);
-            try (RawFlood flood = new RawFlood(broker, "", "held", partitions, 1_000_000, 500, 20_000)) {
+            try (Flood flood = Flood.steady(broker, "", "held", partitions, 1_000_000, 500, 20_000)) {
                 long start = System.nanoTime();
                 long most = 0;
                 long late = 0;

@@ -12,7 +12,7 @@ import io.tollgate.it.agent.QuotaAdmin;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.Jmx;
-import io.tollgate.it.client.RawFlood;
+import io.tollgate.it.client.Flood;
 import io.tollgate.it.client.RawProducer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -119,8 +119,8 @@ class LiveQuotasIT {
     @Test
     void the_admitted_rate_follows_the_quota_while_floods_run() throws Exception {
         int linesBefore = quotas.lines().size();
-        try (RawFlood alice = new RawFlood(broker, "alice", "live", 1, 1_000_000, 100, 100_000);
-                RawFlood bob = new RawFlood(broker, "bob", "live", 1, 2_000_000, 100, 100_000)) {
+        try (Flood alice = Flood.steady(broker, "alice", "live", 1, 1_000_000, 100, 100_000);
+                Flood bob = Flood.steady(broker, "bob", "live", 1, 2_000_000, 100, 100_000)) {
             new InForce("alice", BROKERS_RATE).throttles(5);
 
             quotas.set(QuotaAdmin.user("alice"), 1);

@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.Errors;
  * One-shot producers and transactional IDs from the address of the real clients, so that these have
  * to wait with them.
  */
-final class Flood implements AutoCloseable {
+final class TurnTaker implements AutoCloseable {
     private static final String TOPIC = "flooded";
     private static final int PARTITIONS = 20;
     /** A turn with these holds up the others for about a second and a half. */
@@ -36,7 +36,7 @@ final class Flood implements AutoCloseable {
     private long ownRefusals;
     private volatile boolean isClientRunning;
 
-    Flood(BrokerProcess broker) throws Exception {
+    TurnTaker(BrokerProcess broker) throws Exception {
         this.broker = broker;
         broker.createTopic(TOPIC, PARTITIONS);
         this.sender = new BatchSender(broker, "", "127.0.0.1");
