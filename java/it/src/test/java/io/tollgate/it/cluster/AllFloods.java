@@ -61,7 +61,7 @@ class AllFloods {
             cluster = started;
             prepare(admin);
             commitAsNewProducer();
-            try (SteadyProducers steady = new SteadyProducers(cluster, APP, STEADY, NODES, 0, BYSTANDERS)) {
+            try (Writers steady = Writers.steady(cluster, APP, STEADY, NODES, 0, BYSTANDERS)) {
                 try (MixedFloods floods = new MixedFloods(cluster)) {
                     awaitEachBound(floods);
                     for (int id = 1; id <= NODES; id++) {
@@ -69,11 +69,13 @@ class AllFloods {
                     }
                     progress.tell("the floods end: %s", floods);
                 }
-                int[] sent = steady.stop();
-                assertEquals(List.of(), steady.failed());
+                steady.finish();
+                int[] sent = steady.messages();
                 Log.assertExactlyOnceInOrder(Log.read(cluster.node(1), STEADY, NODES), sent);
                 Log.assertExactlyOnceInOrder(Log.read(cluster.node(1), COMMITTED, 1), new int[] {commits});
-                progress.tell("%,d messages and %d transactions are there once", steady.acknowledged(), commits);
+                progress.tell(
+                        "%,d messages and %d transactions are there once",
+                        IntStream.of(sent).sum(), commits);
             }
             for (int id = 1; id <= NODES; id++) {
                 assertLives(id, "in the end");
@@ -126,7 +128,7 @@ class AllFloods {
         progress.tell("the floods have reached the bounds: %s", floods);
     }
 
-    private void restart(Admin admin, int id, SteadyProducers steady) throws Exception {
+    private void restart(Admin admin, int id, Writers steady) throws Exception {
         cluster.node(id).stop();
         steady.awaitRound();
         // The others coordinate its transactional IDs now.

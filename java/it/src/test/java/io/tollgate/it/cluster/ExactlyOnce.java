@@ -299,8 +299,7 @@ class ExactlyOnce {
                 List.of(),
                 log.stream().filter(value -> value.startsWith(Writer.ABORTED)).toList());
         try {
-            Log.assertExactlyOnceInOrder(
-                    log, writers.all().stream().mapToInt(Writer::messages).toArray());
+            Log.assertExactlyOnceInOrder(log, writers.messages());
         } catch (AssertionError e) {
             throw new AssertionError(e.getMessage() + ". The brokers said: " + causesOfDuplicates(), e);
         }

@@ -57,7 +57,7 @@ class ThreeBrokers {
     private static Admin admin;
     private static QuotaAdmin quotas;
     private static ActiveProducers active;
-    private static SteadyProducers real;
+    private static Writers real;
     /** What each broker had counted of the load when the quota was set; 0 after a restart. */
     private static final UserCounts[] BASE = new UserCounts[NODES + 1];
 
@@ -78,7 +78,7 @@ class ThreeBrokers {
         quotas = new QuotaAdmin(cluster.node(1));
         cluster.createTopic(TOPIC, PARTITIONS_EACH);
         active = new ActiveProducers(cluster, "app", TOPIC, PARTITIONS, ACTIVE, PER_SECOND);
-        real = new SteadyProducers(cluster, "app", TOPIC, PARTITIONS, ACTIVE, REAL);
+        real = Writers.steady(cluster, "app", TOPIC, PARTITIONS, ACTIVE, REAL);
         awaitRound();
         quotas.set(QuotaAdmin.DEFAULT_USER, RATE);
         long admitted = 0;
@@ -159,10 +159,9 @@ class ThreeBrokers {
     @Order(3)
     void every_message_of_the_producers_is_in_the_log_once_and_in_order() throws Exception {
         int[] sent = Arrays.copyOf(active.stop(), ACTIVE + REAL);
-        System.arraycopy(real.stop(), 0, sent, ACTIVE, REAL);
+        real.finish();
+        System.arraycopy(real.messages(), 0, sent, ACTIVE, REAL);
         assertEquals(List.of(), active.failed());
-        assertEquals(List.of(), real.failed());
-        assertEquals(Arrays.stream(sent).asLongStream().sum(), active.acknowledged() + real.acknowledged());
         List<String> log = Log.read(cluster.node(1), TOPIC, PARTITIONS);
         Log.assertExactlyOnceInOrder(log, sent);
         PROGRESS.tell("%,d messages are in the log, once each and in order", log.size());
@@ -333,7 +332,7 @@ class ThreeBrokers {
      * @return producer IDs that a broker did not know, but a partition did
      */
     private static long step(String name, int restarted, Action action) throws Exception {
-        long acknowledged = active.acknowledged() + real.acknowledged();
+        long acknowledged = active.acknowledged();
         long sentAgain = sentAgain();
         UserCounts[] before = new UserCounts[NODES + 1];
         for (int id = 1; id <= NODES; id++) {
@@ -360,16 +359,15 @@ class ThreeBrokers {
                         + " %d charged, %d throttled, %d given up",
                 name,
                 seconds,
-                active.acknowledged() + real.acknowledged() - acknowledged,
+                active.acknowledged() - acknowledged,
                 sentAgain() - sentAgain,
                 uncharged,
                 charged,
                 throttled,
-                active.failed().size() + real.failed().size());
+                active.failed().size());
         assertEquals(List.of(), active.failed());
-        assertEquals(List.of(), real.failed());
         assertEquals(0, active.throttled());
-        assertEquals(0.0, real.throttledMs());
+        assertTrue(real.all().stream().noneMatch(Writer::wasThrottled), "a real producer was throttled");
         for (int id = 1; id <= NODES; id++) {
             BASE[id].assertUncharged(counts(id));
             Packing.assertNothingLost(cluster.node(id));
@@ -378,10 +376,10 @@ class ThreeBrokers {
     }
 
     private static long sentAgain() {
-        return active.retried().values().stream().mapToLong(Long::longValue).sum() + (long) real.retried();
+        return active.retried().values().stream().mapToLong(Long::longValue).sum() + real.batchesSentAgain();
     }
 
-    private static void awaitRound() throws InterruptedException {
+    private static void awaitRound() throws Exception {
         active.awaitRound();
         real.awaitRound();
     }

@@ -128,8 +128,8 @@ class TieredStorage {
     @Test
     void the_remote_tier_has_what_was_open_transactional_or_newest() throws Exception {
         // The first transaction of writer 0 is aborted, and that of writer 1 is committed.
-        try (Writer open = new Writer(cluster, "", TOPIC, 0, 0, Kind.LEAVES_OPEN);
-                Writer idle = new Writer(cluster, "", TOPIC, 0, 1, Kind.TRANSACTIONAL)) {
+        try (Writer open = new Writer(cluster, "", TOPIC, 0, 0, Kind.LEAVES_OPEN, Writer.LONG_PATIENCE_MS);
+                Writer idle = new Writer(cluster, "", TOPIC, 0, 1, Kind.TRANSACTIONAL, Writer.LONG_PATIENCE_MS)) {
             idle.burst();
             ProducerState idleEntry = onlyEntryAfterItsTransaction();
             open.burst();

@@ -27,7 +27,8 @@ final class Writer implements AutoCloseable {
     /** Even a batch of size 0 has about 20 bytes to spare. With this key no second message fits. */
     private static final String KEY = "k".repeat(32);
 
-    private static final String PATIENCE_MS = "300000";
+    /** For a test in which answers are lost, or in which the writer is refused. */
+    static final int LONG_PATIENCE_MS = 300_000;
 
     enum Kind {
         IDEMPOTENT,
@@ -48,15 +49,16 @@ final class Writer implements AutoCloseable {
     private int messages;
     private int abortedMessages;
 
-    Writer(BrokerCluster cluster, String user, String topic, int partition, int number, Kind kind) {
+    Writer(BrokerCluster cluster, String user, String topic, int partition, int number, Kind kind, int patienceMs) {
         this.number = number;
         this.kind = kind;
         this.partition = partition;
         this.topic = topic;
+        String patience = Integer.toString(patienceMs);
         Properties settings = Producers.settings(
                 cluster.node(1),
                 user,
-                Map.of("client.id", clientId(), "delivery.timeout.ms", PATIENCE_MS, "max.block.ms", PATIENCE_MS));
+                Map.of("client.id", clientId(), "delivery.timeout.ms", patience, "max.block.ms", patience));
         settings.putAll(cluster.clientSettings(user));
         if (kind != Kind.IDEMPOTENT) {
             settings.put("transactional.id", clientId());

@@ -10,8 +10,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.ObjLongConsumer;
 
-/** The {@link Writer}s of one topic and their threads. The network loses many of their answers. */
+/** The {@link Writer}s of one topic and their threads. */
 final class Writers implements AutoCloseable {
     /** Long enough that the brokers forget others meanwhile, and that leaders move. */
     static final long LONGEST_SILENCE_MS = 8_000;
@@ -20,8 +21,15 @@ final class Writers implements AutoCloseable {
     /** One in so many bursts of a busy writer loses an answer. */
     private static final int LOSES_EVERY = 5;
 
+    /** Kafka's default for a delivery. */
+    private static final int USUAL_PATIENCE_MS = 120_000;
+
     private final BrokerCluster cluster;
-    private final FaultyNetwork network;
+    /** Takes a client ID, and for how long its connection is silent. */
+    private final ObjLongConsumer<String> loseNextAnswer;
+
+    private final int patienceMs;
+    private final int firstNumber;
     private final String topic;
     private final List<Writer> all = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -29,15 +37,37 @@ final class Writers implements AutoCloseable {
     private final Map<Writer, AtomicInteger> bursts = new ConcurrentHashMap<>();
     private volatile boolean ending;
 
+    /** The network loses many of their answers. */
     Writers(BrokerCluster cluster, FaultyNetwork network, String topic) {
+        this(cluster, network::loseNextAnswer, Writer.LONG_PATIENCE_MS, topic, 0);
+    }
+
+    private Writers(
+            BrokerCluster cluster,
+            ObjLongConsumer<String> loseNextAnswer,
+            int patienceMs,
+            String topic,
+            int firstNumber) {
         this.cluster = cluster;
-        this.network = network;
+        this.loseNextAnswer = loseNextAnswer;
+        this.patienceMs = patienceMs;
         this.topic = topic;
+        this.firstNumber = firstNumber;
+    }
+
+    /** Busy writers that lose no answer. Writer n has partition (n modulo partitions). */
+    static Writers steady(
+            BrokerCluster cluster, String user, String topic, int partitions, int firstNumber, int count) {
+        Writers writers = new Writers(cluster, (client, silentMs) -> {}, USUAL_PATIENCE_MS, topic, firstNumber);
+        for (int number = firstNumber; number < firstNumber + count; number++) {
+            writers.keepBusy(writers.add(user, number % partitions, Writer.Kind.IDEMPOTENT));
+        }
+        return writers;
     }
 
     /** A writer that has not written yet. */
     Writer add(String user, int partition, Writer.Kind kind) {
-        Writer writer = new Writer(cluster, user, topic, partition, all.size(), kind);
+        Writer writer = new Writer(cluster, user, topic, partition, firstNumber + all.size(), kind, patienceMs);
         all.add(writer);
         return writer;
     }
@@ -54,7 +84,7 @@ final class Writers implements AutoCloseable {
         busy.put(writer, threads.submit(() -> {
             while (!ending) {
                 if (done.get() % LOSES_EVERY == 0) {
-                    network.loseNextAnswer(
+                    loseNextAnswer.accept(
                             writer.clientId(), ThreadLocalRandom.current().nextLong(LONGEST_SILENCE_MS));
                 }
                 writer.burst();
@@ -69,7 +99,7 @@ final class Writers implements AutoCloseable {
     void burst(List<Writer> some, long silentMs) throws Exception {
         List<Future<?>> running = new ArrayList<>();
         for (Writer writer : some) {
-            network.loseNextAnswer(writer.clientId(), silentMs);
+            loseNextAnswer.accept(writer.clientId(), silentMs);
             running.add(threads.submit(() -> {
                 writer.burst();
                 return null;
@@ -92,6 +122,21 @@ final class Writers implements AutoCloseable {
                 return bursts.get(writer).get() > before.get(writer);
             });
         }
+    }
+
+    /** The same for a burst that begins after this call. */
+    void awaitRound() throws Exception {
+        awaitProgress();
+        awaitProgress();
+    }
+
+    /** What a consumer must see after {@link #finish}, in the order of the writers' numbers. */
+    int[] messages() {
+        return all.stream().mapToInt(Writer::messages).toArray();
+    }
+
+    long batchesSentAgain() {
+        return all.stream().mapToLong(Writer::batchesSentAgain).sum();
     }
 
     /** Stops the busy writers, and ends all transactions. */
