@@ -1,5 +1,6 @@
 package io.tollgate.it.broker;
 
+import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -10,107 +11,156 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * A relay in front of a broker that gives each client an address of its own. Java's clients can't
- * choose their address, so on one machine all come from 127.0.0.1. The relay reads the
- * {@code client.id} in the first request of a connection. Then it connects to the broker from the
- * address for that client.
+ * A relay in front of a broker. It can give each client an address of its own, which Java's clients
+ * can't choose: it connects from the address for the {@code client.id} of the first request. And it
+ * can break a connection in place of passing on a request or an answer.
  */
 public final class Relay implements AutoCloseable {
-    /** A first request is a few dozen bytes. */
-    private static final int MOST_FIRST = 64 * 1024;
+    /** Kafka's default for the largest request. */
+    private static final int MOST_BYTES = 100 << 20;
     /** An API key, a version and a correlation ID come before the client.id. */
     private static final int CLIENT_ID_AT = 2 + 2 + 4;
 
+    /** Sees the traffic of one connection, which breaks when something does not pass. */
+    public interface Filter {
+        default boolean passesRequest(ByteBuffer request) {
+            return true;
+        }
+
+        default boolean passesAnswer(ByteBuffer answer) throws InterruptedException {
+            return true;
+        }
+    }
+
+    private interface Check {
+        boolean passes(ByteBuffer body) throws InterruptedException;
+    }
+
+    private interface Work {
+        void run() throws IOException, InterruptedException;
+    }
+
     private final ServerSocket server;
     private final UnaryOperator<String> addressOf;
-    private final Set<Socket> open = ConcurrentHashMap.newKeySet();
-    private volatile int brokerPort;
+    private final Supplier<Filter> filters;
+    private final Set<Socket> clients = ConcurrentHashMap.newKeySet();
 
     /** @param addressOf gives a client.id's address within 127.0.0.0/8 */
     public Relay(UnaryOperator<String> addressOf) throws IOException {
-        this.addressOf = addressOf;
-        this.server = new ServerSocket(Ports.free(), 512, InetAddress.getLoopbackAddress());
-        start("relay", this::accept);
+        this(addressOf, () -> new Filter() {});
     }
 
-    /** Starts the broker, which tells its clients to connect to this relay. */
+    public Relay(UnaryOperator<String> addressOf, Supplier<Filter> filters) throws IOException {
+        this.addressOf = addressOf;
+        this.filters = filters;
+        this.server = new ServerSocket(Ports.free(), 512, InetAddress.getLoopbackAddress());
+    }
+
+    /** Starts the broker behind this relay. */
     public BrokerProcess start(BrokerBuilder builder) throws IOException, InterruptedException {
-        BrokerProcess broker = builder.property("advertised.listeners", "CLIENT://127.0.0.1:" + server.getLocalPort()).build();
-        brokerPort = broker.port();
+        BrokerProcess broker = advertise(builder).build();
+        connect(broker);
         return BrokerBuilder.started(broker);
     }
 
-    private static void start(String name, Runnable work) {
-        Thread thread = new Thread(null, work, name, 128 * 1024);
+    /** The broker will tell its clients to connect to this relay. */
+    public BrokerBuilder advertise(BrokerBuilder builder) {
+        return builder.property("advertised.listeners", "CLIENT://127.0.0.1:" + server.getLocalPort());
+    }
+
+    /** Call it before the broker starts. */
+    public void connect(BrokerProcess broker) {
+        inThread(() -> {
+            while (!server.isClosed()) {
+                Socket client = server.accept();
+                clients.add(client);
+                inThread(() -> serve(client, broker.port()));
+            }
+        });
+    }
+
+    private void serve(Socket client, int brokerPort) throws IOException, InterruptedException {
+        Filter filter = filters.get();
+        try (client;
+                Socket broker = new Socket()) {
+            DataInputStream requests = input(client);
+            byte[] first = readFrame(requests);
+            broker.bind(new InetSocketAddress(addressOf.apply(clientId(first)), 0));
+            broker.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), brokerPort));
+            client.setTcpNoDelay(true);
+            broker.setTcpNoDelay(true);
+            inThread(() -> {
+                try (client) {
+                    DataInputStream answers = input(broker);
+                    copy(readFrame(answers), answers, filter::passesAnswer, client);
+                }
+            });
+            copy(first, requests, filter::passesRequest, broker);
+        } finally {
+            clients.remove(client);
+        }
+    }
+
+    private static void copy(byte[] first, DataInputStream rest, Check check, Socket to)
+            throws IOException, InterruptedException {
+        for (byte[] frame = first; check.passes(body(frame)); frame = readFrame(rest)) {
+            to.getOutputStream().write(frame);
+        }
+    }
+
+    private static String clientId(byte[] frame) {
+        ByteBuffer request = body(frame).position(Integer.BYTES + CLIENT_ID_AT);
+        byte[] id = new byte[Math.max(0, request.getShort())];
+        request.get(id);
+        return new String(id, StandardCharsets.UTF_8);
+    }
+
+    private static DataInputStream input(Socket socket) throws IOException {
+        return new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+    }
+
+    /** Reads a request or an answer, with the size that comes before it. */
+    private static byte[] readFrame(DataInputStream in) throws IOException {
+        int size = in.readInt();
+        if (size < 0 || size > MOST_BYTES) {
+            throw new IOException("a frame of " + size + " bytes");
+        }
+        byte[] frame = ByteBuffer.allocate(Integer.BYTES + size).putInt(size).array();
+        in.readFully(frame, Integer.BYTES, size);
+        return frame;
+    }
+
+    private static ByteBuffer body(byte[] frame) {
+        return ByteBuffer.wrap(frame).position(Integer.BYTES);
+    }
+
+    private static void inThread(Work work) {
+        Runnable quietly = () -> {
+            try {
+                work.run();
+            } catch (IOException | InterruptedException ignored) {
+                // One side has disconnected, or the relay was closed.
+            }
+        };
+        Thread thread = new Thread(null, quietly, "relay", 256 * 1024);
         thread.setDaemon(true);
         thread.start();
     }
 
-    private void accept() {
-        while (!server.isClosed()) {
-            try {
-                Socket client = server.accept();
-                open.add(client);
-                start("relay", () -> connect(client));
-            } catch (IOException ignored) {
-                // The relay was closed, or the client has gone.
-            }
-        }
-    }
-
-    private void connect(Socket client) {
-        Socket broker = new Socket();
-        open.add(broker);
-        try {
-            DataInputStream in = new DataInputStream(client.getInputStream());
-            int size = in.readInt();
-            if (size > MOST_FIRST) {
-                throw new IOException("a first request of " + size + " bytes is too long");
-            }
-            byte[] first = new byte[size];
-            in.readFully(first);
-            ByteBuffer request = ByteBuffer.wrap(first).position(CLIENT_ID_AT);
-            byte[] clientId = new byte[Math.max(0, request.getShort())];
-            request.get(clientId);
-            broker.bind(new InetSocketAddress(addressOf.apply(new String(clientId, StandardCharsets.UTF_8)), 0));
-            broker.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), brokerPort));
-            client.setTcpNoDelay(true);
-            broker.setTcpNoDelay(true);
-            start("relay", () -> copy(broker, client));
-            broker.getOutputStream().write(ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(first).array());
-            copy(client, broker);
-        } catch (IOException | RuntimeException e) {
-            end(client);
-            end(broker);
-        }
-    }
-
-    private void copy(Socket from, Socket to) {
-        try {
-            from.getInputStream().transferTo(to.getOutputStream());
-        } catch (IOException ignored) {
-            // One side has disconnected. The other one follows.
-        } finally {
-            end(from);
-            end(to);
-        }
-    }
-
-    private void end(Socket socket) {
-        open.remove(socket);
-        try {
-            socket.close();
-        } catch (IOException ignored) {
-            // It is closed already.
+    /** Breaks all connections now. */
+    public void breakConnections() throws IOException {
+        for (Socket client : clients) {
+            client.close();
         }
     }
 
     @Override
     public void close() throws IOException {
         server.close();
-        open.forEach(this::end);
+        breakConnections();
     }
 }

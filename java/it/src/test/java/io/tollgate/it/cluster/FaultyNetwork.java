@@ -2,19 +2,11 @@ package io.tollgate.it.cluster;
 
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
-import io.tollgate.it.broker.Ports;
-import java.io.BufferedInputStream;
-import java.io.Closeable;
-import java.io.DataInputStream;
+import io.tollgate.it.broker.Relay;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -27,8 +19,7 @@ import org.apache.kafka.common.requests.ResponseHeader;
  * brokers tell clients and each other to connect to the relays.
  */
 final class FaultyNetwork implements AutoCloseable {
-    private final Map<Integer, ServerSocket> relays = new ConcurrentHashMap<>();
-    private final Set<Socket> open = ConcurrentHashMap.newKeySet();
+    private final Map<Integer, Relay> relays = new ConcurrentHashMap<>();
     /** By client ID: for how long the client waits in vain for its next answer. */
     private final Map<String, Long> toLose = new ConcurrentHashMap<>();
 
@@ -38,22 +29,16 @@ final class FaultyNetwork implements AutoCloseable {
     /** Makes a broker advertise a relay. Call {@link #connect} before the broker starts. */
     BrokerBuilder relayed(int id, BrokerBuilder broker) {
         try {
-            ServerSocket relay = new ServerSocket(Ports.free(), 512, InetAddress.getLoopbackAddress());
+            Relay relay = new Relay(clientId -> "127.0.0.1", Faults::new);
             relays.put(id, relay);
-            return broker.property("advertised.listeners", "CLIENT://127.0.0.1:" + relay.getLocalPort());
+            return relay.advertise(broker);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     void connect(int id, BrokerProcess broker) {
-        ServerSocket relay = relays.get(id);
-        inThread(() -> {
-            while (!relay.isClosed()) {
-                Link link = new Link(relay.accept());
-                inThread(() -> link.run(broker.port()));
-            }
-        });
+        relays.get(id).connect(broker);
     }
 
     /**
@@ -70,8 +55,8 @@ final class FaultyNetwork implements AutoCloseable {
 
     /** Breaks all connections now, also the silent ones. */
     void breakConnections() throws IOException {
-        for (Socket client : open) {
-            client.close();
+        for (Relay relay : relays.values()) {
+            relay.breakConnections();
         }
     }
 
@@ -80,118 +65,43 @@ final class FaultyNetwork implements AutoCloseable {
         losesFetches = isOn;
     }
 
-    /** A client's connection, and the relay's connection to the broker for it. */
-    private final class Link implements Closeable {
-        private final Socket client;
-        private final Socket broker = new Socket();
+    private final class Faults implements Relay.Filter {
         /** Produce requests without an answer, by correlation ID. */
         private final Map<Integer, RequestHeader> produces = new ConcurrentHashMap<>();
 
-        Link(Socket client) {
-            this.client = client;
-            open.add(client);
-        }
-
-        void run(int brokerPort) throws IOException {
-            try (this) {
-                broker.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), brokerPort));
-                client.setTcpNoDelay(true);
-                broker.setTcpNoDelay(true);
-                inThread(this::copyAnswers);
-                copyRequests();
+        @Override
+        public boolean passesRequest(ByteBuffer request) {
+            RequestHeader header = RequestHeader.parse(request);
+            if (header.apiKey() == ApiKeys.PRODUCE) {
+                produces.put(header.correlationId(), header);
             }
-        }
-
-        private void copyRequests() throws IOException {
-            DataInputStream in = input(client);
-            while (true) {
-                byte[] frame = readFrame(in);
-                RequestHeader header = RequestHeader.parse(body(frame));
-                if (header.apiKey() == ApiKeys.FETCH && losesFetches) {
-                    return;
-                }
-                if (header.apiKey() == ApiKeys.PRODUCE) {
-                    produces.put(header.correlationId(), header);
-                }
-                broker.getOutputStream().write(frame);
-            }
-        }
-
-        private void copyAnswers() throws IOException, InterruptedException {
-            try (this) {
-                DataInputStream in = input(broker);
-                while (true) {
-                    byte[] frame = readFrame(in);
-                    RequestHeader produce = produces.remove(body(frame).getInt());
-                    Long silentMs =
-                            produce != null && isStored(produce, frame) ? toLose.remove(produce.clientId()) : null;
-                    if (silentMs != null) {
-                        lost.merge(produce.clientId(), 1, Integer::sum);
-                        Thread.sleep(silentMs);
-                        return;
-                    }
-                    client.getOutputStream().write(frame);
-                }
-            }
+            return header.apiKey() != ApiKeys.FETCH || !losesFetches;
         }
 
         @Override
-        public void close() throws IOException {
-            open.remove(client);
-            try (broker) {
-                client.close();
+        public boolean passesAnswer(ByteBuffer answer) throws InterruptedException {
+            RequestHeader produce = produces.remove(answer.getInt(answer.position()));
+            Long silentMs = produce != null && isStored(produce, answer) ? toLose.remove(produce.clientId()) : null;
+            if (silentMs != null) {
+                lost.merge(produce.clientId(), 1, Integer::sum);
+                Thread.sleep(silentMs);
             }
+            return silentMs == null;
         }
     }
 
-    private static boolean isStored(RequestHeader request, byte[] answer) {
-        ByteBuffer body = body(answer);
-        ResponseHeader.parse(body, ApiKeys.PRODUCE.responseHeaderVersion(request.apiVersion()));
-        return new ProduceResponseData(new ByteBufferAccessor(body), request.apiVersion())
+    private static boolean isStored(RequestHeader request, ByteBuffer answer) {
+        ResponseHeader.parse(answer, ApiKeys.PRODUCE.responseHeaderVersion(request.apiVersion()));
+        return new ProduceResponseData(new ByteBufferAccessor(answer), request.apiVersion())
                 .responses().stream()
                         .flatMap(topic -> topic.partitionResponses().stream())
                         .allMatch(partition -> partition.errorCode() == 0);
     }
 
-    private static DataInputStream input(Socket socket) throws IOException {
-        return new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-    }
-
-    /** Reads a request or an answer, with the size that comes before it. */
-    private static byte[] readFrame(DataInputStream in) throws IOException {
-        int size = in.readInt();
-        byte[] frame = ByteBuffer.allocate(Integer.BYTES + size).putInt(size).array();
-        in.readFully(frame, Integer.BYTES, size);
-        return frame;
-    }
-
-    private static ByteBuffer body(byte[] frame) {
-        return ByteBuffer.wrap(frame).position(Integer.BYTES);
-    }
-
-    private interface Work {
-        void run() throws IOException, InterruptedException;
-    }
-
-    private static void inThread(Work work) {
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        work.run();
-                    } catch (IOException | InterruptedException ignored) {
-                        // One side has disconnected, or the relay was closed.
-                    }
-                },
-                "relay");
-        thread.setDaemon(true);
-        thread.start();
-    }
-
     @Override
     public void close() throws IOException {
-        for (ServerSocket relay : relays.values()) {
+        for (Relay relay : relays.values()) {
             relay.close();
         }
-        breakConnections();
     }
 }
