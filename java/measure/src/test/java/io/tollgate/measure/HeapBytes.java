@@ -94,11 +94,11 @@ class HeapBytes {
 
     /** Lowers the budget to a tenth more than all entries take when they are packed. */
     private static void packNearlyAll(BrokerProcess broker, int entries) throws Exception {
-        Eventually.assertEquals(true, () -> Guarded.total(broker, "PackedEntries") > 0);
+        Eventually.assertAbove(0, () -> Guarded.total(broker, "PackedEntries"));
         double each = (double) Guarded.total(broker, "PackedBytes") / Guarded.total(broker, "PackedEntries");
         setShare(broker, 1.1 * each * entries / (Probed.GUARDED_HEAP_MB * MIB));
-        Eventually.assertEquals(
-                true, () -> Guarded.total(broker, "HeapUsedBytes") <= Guarded.total(broker, "HeapBudgetBytes"));
+        Eventually.assertAtMost(
+                0, () -> Guarded.total(broker, "HeapUsedBytes") - Guarded.total(broker, "HeapBudgetBytes"));
     }
 
     /**
@@ -126,6 +126,9 @@ class HeapBytes {
                     .get();
         }
         double budget = share * Probed.GUARDED_HEAP_MB * MIB;
-        Eventually.assertEquals(true, () -> Math.abs(Guarded.total(broker, "HeapBudgetBytes") - budget) < 2);
+        Eventually.assertThat(
+                "a budget of " + budget,
+                () -> Guarded.total(broker, "HeapBudgetBytes"),
+                bytes -> Math.abs(bytes - budget) < 2);
     }
 }

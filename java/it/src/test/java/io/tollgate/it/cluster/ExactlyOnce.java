@@ -154,7 +154,7 @@ class ExactlyOnce {
             int first = i % cluster.size() * PARTITIONS_EACH;
             clients.add(new Flood.Client(
                     List.of(LeaderConnection.route(cluster, admin, ROGUE, TOPIC, first)),
-                    // With acks=all, the followers of a busy machine do not fall behind by a budget.
+                    // With acks=all, followers on a busy machine stay within a budget.
                     Flood.newProducer(TOPIC, first, PARTITIONS_EACH, -1),
                     Errors.NOT_LEADER_OR_FOLLOWER::equals));
         }

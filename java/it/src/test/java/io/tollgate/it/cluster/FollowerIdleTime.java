@@ -58,7 +58,7 @@ class FollowerIdleTime {
             admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.TOPIC, TOPIC), List.of(two)))
                     .all()
                     .get();
-            Eventually.assertEquals(true, () -> Guarded.total(follower, "Forgotten") > 0);
+            Eventually.assertAbove(0, () -> Guarded.total(follower, "Forgotten"));
             assertEquals(0, Guarded.total(follower, "PartsOff"));
         }
     }

@@ -251,8 +251,8 @@ class SmallFollowers {
     private static void assertAllKept(BrokerProcess broker, StateWatch watch) throws Exception {
         long budget = Guarded.total(broker, "HeapBudgetBytes");
         Eventually.assertEquals(FLOOD + 1L, broker::producerIdCount);
-        Eventually.assertEquals(true, () -> Guarded.total(broker, "PackedEntries") >= FLOOD - budget / ENTRY_BYTES);
-        Eventually.assertEquals(true, () -> broker.log().contains("WARN Tollgate packs producers: "));
+        Eventually.assertAtLeast(FLOOD - budget / ENTRY_BYTES, () -> Guarded.total(broker, "PackedEntries"));
+        Eventually.assertContains("WARN Tollgate packs producers: ", broker::log);
         // A writer helps to pack only an eighth above the budget.
         assertWithin(budget * 5 / 4, watch);
         Packing.assertNothingLost(broker);
@@ -267,7 +267,7 @@ class SmallFollowers {
         // The last resort is at two and a half budgets, and a writer may add a little more.
         long bound = 3 * budget;
         long mostEntries = bound / LEAST_PACKED_BYTES + ENTRIES_OF_A_FETCH;
-        Eventually.assertEquals(true, () -> broker.log().contains("WARN Tollgate forgets active producers: "));
+        Eventually.assertContains("WARN Tollgate forgets active producers: ", broker::log);
         // One more budget is for the entries that are not packed yet.
         assertWithin(bound + budget, watch);
         assertTrue(watch.mostBytes() > budget, watch.mostBytes() + " bytes");

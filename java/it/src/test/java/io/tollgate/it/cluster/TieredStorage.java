@@ -164,8 +164,10 @@ class TieredStorage {
 
     private ProducerState onlyEntryAfterItsTransaction() throws Exception {
         // The marker comes after the commit has returned, and may raise the epoch.
-        Eventually.assertEquals(
-                true, () -> entries().get(0).currentTransactionStartOffset().isEmpty());
+        Eventually.assertThat(
+                "no open transaction",
+                () -> entries().get(0),
+                entry -> entry.currentTransactionStartOffset().isEmpty());
         return entries().get(0);
     }
 
@@ -260,9 +262,10 @@ class TieredStorage {
 
     private void assertLog(Writer open, Writer idle) throws Exception {
         Eventually.assertEquals(
-                true,
+                List.of(),
                 () -> entries().stream()
-                        .allMatch(entry -> entry.currentTransactionStartOffset().isEmpty()));
+                        .filter(entry -> entry.currentTransactionStartOffset().isPresent())
+                        .toList());
         // The flood's messages have no colon.
         List<String> log = Log.read(cluster.node(NEW_REPLICA), TOPIC, 1).stream()
                 .filter(value -> value.contains(":"))

@@ -15,6 +15,7 @@ import io.tollgate.it.client.BatchSender;
 import io.tollgate.it.client.BatchSender.Stored;
 import java.math.BigDecimal;
 import java.util.List;
+import java.util.Objects;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
@@ -151,7 +152,7 @@ class HeapSettingsIT {
             heap.fill(flood, 310_000, 1.3);
             assertTrue(heap.producers().containsKey(returning));
             heap.set(Heap.MIN_IDLE, 1_000);
-            Eventually.assertEquals(false, () -> heap.producers().containsKey(returning));
+            Eventually.assertThat("no entry", () -> heap.producers().get(returning), Objects::isNull);
             heap.set(Heap.MIN_IDLE, null);
             // The quota has to forget it, too. These requests also keep the user from being idle.
             for (int i = 1; i <= 2 * WINDOW_S; i++) {

@@ -110,7 +110,7 @@ class HeapStartIT {
     private static void assertStartKeepsAll(long endOffset) throws Exception {
         heap.startAgain(1);
         assertEquals(endOffset, broker.producerIdCount());
-        Eventually.assertEquals(true, () -> heap.get("HeapUsedBytes") <= heap.get("HeapBudgetBytes"));
+        Eventually.assertAtMost(0, () -> heap.get("HeapUsedBytes") - heap.get("HeapBudgetBytes"));
         assertEquals(0, heap.get("Forgotten"));
         assertEquals(0, heap.get("HeapStep"));
         assertKnown(endOffset, 0);

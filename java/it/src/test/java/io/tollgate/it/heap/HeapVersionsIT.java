@@ -197,7 +197,7 @@ class HeapVersionsIT {
             client.setClockAhead(DAY_MS);
             assertEquals(Errors.NONE, client.send("table", producer - 1, 0).error());
 
-            Eventually.assertEquals(true, () -> firstBatch(client, "table").baseOffset() > 0);
+            Eventually.assertAbove(0, () -> firstBatch(client, "table").baseOffset());
 
             RecordBatch kept = firstBatch(client, "table");
             assertEquals(producer, kept.producerId());
@@ -267,7 +267,11 @@ class HeapVersionsIT {
             assertTrue(heap.producers().containsKey(idle.producerId()), "a transactional producer has gone");
             assertEquals(List.of(opened), heap.openTransactions());
             open.commitTransaction();
-            Eventually.assertEquals(true, () -> Log.read(broker, FLOODED, 1).contains("committed late"));
+            Eventually.assertEquals(
+                    List.of("committed late"),
+                    () -> Log.read(broker, FLOODED, 1).stream()
+                            .filter("committed late"::equals)
+                            .toList());
         } finally {
             heap.set(Heap.MIN_IDLE, null);
         }

@@ -73,7 +73,7 @@ class PackIT {
     @Test
     @Order(1)
     void the_flood_is_packed_and_the_log_names_its_topic_and_client() throws Exception {
-        Eventually.assertEquals(true, () -> heap.get("HeapUsedBytes") <= heap.get("HeapBudgetBytes"));
+        Eventually.assertAtMost(0, () -> heap.get("HeapUsedBytes") - heap.get("HeapBudgetBytes"));
         long packed = heap.get("PackedEntries");
         long bytes = heap.get("PackedBytes");
         assertTrue(packed >= PRODUCERS * PARTITIONS - heap.entriesIn(1), packed + " entries are packed");

@@ -169,10 +169,10 @@ class RealSizesIT {
         heap.setClientQuota(ClientQuotaEntity.CLIENT_ID, null, "producer_byte_rate", 1e9);
         heap.setClientQuota(ClientQuotaEntity.CLIENT_ID, null, "request_percentage", 1e6);
         // Each of the two quotas has two sensors for a client.
-        Eventually.assertEquals(true, () -> {
+        Eventually.assertAbove(5_000, () -> {
             long before = heap.get("ClientSensorBytes");
             sendAs("warm-" + System.nanoTime(), 1);
-            return heap.get("ClientSensorBytes") - before > 5_000;
+            return heap.get("ClientSensorBytes") - before;
         });
         compare("sensors", () -> sendAs("producer", 400));
         compare("sensors with long names", () -> sendAs("n".repeat(1_000), 100));

@@ -64,8 +64,8 @@ class SensorsIT {
         broker.createTopic(FLOODED, 1);
         heap.setClientQuota(ClientQuotaEntity.CLIENT_ID, SLOW, "producer_byte_rate", 1_000);
         try (BatchSender client = heap.connect(2)) {
-            Eventually.assertEquals(
-                    true, () -> client.send(FLOODED, nextId++, 0).passed() && heap.get("ClientSensorBytes") > 0);
+            Eventually.assertAbove(
+                    0, () -> client.send(FLOODED, nextId++, 0).passed() ? heap.get("ClientSensorBytes") : -1);
         }
     }
 
@@ -98,7 +98,7 @@ class SensorsIT {
             }
             awaitShare();
             // The bytes fall with each sensor, and the count follows at the end of the round.
-            Eventually.assertEquals(true, () -> heap.get("ExpiredClientSensors") > expired);
+            Eventually.assertAbove(expired, () -> heap.get("ExpiredClientSensors"));
             assertTrue(clientsWithSensors().size() < PRODUCERS, clientsWithSensors()::toString);
             heap.assertLine("Tollgate expires idle sensors of client quotas: ", "WARN", "client.id");
             if (!closes) {

@@ -67,8 +67,8 @@ class WideTransactionsIT {
                 }
                 Eventually.assertEquals(Errors.NONE, refused::add);
                 // Up to Kafka 4.0, each ID would keep a table of a kilobyte.
-                Eventually.assertEquals(
-                        true, () -> Histogram.of(broker).of("[Lscala.collection.mutable.HashSet$Node;") < 150_000);
+                Eventually.assertAtMost(
+                        149_999, () -> Histogram.of(broker).of("[Lscala.collection.mutable.HashSet$Node;"));
                 producers.get(0).open();
                 producers.get(0).commit();
             }

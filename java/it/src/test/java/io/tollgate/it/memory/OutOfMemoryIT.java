@@ -176,9 +176,9 @@ class OutOfMemoryIT {
         builder.heapMb(HEAP_MB * 3 / 2).agent(null);
         start();
         page.run("--add-config producer.id.expiration.ms");
-        Eventually.assertEquals(true, () -> page.run("--describe").contains("producer.id.expiration.ms=60000"));
+        Eventually.assertContains("producer.id.expiration.ms=60000", () -> page.run("--describe"));
         // The two producers of the other topic may be younger than a minute.
-        Eventually.assertEquals(true, () -> broker.producerIdCount() <= 2);
+        Eventually.assertAtMost(2, () -> broker.producerIdCount());
     }
 
     /** The disk still has the whole flood, and no setting lets Kafka drop it. */

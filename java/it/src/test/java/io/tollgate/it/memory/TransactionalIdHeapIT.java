@@ -98,7 +98,10 @@ class TransactionalIdHeapIT {
             page.run("--add-config");
             // Kafka closes the segment at the next write.
             open.commitTransaction();
-            Eventually.assertEquals(true, () -> advise().at("/with_agent/fits").asBoolean());
+            Eventually.assertThat(
+                    "that it fits with the agent",
+                    this::advise,
+                    advice -> advice.at("/with_agent/fits").asBoolean());
             goBack();
             assertOnlyTheIdleProducerFails(idle, open);
             assertEquals(Set.of(), page.notRun());
@@ -139,7 +142,7 @@ class TransactionalIdHeapIT {
         } catch (IOException mayEndBeforeItServes) {
             // The next line checks why.
         }
-        Eventually.assertEquals(true, () -> broker.output().contains("java.lang.OutOfMemoryError"));
+        Eventually.assertContains("java.lang.OutOfMemoryError", broker::output);
         broker.kill();
     }
 

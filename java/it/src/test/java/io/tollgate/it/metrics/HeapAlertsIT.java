@@ -53,7 +53,7 @@ class HeapAlertsIT {
             prometheus = server;
             broker.createTopic(TOPIC, PARTITIONS);
             Eventually.assertEquals("inactive", () -> state("TollgateHeapUnprotected"));
-            Eventually.assertEquals(true, () -> panel("tollgate_heap_budget_bytes") > 0);
+            Eventually.assertAbove(0, () -> panel("tollgate_heap_budget_bytes"));
             try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
                 pack(raw);
                 forgetIdle(raw);
@@ -75,7 +75,7 @@ class HeapAlertsIT {
         assertPanelShows("tollgate_packed_entries", "PackedEntries");
         assertPanelShows("tollgate_packed_bytes", "PackedBytes");
         assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, first).error());
-        Eventually.assertEquals(true, () -> panel("rate(tollgate_unpacked_entries_total") > 0);
+        Eventually.assertAbove(0, () -> panel("rate(tollgate_unpacked_entries_total"));
         assertEquals(0.0, panel("tollgate_heap_step"));
         assertEquals("inactive", state("TollgateForgetsIdleProducers"));
     }
@@ -101,7 +101,7 @@ class HeapAlertsIT {
             assertTrue(i < MOST_IDS, "nobody is refused");
         }
         Eventually.assertEquals("firing", () -> state("TollgateRefusesNewProducers"));
-        Eventually.assertEquals(true, () -> panel("tollgate_packed_bytes") > panel("tollgate_heap_budget_bytes"));
+        Eventually.assertAbove(0, () -> panel("tollgate_packed_bytes") - panel("tollgate_heap_budget_bytes"));
         assertTrue(panel("tollgate_heap_used_bytes") >= panel("tollgate_heap_budget_bytes"));
         assertEquals("inactive", state("TollgateForgetsActiveProducers"));
         assertEquals("inactive", state("TollgateHeapUnprotected"));
@@ -115,7 +115,10 @@ class HeapAlertsIT {
     }
 
     private void assertPanelShows(String metric, String attribute) throws Exception {
-        Eventually.assertEquals(true, () -> panel(metric) > 0 && panel(metric) == Guarded.total(broker, attribute));
+        Eventually.assertThat(
+                "the same positive number in the panel and in JMX",
+                () -> List.of(panel(metric), (double) Guarded.total(broker, attribute)),
+                both -> both.get(0) > 0 && both.get(0).equals(both.get(1)));
     }
 
     private String state(String alert) throws Exception {

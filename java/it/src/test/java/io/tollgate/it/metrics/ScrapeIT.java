@@ -29,14 +29,17 @@ class ScrapeIT {
      * Every tenth user brings more IDs than an exact set holds, so that layers come and go, too.
      */
     private static final int FEW = 3;
+
     private static final int MANY = 80;
     private static final double SLACK_MB = 8;
 
     @Test
     void constant_scraping_disturbs_neither_producers_nor_counts() throws Exception {
-        try (BrokerProcess broker = Guarded.broker("scrape").property(Guarded.WINDOW, "1")
+        try (BrokerProcess broker = Guarded.broker("scrape")
+                .property(Guarded.WINDOW, "1")
                 .property("producer.id.quota.cache.cleanup.scheduler.interval.ms", "50")
-                .users(IntStream.range(0, USERS).mapToObj(n -> "user" + n).toArray(String[]::new)).start()) {
+                .users(IntStream.range(0, USERS).mapToObj(n -> "user" + n).toArray(String[]::new))
+                .start()) {
             broker.createTopic("scraped", 1);
             Queue<Exception> errors = new ConcurrentLinkedQueue<>();
             AtomicLong scrapes = new AtomicLong();
@@ -44,16 +47,18 @@ class ScrapeIT {
             List<Thread> scrapers = new ArrayList<>();
             double before = objectsMb(broker);
             for (int i = 0; i < 2; i++) {
-                Thread scraper = new Thread(() -> {
-                    try (Jmx jmx = broker.openJmx()) {
-                        while (!Thread.currentThread().isInterrupted()) {
-                            mostUsers.accumulateAndGet(jmx.readAll(Guarded.TOTALS + ",*") - 1, Math::max);
-                            scrapes.incrementAndGet();
-                        }
-                    } catch (Exception e) {
-                        errors.add(e);
-                    }
-                }, "scraper-" + i);
+                Thread scraper = new Thread(
+                        () -> {
+                            try (Jmx jmx = broker.openJmx()) {
+                                while (!Thread.currentThread().isInterrupted()) {
+                                    mostUsers.accumulateAndGet(jmx.readAll(Guarded.TOTALS + ",*") - 1, Math::max);
+                                    scrapes.incrementAndGet();
+                                }
+                            } catch (Exception e) {
+                                errors.add(e);
+                            }
+                        },
+                        "scraper-" + i);
                 scraper.start();
                 scrapers.add(scraper);
             }
@@ -67,7 +72,8 @@ class ScrapeIT {
                             for (int i = 0; i < (user % 10 == 0 ? MANY : FEW); i++) {
                                 pid++;
                                 for (int sequence = 0; sequence < 2; sequence++) {
-                                    assertEquals(new RawProducer.Answer(Errors.NONE, 0),
+                                    assertEquals(
+                                            new RawProducer.Answer(Errors.NONE, 0),
                                             raw.send("scraped", 0, 1, pid, (short) 0, sequence, (short) 1));
                                     requests++;
                                 }
@@ -78,7 +84,7 @@ class ScrapeIT {
                     Eventually.assertEquals(0L, () -> Guarded.total(broker, "Principals"));
                 }
                 long enough = scrapes.get() + 10;
-                Eventually.assertEquals(true, () -> !errors.isEmpty() || scrapes.get() >= enough);
+                Eventually.assertThat(enough + " scrapes", scrapes::get, count -> count >= enough || !errors.isEmpty());
             } finally {
                 for (Thread scraper : scrapers) {
                     scraper.interrupt();
@@ -97,7 +103,8 @@ class ScrapeIT {
             // newer layer counts as Known and as ReRecorded.
             long known = Guarded.total(broker, "Known") + Guarded.total(broker, "Admitted");
             long reRecorded = Guarded.total(broker, "ReRecorded");
-            assertTrue(known <= requests && requests <= known + reRecorded,
+            assertTrue(
+                    known <= requests && requests <= known + reRecorded,
                     requests + " requests, " + known + " known or admitted, " + reRecorded + " re-recorded");
             assertEquals(0, Guarded.total(broker, "Throttled"));
             assertEquals(0, Guarded.total(broker, "LivePids"));
@@ -105,7 +112,9 @@ class ScrapeIT {
             assertEquals(0, Guarded.total(broker, "Faults"));
             assertEquals(pid - 1_000_000, broker.producerIdCount());
             double after = objectsMb(broker);
-            assertTrue(after <= before + SLACK_MB, before + " MB of objects before, " + after + " after " + scrapes + " scrapes");
+            assertTrue(
+                    after <= before + SLACK_MB,
+                    before + " MB of objects before, " + after + " after " + scrapes + " scrapes");
         }
     }
 

@@ -92,13 +92,13 @@ class LiveQuotasIT {
 
         /** Waits until {@code more} requests were throttled, and checks the quota. */
         void throttles(int more) throws Exception {
-            Eventually.assertEquals(true, () -> of(user, "Throttled") >= throttled + more);
+            Eventually.assertAtLeast(throttled + more, () -> of(user, "Throttled"));
             isKept();
         }
 
         /** Waits until {@code more} producer IDs were admitted, and checks the quota. */
         void admits(int more) throws Exception {
-            Eventually.assertEquals(true, () -> of(user, "Admitted") >= admitted + more);
+            Eventually.assertAtLeast(admitted + more, () -> of(user, "Admitted"));
             isKept();
         }
 

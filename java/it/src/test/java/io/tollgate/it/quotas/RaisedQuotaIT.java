@@ -36,12 +36,11 @@ class RaisedQuotaIT {
             broker.createTopic("raised", 1);
             assertEquals(5, passing(raw));
             new QuotaAdmin(broker).set(QuotaAdmin.user("ANONYMOUS"), 30);
-            Eventually.assertEquals(
-                    true,
-                    () -> broker.log()
-                            .contains("Tollgate quota raised: the busiest address of"
-                                    + " user ANONYMOUS gets about 13 new producer IDs at once,"
-                                    + " and then up to 30 per hour."));
+            Eventually.assertContains(
+                    "Tollgate quota raised: the busiest address of"
+                            + " user ANONYMOUS gets about 13 new producer IDs at once,"
+                            + " and then up to 30 per hour.",
+                    broker::log);
             assertEquals(13, passing(raw));
         }
     }

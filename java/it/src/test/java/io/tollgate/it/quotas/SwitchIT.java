@@ -99,7 +99,7 @@ class SwitchIT {
             builder.agent(BuildTree.agentJar());
             broker.start();
             for (String ignored : List.of(Guarded.BURST, Guarded.LAYERS)) {
-                Eventually.assertEquals(true, () -> count(broker, "ignores a change of its settings: " + ignored) > 0);
+                Eventually.assertAbove(0, () -> count(broker, "ignores a change of its settings: " + ignored));
             }
             assertEquals("enforce", broker.attribute(Guarded.TOTALS, "Mode"));
 

@@ -86,9 +86,7 @@ class MigrationIT {
                                 voters,
                                 "controller.listener.names",
                                 "CONTROLLER"));
-                Eventually.assertEquals(
-                        true,
-                        () -> controller.log().contains("Completed migration of metadata from ZooKeeper to KRaft"));
+                Eventually.assertContains("Completed migration of metadata from ZooKeeper to KRaft", controller::log);
                 assertEquals(5, admits(broker));
                 // The new controller writes it to ZooKeeper, too, where the broker still looks.
                 quotas.set(QuotaAdmin.DEFAULT_USER, 7);

@@ -371,7 +371,7 @@ class EachVersionIT {
                 .toList();
         threads.shutdown();
         try {
-            Eventually.assertEquals(true, () -> Guarded.total(broker, "Throttled") > throttled);
+            Eventually.assertAbove(throttled, () -> Guarded.total(broker, "Throttled"));
         } finally {
             quotas.remove(QuotaAdmin.DEFAULT_USER);
         }
