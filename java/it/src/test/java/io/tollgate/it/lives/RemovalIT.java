@@ -36,6 +36,8 @@ class RemovalIT {
 
     private final BrokerBuilder builder = Guarded.broker("removal")
             .heapMb(128)
+            // The idle clock then moves each second.
+            .property("producer.id.quota.min.idle.ms", "16000")
             .property("broker.heartbeat.interval.ms", "300")
             .property("producer.id.expiration.check.interval.ms", "500");
 
@@ -80,13 +82,16 @@ class RemovalIT {
             files.addProducers(PRODUCERS - 1);
             files.snapshot();
         }
+        long startNs = System.nanoTime();
         start();
         try (BatchSender client = new BatchSender(broker, "", "127.0.0.1")) {
             // Kafka takes a new snapshot only after a write. The one from before the agent is too
             // large for a stock broker.
             assertEquals(new Stored(Errors.NONE, PRODUCERS - 1), client.send(TOPIC, 3, 0));
         }
-        assertTrue(Guarded.total(broker, "RemovalIdleSeconds") >= 0);
+        Eventually.assertAtLeast(3, () -> Guarded.total(broker, "RemovalIdleSeconds"));
+        long idleS = Guarded.total(broker, "RemovalIdleSeconds");
+        assertTrue(idleS <= (System.nanoTime() - startNs) / 1e9, idleS + " s is from before the start");
         broker.stop();
         // This stands for the day until they expire.
         Guarded.append(broker, EXPIRATION, "1000");
