@@ -88,7 +88,7 @@ fn assert_smoke(printed: &str) {
     assert!(checks > 790, "only {checks} checks ran");
 }
 
-/// scripts/test-c runs it with the static one.
+/// tests/CMakeLists.txt runs it with the static one.
 #[test]
 fn smoke_with_the_shared_library() {
     assert_smoke(&compile_and_run("tests/c/smoke.c", "c11", Link::Shared));

@@ -1,5 +1,5 @@
 /* Calls every exported function on a thread with the smallest stack: 16 kB, or PTHREAD_STACK_MIN
- * if that is more. An overflow ends the program with SIGSEGV. scripts/test-c checks that no
+ * if that is more. An overflow ends the program with SIGSEGV. tests/c/check checks that no
  * function is missing here. Large values are static, so that this file leaves the stack to the
  * library. */
 #include <limits.h>

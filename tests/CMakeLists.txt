@@ -1,0 +1,111 @@
+# The tests of the C and C++ interfaces, for one compiler and at most one sanitizer. scripts/test-c
+# builds the library, and runs each combination.
+cmake_minimum_required(VERSION 3.16)
+project(TollgateTests C CXX)
+enable_testing()
+
+option(ALL "Also the tests that need Valgrind, cJSON, nlohmann-json, pkg-config and Clang" OFF)
+set(SANITIZER "" CACHE STRING "address or thread")
+set(INSTRUMENTED "" CACHE FILEPATH "libtollgate.a, built with that sanitizer")
+set(RUNTIME "" CACHE FILEPATH "Rust's runtime of that sanitizer")
+
+get_filename_component(root .. ABSOLUTE)
+set(shared ${root}/target/c/release/libtollgate.so)
+set(check ${root}/tests/c/check)
+set(warnings -Wall -Wextra -Werror -pedantic -Wconversion -Wsign-conversion -Wshadow)
+set(suite main time_and_values ownership failures decisions snapshots rates simple)
+list(TRANSFORM suite REPLACE ".+" "cpp/\\0.cpp")
+file(READ ${root}/target/c/static-libs system_libraries)
+separate_arguments(system_libraries)
+set(library ${root}/target/c/release/libtollgate.a ${system_libraries})
+include_directories(${root}/include)
+add_compile_options(${warnings} -g $<IF:$<BOOL:${ALL}>,-O1,-O0>)
+add_link_options(-pthread)
+
+# The arguments after the standard are sources.
+function(program name standard)
+  add_executable(${name} ${ARGN})
+  target_compile_options(${name} PRIVATE -std=${standard})
+  target_link_libraries(${name} ${library})
+endfunction()
+
+# A program that is a test, too.
+function(tested name)
+  program(${name} ${ARGN})
+  add_test(NAME ${name} COMMAND ${check} passes $<TARGET_FILE:${name}>)
+endfunction()
+
+# The test vectors that all languages share.
+function(vectors name)
+  program(${name} ${ARGN})
+  target_link_libraries(${name} cjson)
+  add_test(NAME ${name} COMMAND ${check} passes $<TARGET_FILE:${name}> ${root}/tests/vectors)
+endfunction()
+
+# A tool must report these errors of misuse.cpp. So if it reports nothing else, it did look.
+function(reports tool)
+  add_test(NAME misuse-none COMMAND ${tool} $<TARGET_FILE:misuse> none)
+  foreach(misuse ${ARGN})
+    add_test(NAME misuse-${misuse} COMMAND ${check} reports 66 ${tool} $<TARGET_FILE:misuse> ${misuse})
+  endforeach()
+endfunction()
+
+if(SANITIZER)
+  include(c/sanitizers.cmake)
+  return()
+endif()
+include(c/headers.cmake)
+
+if(CMAKE_C_COMPILER_ID STREQUAL Clang)
+  tested(smoke c11 c/smoke.c)
+  vectors(c-vectors c11 c/vectors.c)
+  tested(suite-without-exceptions c++20 ${suite})
+  target_compile_options(suite-without-exceptions PRIVATE -fno-exceptions -DTOLLGATE_TEST_WITHOUT)
+  return()
+endif()
+
+tested(smoke c99 c/smoke.c)
+tested(fork c11 c/fork.c)
+tested(no-memory gnu11 c/no_memory.c)
+tested(suite c++17 ${suite})
+tested(threads c++17 cpp/threads.cpp)
+tested(allocations c++17 cpp/allocations.cpp)
+foreach(name dynamic_section exports_what_is_declared cpp_calls_each_function python_reads_a_decision
+    links_beside_another_rust_library)
+  add_test(NAME ${name} COMMAND ${check} ${name})
+endforeach()
+add_test(NAME install COMMAND ${root}/tests/install/run $<IF:$<BOOL:${ALL}>,all,gcc>)
+
+add_executable(unload c/unload.c)
+target_compile_options(unload PRIVATE -std=gnu11 -Wno-pedantic)
+target_link_libraries(unload dl)
+add_test(NAME unload COMMAND ${check} passes $<TARGET_FILE:unload> ${shared})
+add_test(NAME unload-with-old-glibc COMMAND ${check} unloads_as_with_old_glibc $<TARGET_FILE:unload>)
+
+add_library(small-stack-calls OBJECT c/small_stack.c)
+target_compile_options(small-stack-calls PRIVATE -std=gnu11 -O1)
+tested(small-stack gnu11 $<TARGET_OBJECTS:small-stack-calls>)
+# A program looks for the shared library under its soname.
+file(STRINGS ${root}/include/tollgate.h abi REGEX "^#define TOLLGATE_ABI_VERSION ")
+string(REGEX REPLACE ".* " libtollgate.so. soname ${abi})
+configure_file(${shared} ${soname} COPYONLY)
+add_executable(small-stack-shared $<TARGET_OBJECTS:small-stack-calls>)
+target_link_libraries(small-stack-shared ${CMAKE_BINARY_DIR}/${soname})
+add_test(NAME small-stack-shared COMMAND ${check} passes $<TARGET_FILE:small-stack-shared>)
+add_test(NAME small-stack-calls-each-function COMMAND ${check} calls_each_function $<TARGET_FILE:small-stack-shared>)
+
+if(ALL)
+  vectors(c-vectors c99 c/vectors.c)
+  vectors(cpp-vectors c++17 cpp/vectors.cpp)
+  program(misuse c++17 cpp/misuse.cpp)
+  # Valgrind runs one thread at a time. Without --fair-sched, a busy thread can starve the others.
+  set(valgrind valgrind -q --error-exitcode=66 --suppressions=${root}/tests/cpp/valgrind.supp --leak-check=full
+    --fair-sched=yes --errors-for-leak-kinds=definite,indirect,possible)
+  reports("${valgrind}" heap_overflow used_after_free leak)
+  foreach(name smoke suite threads)
+    add_test(NAME valgrind-${name} COMMAND ${check} passes ${valgrind} $<TARGET_FILE:${name}>)
+  endforeach()
+  foreach(name c-vectors cpp-vectors)
+    add_test(NAME valgrind-${name} COMMAND ${check} passes ${valgrind} $<TARGET_FILE:${name}> ${root}/tests/vectors)
+  endforeach()
+endif()
