@@ -23,7 +23,7 @@ ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long tes
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
-# All targets are commands, except the two files that are built.
+# All targets are commands, except the files that are built.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
 
 DESCRIBE := awk -F ':.*\#\# ' '/^\#\# / {print "\n" substr($$0, 4)} /^[a-z-]+:.*\#\# / {printf "  make %-17s %s\n", $$1, $$2}'
@@ -40,20 +40,19 @@ help-all:
 ## Every day
 
 check: ## Format, lints and cargo test, in about three minutes
-	@scripts/parts "lint test-rust"
-	@scripts/also-run
+	@$(call parts,,lint test-rust)
 
 test: ## The main tests, in about a quarter of an hour
 	@scripts/check-tools test
-	@scripts/parts "$(TEST_COMPUTES)" "$(TEST_WAITS)" then "$(TEST_ALONE)"
+	@$(call parts,$(TEST_COMPUTES),$(TEST_WAITS))
 
 test-ci: ## What CI runs after that, with more tools
 	@scripts/check-tools ci
-	@scripts/parts "$(CI_COMPUTES)" "$(CI_WAITS)"
+	@$(call parts,$(CI_COMPUTES),$(CI_WAITS))
 
 test-all: ## All tests, for a release: takes hours, and resumes
 	@scripts/check-tools all
-	@scripts/parts --resume "$(ALL_COMPUTES)" "$(ALL_WAITS)" then "$(ALL_ALONE)"
+	@$(call parts,$(ALL_COMPUTES),$(ALL_WAITS),$(ALL_ALONE)) RESUME=1
 
 test-compat: build lib broker-jars ## What worked with an older release still works
 	tests/compat/run
@@ -118,6 +117,24 @@ reports:
 
 tools:
 	@scripts/check-tools
+
+# The three lanes of the parts. The parts of a lane run one by one, also after a failure. Those that
+# compute give way to the brokers, which must not run into their timeouts.
+parts = $(MAKE) --no-print-directory -k -j2 lane-alone COMPUTES='$1' WAITS='$2' ALONE='$3'
+lane = $(if $1,MAKEFLAGS= $2 make --no-print-directory -k RESUME=$(RESUME) $(1:%=target/test/%.passed),:)
+lane-computes:
+	@$(call lane,$(COMPUTES),nice)
+lane-waits:
+	@$(call lane,$(WAITS))
+lane-alone: lane-computes lane-waits
+	@$(call lane,$(ALONE))
+
+# With RESUME, a part runs again only if a source has changed. The two pages are written by parts.
+target/test/%.passed: $(if $(RESUME),$(filter-out docs/measurements.md docs/clients.md,$(shell scripts/sources)),always)
+	@rm -f $@
+	@scripts/part $*
+	@touch $@
+always:
 
 # The parts of the tests. Cargo always gets --workspace: for a single package it would build the
 # dependencies again, with fewer features.
