@@ -11,14 +11,12 @@ ANY_TESTS := -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifie
 IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 
 # The parts of the three levels: `make test`, `make test-ci` and `make test-all`. Each is a target
-# below. COMPUTES are parts that keep the processors busy. WAITS begin with parts that mostly wait
-# for brokers, so they run at the same time. ALONE are measurements, long tests, and tests of what
-# the others have built. They run one by one at the end.
-TEST_COMPUTES := test-rust lint docs
-TEST_WAITS := test-java test-loom cli lib
-TEST_ALONE := test-compat test-library
-CI_COMPUTES := lint-scripts lint-benches lint-clients test-rust-long test-search test-c-all tsan
-CI_WAITS := test-cluster-ci test-java-rest test-generations test-demo
+# below. COMPUTES are parts that keep the processors busy. WAITS mostly wait for brokers, so they run
+# at the same time. ALONE are measurements and long tests, which run one by one at the end.
+TEST_COMPUTES := test-engine
+TEST_WAITS := test-java
+CI_COMPUTES := lint docs test-rust lint-scripts lint-benches lint-clients test-rust-long test-loom test-search test-c-all tsan
+CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-cluster test-clients test-frameworks test-platforms test-flood test-release
@@ -35,15 +33,15 @@ help:
 help-all:
 	@$(DESCRIBE) Makefile
 	@printf '\nParts of the tests, each a target of its own\n'
-	@printf '%s\n' $(sort test-c $(TEST_COMPUTES) $(TEST_WAITS) $(TEST_ALONE) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
+	@printf '%s\n' $(sort test-c $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
 
 ## Every day
 
 check: ## Format, lints and cargo test, in about three minutes
 	@$(call parts,,lint test-rust)
 
-test: ## The main tests, in about a quarter of an hour
-	@scripts/check-tools test
+test: ## The engine, and the agent on real brokers, in about seven minutes
+	@scripts/check-tools
 	@$(call parts,$(TEST_COMPUTES),$(TEST_WAITS))
 
 test-ci: ## What CI runs after that, with more tools
@@ -159,6 +157,10 @@ lint-clients:
 
 docs:
 	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --locked --workspace --no-deps --features jni
+
+# The engine's rules, models and stored formats. test-rust has them, too.
+test-engine:
+	$(CARGO) test --locked --workspace --features jni --test rules --test oracle --test snapshot --test rates --test vectors
 
 test-rust:
 	$(CARGO) test --locked --workspace --features jni

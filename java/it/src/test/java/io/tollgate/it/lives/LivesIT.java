@@ -3,6 +3,7 @@ package io.tollgate.it.lives;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.ChildProcess;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * from seeds, and compares Kafka's real log with a twin without the agent. The system properties
  * lives.seed, lives.seeds and lives.seconds choose other lives, as {@code make test-lives} does.
  */
+@Ci
 class LivesIT {
     private static final Long SEED = Long.getLong("lives.seed");
     private static final long SECONDS = Long.getLong("lives.seconds", 600);
