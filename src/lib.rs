@@ -7,7 +7,7 @@
 //! [series.cpp]: #other-pages "examples/cpp/series.cpp"
 //! [Series.java]: #other-pages "examples/java/Series.java"
 //! [the-engines-speed]: #other-pages "docs/measurements.md"
-//! [time]: #other-pages "docs/design.md"
+//! [time]: #other-pages "src/engine/time/clock.rs"
 //! [install]: #other-pages "docs/tool.md"
 //! [the-filters-memory]: #other-pages "docs/measurements.md"
 //! [haproxy.cfg]: #other-pages "examples/haproxy/haproxy.cfg"
@@ -37,7 +37,7 @@
 //!
 //! The time to replace a principal's value grows with the most threads that ever used engines at
 //! once, even after they have ended. After 2,000 threads, it took 116 µs instead of 1.
-//! docs/design.md says which calls replace the value.
+//! [The rules](#rules) say which calls replace the value.
 //!
 //! ## `fork()`
 //! The child has a copy of each engine and may use it, even if other threads of the parent were in

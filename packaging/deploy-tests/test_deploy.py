@@ -53,7 +53,7 @@ class Deploy(unittest.TestCase):
         page = "".join(text for text in pages if re.search(r"\]\(\.\./examples/deploy/\w", text))
         files = [file.read_text() for file in FILES.iterdir()]
         shown = re.findall(r"```(?:yaml|ini)\n(.*?)```", page, re.DOTALL)
-        self.assertEqual(len(shown), 4)
+        self.assertEqual(len(shown), 2)
         for block in shown:
             self.assertTrue(any(block in file for file in files), block)
 

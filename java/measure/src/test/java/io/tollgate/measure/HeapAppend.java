@@ -1,6 +1,5 @@
 package io.tollgate.measure;
 
-import static io.tollgate.measure.DocsPart.format;
 import static io.tollgate.measure.Probed.MILLION;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
  * differ too much between two brokers to show that, so the appends run in a loop inside them.
  */
 class HeapAppend {
-    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapAppend");
     private static final int PRODUCERS = 10_000;
     private static final int BATCHES_IN_TURN = 10_000;
     private static final int WARM_TURNS = 30;
@@ -53,20 +51,9 @@ class HeapAppend {
             Probed.assertNothingLost(guarded.broker());
             requestNanos = requestNanos(stock);
         }
-        PART.writeParagraph(text(rows, requestNanos));
         for (Row row : rows) {
-            assertTrue(row.added().median() <= AIM_SHARE * requestNanos, row.toString());
+            assertTrue(row.added().median() <= AIM_SHARE * requestNanos, row + ", a request takes " + requestNanos);
         }
-    }
-
-    private static String text(List<Row> rows, double requestNanos) {
-        List<String> added = rows.stream()
-                .map(row -> format("%+,.0f ns %s", row.added().median(), row.what()))
-                .toList();
-        return format(
-                "A stock broker takes %,.0f ns for an append, and %,.0f ns for the whole request. With the agent, an"
-                        + " append differs by %s.",
-                rows.get(0).stock(), requestNanos, DocsPart.list(added));
     }
 
     private static Row measure(String what, String topic, Probed stock, Probed guarded) throws Exception {

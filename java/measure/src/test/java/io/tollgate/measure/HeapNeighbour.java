@@ -60,13 +60,16 @@ class HeapNeighbour {
 
     private static String text(Map<Neighbour, Waits> stock, Map<Neighbour, Waits> guarded) {
         List<String> waits = Stream.of(Neighbour.values())
-                .map(other -> format("%,d ms if it %s", guarded.get(other).longestWaitMs(), WORDS.get(other)))
+                .map(other -> format(
+                        "If it %s, %,d ms.",
+                        WORDS.get(other), guarded.get(other).longestWaitMs()))
                 .toList();
         long ofStock =
                 stock.values().stream().mapToLong(Waits::longestWaitMs).max().orElseThrow();
         return format(
-                "Beside the large log, the longest wait is %s (stock: %,d ms). An append takes %s µs (stock: %s).",
-                DocsPart.list(waits), ofStock, micros(guarded), micros(stock));
+                "The longest wait depends on the large log. %s On a stock broker, it is %,d ms. An append takes %s µs"
+                        + " (stock: %s).",
+                String.join(" ", waits), ofStock, micros(guarded), micros(stock));
     }
 
     private static String micros(Map<Neighbour, Waits> side) {
