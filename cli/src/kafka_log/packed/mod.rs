@@ -1,8 +1,8 @@
 //! The agent's files of packed producers (`*.tollgate`): the entries that did not fit into a
 //! snapshot. A broker without the agent does not load them.
 //!
-//! The snapshot's [`Marker`] names a `file`, which may be the first of a `chain`. docs/design.md
-//! has the format.
+//! The snapshot's [`Marker`] names a `file`, which may be the first of a `chain`.
+//! tests/compat/FORMATS.md has the format.
 
 mod block;
 mod chain;

@@ -16,7 +16,7 @@
  *   <li>Cost nothing measurable for known producer IDs: one native call, without allocation.
  * </ol>
  *
- * <p>This package starts the agent. docs/design.md lists the others, and which may use which.
+ * <p>This package starts the agent. CONTRIBUTING.md lists the others, and which may use which.
  * Their public classes are internal, and may change with any release.
  *
  * <p>docs/heap.md says what is bounded, and docs/quotas.md what a quota charges.
