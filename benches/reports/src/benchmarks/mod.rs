@@ -15,6 +15,8 @@ use std::path::Path;
 use tollgate_cli::output;
 use tollgate_cli::report::Table;
 
+const COLUMNS: [&str; 6] = ["what", "peer", "Tollgate", "peer's", "ratio", "spread"];
+
 /// A row with its numbers.
 struct Measured {
     row: &'static Row,
@@ -34,26 +36,24 @@ impl Measured {
         Some(self.ratio.of_best <= self.row.target?)
     }
 
-    /// The ratio and its spread.
-    fn ratio_cells(&self) -> [String; 2] {
-        let Ratio { of_best, spread: [low, high] } = self.ratio;
-        [format!("{of_best:.2}"), format!("{low:.2} to {high:.2}")]
-    }
-
+    /// In the order of [`COLUMNS`].
     fn cells(&self) -> Vec<String> {
         let number = |value| format!("{} {}", rounded(value), self.row.unit);
-        let target = self.row.target.map_or_else(String::new, |most| format!("≤ {most}"));
-        let verdict = if self.is_met() == Some(false) { " **missed**" } else { "" };
-        let [ratio, spread] = self.ratio_cells();
+        let Ratio { of_best, spread: [low, high] } = self.ratio;
         vec![
             self.row.name.to_owned(),
             self.row.peer.to_owned(),
             number(self.ours),
             number(self.peers),
-            ratio,
-            spread,
-            target + verdict,
+            format!("{of_best:.2}"),
+            format!("{low:.2} to {high:.2}"),
         ]
+    }
+
+    fn target_cell(&self) -> String {
+        let target = self.row.target.map_or_else(String::new, |most| format!("≤ {most}"));
+        let verdict = if self.is_met() == Some(false) { " **missed**" } else { "" };
+        target + verdict
     }
 
     /// The row of report.json. `None` if there is no target.
@@ -75,19 +75,20 @@ fn rounded(value: f64) -> String {
     format!("{value:.decimals$}")
 }
 
-fn table<'a>(rows: impl Iterator<Item = &'a Measured>) -> String {
-    let mut table = Table::new(2, &["what", "peer", "Tollgate", "peer's", "ratio", "spread", "target"]);
-    rows.for_each(|row| table.row(row.cells()));
+fn with_targets(rows: &[Measured]) -> String {
+    let mut table = Table::new(2, &[COLUMNS.as_slice(), &["target"]].concat());
+    for measured in rows {
+        let mut cells = measured.cells();
+        cells.push(measured.target_cell());
+        table.row(cells);
+    }
     table.markdown()
 }
 
-/// The manual shows no targets, and no times, which hold for one machine only.
-fn ratios<'a>(rows: impl Iterator<Item = &'a Measured>) -> String {
-    let mut table = Table::new(2, &["what", "peer", "ratio", "spread"]);
-    for measured in rows {
-        let Row { name, peer, .. } = *measured.row;
-        let [ratio, spread] = measured.ratio_cells();
-        table.row(vec![name.to_owned(), peer.to_owned(), ratio, spread]);
+fn for_page(rows: &[Measured]) -> String {
+    let mut table = Table::new(2, &COLUMNS);
+    for measured in rows.iter().filter(|measured| measured.row.is_on_page) {
+        table.row(measured.cells());
     }
     table.markdown()
 }
@@ -104,7 +105,7 @@ pub fn write() -> Result<(), String> {
     // page.
     let is_quick = std::env::var_os("QUICK").is_some_and(|value| value != "0" && !value.is_empty());
     if missing == 0 && !is_quick {
-        let on_page = ratios(measured.iter().filter(|measured| measured.row.is_on_page));
+        let on_page = for_page(&measured);
         crate::replace_part(
             Path::new("docs/measurements.md"),
             "make bench",
@@ -113,7 +114,7 @@ pub fn write() -> Result<(), String> {
     }
     let count = |is_met| measured.iter().filter(|row| row.is_met() == Some(is_met)).count();
     let [met, missed] = [true, false].map(count);
-    let all = table(measured.iter());
+    let all = with_targets(&measured);
     output::print(format!(
         "{all}\n{machine}\n\n{met} targets met, {missed} missed; {missing} rows not measured\n"
     ))
