@@ -275,6 +275,25 @@
           <artifactId>maven-site-plugin</artifactId>
           <version>3.21.0</version>
         </plugin>
+        <!-- Lists the libraries inside each jar, in target/bom.json. -->
+        <plugin>
+          <groupId>org.cyclonedx</groupId>
+          <artifactId>cyclonedx-maven-plugin</artifactId>
+          <version>2.9.3</version>
+          <configuration>
+            <outputFormat>json</outputFormat>
+            <includeProvidedScope>false</includeProvidedScope>
+            <includeBomSerialNumber>false</includeBomSerialNumber>
+            <skipAttach>true</skipAttach>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>makeBom</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
       </plugins>
     </pluginManagement>
   </build>
@@ -290,6 +309,37 @@
           <version>2.103.0</version>
         </dependency>
       </dependencies>
+    </profile>
+    <!-- Checks the licences of the libraries inside the jars, and lists them in target/bom.json. -->
+    <profile>
+      <id>dependencies</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>license-maven-plugin</artifactId>
+            <version>2.7.1</version>
+            <configuration>
+              <excludedScopes>test,provided</excludedScopes>
+              <includedLicenses>Apache-2.0|Apache License, Version 2.0</includedLicenses>
+              <failOnBlacklist>true</failOnBlacklist>
+              <failOnMissing>true</failOnMissing>
+              <force>true</force>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>add-third-party</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- What `make release` needs beside the jars. -->
     <profile>
@@ -325,24 +375,9 @@
               </execution>
             </executions>
           </plugin>
-          <!-- Lists the libraries inside each jar, in target/bom.json. -->
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>
-            <version>2.9.3</version>
-            <configuration>
-              <outputFormat>json</outputFormat>
-              <includeProvidedScope>false</includeProvidedScope>
-              <includeBomSerialNumber>false</includeBomSerialNumber>
-              <skipAttach>true</skipAttach>
-            </configuration>
-            <executions>
-              <execution>
-                <goals>
-                  <goal>makeBom</goal>
-                </goals>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>

@@ -35,3 +35,9 @@ jobs:
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
           command: check advisories
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: scripts/maven package -DskipTests -am -pl kafka -P dependencies
+      - run: go run github.com/google/osv-scanner/v2/cmd/osv-scanner@v2.6.0 scan source -L java/kafka/target/bom.json

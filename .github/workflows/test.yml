@@ -1,4 +1,4 @@
-# Runs .ci/run, checks the crates' licences, and runs the engine's tests on macOS.
+# Runs .ci/run, checks the dependencies' licences, and runs the engine's tests on macOS.
 #
 # Checked with actionlint only: this file has never run on GitHub's runners, and no test has ever
 # run on macOS.
@@ -45,6 +45,11 @@ jobs:
       - uses: EmbarkStudios/cargo-deny-action@v2
         with:
           command: check licenses sources
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: scripts/maven package -DskipTests -am -pl kafka -P dependencies
 
   engine-on-macos:
     runs-on: macos-26
