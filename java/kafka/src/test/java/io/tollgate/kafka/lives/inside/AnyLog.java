@@ -42,8 +42,11 @@ public final class AnyLog implements Log {
     private static final int TRANSACTION_TIMEOUT_MS = 900_000;
     private static final int CLEANER_BYTES = 1 << 14;
     private static final LogConfig CONFIG = new LogConfig(Map.of(
+            // A segment is full before its indexes. Kafka 4.4 fails a fetch that overflows one.
+            "segment.bytes",
+            1 << 20,
             "segment.index.bytes",
-            1 << 14,
+            1 << 15,
             "index.interval.bytes",
             512,
             "segment.ms",
