@@ -380,7 +380,7 @@ final class Broker {
         }
     }
 
-    private void findLosses() {
+    private void findLosses() throws Exception {
         List<String> lines = twins.log.size() == 0 ? List.of() : twins.takeLines();
         for (String line : lines) {
             story.add("  log: " + line);

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.lives;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +45,7 @@ final class Losses {
         }
     }
 
-    void find(Agent agent, List<String> lines, Harm harm) {
+    void find(Agent agent, List<String> lines, Harm harm) throws IOException {
         List<Matcher> lostFiles =
                 lines.stream().map(LOST::matcher).filter(Matcher::matches).toList();
         long inFiles = lostFiles.stream()
@@ -67,8 +68,9 @@ final class Losses {
         }
     }
 
-    private void lostFile(Partition partition, Path file, long offset, long count) {
-        if (twins.guardedDisk.harmed.contains(partition.guardedFolder)) {
+    private void lostFile(Partition partition, Path file, long offset, long count) throws IOException {
+        if (twins.guardedDisk.harmed.contains(partition.guardedFolder)
+                || wasOnlyUnsyncedCopy(partition, file, offset)) {
             List<Set<Long>> leftOut = leftOut(partition, offset);
             checkCount(
                     leftOut.stream()
@@ -82,6 +84,17 @@ final class Losses {
         }
         // Kafka may load a torn file to rebuild an index. That excuses nobody, because the recovery
         // then begins at an older snapshot.
+    }
+
+    /**
+     * Retention has deleted the older segments before Kafka's flush, and then the power has failed.
+     * That can cost the stock twin the same entries, because its snapshot had no sync either.
+     */
+    private boolean wasOnlyUnsyncedCopy(Partition partition, Path file, long offset) throws IOException {
+        return twins.guardedDisk.torn.contains(file)
+                && twins.stockDisk.torn.contains(Partition.snapshot(partition.stockFolder, offset))
+                && Partition.files(partition.guardedFolder, Disk::isSegment).stream()
+                        .allMatch(segment -> Partition.offsetOf(segment) >= offset);
     }
 
     /**
