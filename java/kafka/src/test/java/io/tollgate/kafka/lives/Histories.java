@@ -95,10 +95,11 @@ final class Histories {
         // Kafka's own check for expired entries may come at any time, and has the same effect.
         boolean hasExpired = one.expiredUpToMs - only.timeMs() >= 0;
         // It expired by a later batch with an older time, which a truncation has cut off since.
+        // A leader stores any negative time as -1, so here even the lowest one expires.
         hasExpired |= ofGuarded == null
                 && !only.batches().isEmpty()
                 && one.writes.stream()
-                        .anyMatch(write -> write.offset > only.lastOffset() && one.expiredUpToMs - write.timeMs >= 0);
+                        .anyMatch(write -> write.offset > only.lastOffset() && write.timeMs <= one.expiredUpToMs);
         boolean isForgotten = ofGuarded == null && only.lastOffset() < one.forgottenBefore;
         return only.transactionOffset() < 0 && (hasExpired || isForgotten);
     }
