@@ -40,7 +40,7 @@ help-all:
 check: ## Format, lints and cargo test, in about three minutes
 	@$(call parts,,lint test-rust)
 
-test: ## The engine, and the agent on real brokers, in about seven minutes
+test: ## The engine, and the agent on real brokers, in about ten minutes
 	@scripts/check-tools
 	@$(call parts,$(TEST_COMPUTES),$(TEST_WAITS))
 
