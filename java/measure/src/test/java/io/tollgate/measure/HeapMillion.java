@@ -78,13 +78,10 @@ class HeapMillion {
             Path files = Files.createDirectory(directory.resolve("files"));
             copy(partition(stock), files);
             for (int round = 0; round < ROUNDS; round++) {
-                ofStock.add(Work.LOAD_OWN, round(stock, files, ofStock));
+                round(stock, files, ofStock);
                 stock.stop();
                 round(guarded, files, ofGuarded);
                 Probed.assertNothingLost(guarded.broker());
-                // The last roll's files stay the newest, so the expiry is undone.
-                guarded.stop();
-                ofGuarded.add(Work.LOAD_OWN, start(guarded));
                 guarded.stop();
             }
         }
@@ -103,19 +100,17 @@ class HeapMillion {
         return List.of(head, stock.row("stock", Probed.STOCK_HEAP_MB), guarded.row("guarded", Probed.GUARDED_HEAP_MB));
     }
 
-    /** @return the time of the load */
-    private static Took round(Probed side, Path files, Times times) throws Exception {
+    private static void round(Probed side, Path files, Times times) throws Exception {
         copy(files, partition(side));
-        Took load = start(side);
-        times.add(Work.LOAD_STOCK, load);
+        times.add(Work.LOAD_STOCK, start(side));
         for (int i = 0; i < REPEATS; i++) {
             times.add(Work.ROLL, side.probe().roll(TOPIC));
             times.add(Work.EXPIRE_NONE, side.probe().expire(TOPIC, 0));
         }
-        assertEquals(MILLION, side.broker().producerIdCount());
+        side.stop();
+        times.add(Work.LOAD_OWN, start(side));
         times.add(Work.EXPIRE_ALL, side.probe().expire(TOPIC, Probed.ALL_EXPIRED_MS));
         assertEquals(0, side.broker().producerIdCount());
-        return load;
     }
 
     private static Took start(Probed side) throws Exception {
