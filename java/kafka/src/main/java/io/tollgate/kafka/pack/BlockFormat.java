@@ -12,8 +12,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The bytes of a block, in the heap and on disk. FORMATS.md specifies them, and they are
- * stored data: a change needs a new version of {@link PackedFile}.
+ * The bytes of a block, in the heap and on disk. tests/compat/FORMATS.md specifies them, and
+ * they are stored data: a change needs a new version of {@link PackedFile}.
  *
  * <p>Each number is the difference from what the numbers before it suggest, in as few bytes as that
  * takes. The differences wrap around, so every value comes back, whatever a client chose.

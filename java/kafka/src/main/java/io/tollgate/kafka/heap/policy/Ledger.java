@@ -31,8 +31,9 @@ public final class Ledger {
     public static final int ACCOUNTS = 16_384;
 
     /**
-     * A pool counts what it has spent in parts of itself, and has so many. In bytes, it could be
-     * overdrawn as soon as a setting, a further replica or a full heap makes it smaller.
+     * A pool counts what it has spent as a fraction of its size, and this number stands for all of
+     * it. A setting, a further replica or a full heap can make a pool smaller. If it counted bytes,
+     * it could then be overdrawn, and would refuse bystanders.
      */
     private static final double WHOLE_POOL = 1L << 48;
 

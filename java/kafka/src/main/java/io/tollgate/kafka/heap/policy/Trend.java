@@ -70,7 +70,10 @@ public final class Trend {
         return new Rise(paces[0], Math.min(paces[0] * expirationMs, Math.abs(whole - grown)));
     }
 
-    /** Of all lengths, because the next one can be out of step with a client's period. */
+    /**
+     * The fastest steady pace that any longer slice shows. The next longer one is not enough: if a
+     * job's period is near that length, some of those slices miss a run, and the job seems slower.
+     */
     private double fastestOfLonger(int slice, long expirationMs) {
         double fastest = 0;
         for (int longer = 2 * slice; longer <= LONGEST_SLICE; longer *= 2) {
