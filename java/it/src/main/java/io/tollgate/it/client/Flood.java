@@ -112,7 +112,11 @@ public final class Flood implements AutoCloseable {
             for (int turn = 0; !isEnding && taken.get() < most; turn = (turn + 1) % open.length) {
                 dueNs = Math.max(dueNs + (long) (1e9 * threads.size() / perSecond), System.nanoTime() - CATCH_UP_NS);
                 LockSupport.parkNanos(dueNs - System.nanoTime());
-                if (answers(Errors.NONE) < mostAccepted && !keepsConnection(client, open, turn) && open[turn] != null) {
+                if (answers(Errors.NONE) >= mostAccepted) {
+                    continue;
+                }
+                boolean isUsable = sendOne(client, open, turn);
+                if (!isUsable && open[turn] != null) {
                     open[turn].close();
                     open[turn] = null;
                 }
@@ -124,8 +128,8 @@ public final class Flood implements AutoCloseable {
         }
     }
 
-    /** Sends one request. */
-    private boolean keepsConnection(Client client, RawProducer[] open, int turn) throws InterruptedException {
+    /** @return false if the connection of this turn has to be opened again */
+    private boolean sendOne(Client client, RawProducer[] open, int turn) throws InterruptedException {
         try {
             if (open[turn] == null) {
                 open[turn] = client.routes.get(turn).open();
