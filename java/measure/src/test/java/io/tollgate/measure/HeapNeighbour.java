@@ -61,7 +61,7 @@ class HeapNeighbour {
     private static String text(Map<Neighbour, Waits> stock, Map<Neighbour, Waits> guarded) {
         List<String> waits = Stream.of(Neighbour.values())
                 .map(other -> format(
-                        "If it %s, %,d ms.",
+                        "It is %2$,d ms if that log %1$s.",
                         WORDS.get(other), guarded.get(other).longestWaitMs()))
                 .toList();
         long ofStock =
