@@ -211,7 +211,9 @@ old-broker-jars:
 	scripts/broker-jars 3.9.2
 
 # The files of examples/deploy, and the agent's image.
-test-deploy: engine-jni broker-jars
+test-deploy:
+	@scripts/check-tools deploy
+	$(MAKE) engine-jni broker-jars
 	scripts/maven package -DskipTests -am -pl kafka
 	scripts/maven -f ../packaging/deploy-tests dependency:copy-dependencies
 	$$(scripts/venv deploy packaging/deploy-tests/requirements.txt) packaging/deploy-tests/test_deploy.py
