@@ -242,7 +242,7 @@ test-java-rest: engine-jni cli broker-jars
 # KAFKA=generations leaves out some of them, and KAFKA=3.9.2 all others.
 test-java-all: engine-jni cli reports broker-jars old-broker-jars
 	scripts/broker-jars $(or $(KAFKA),all)
-	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true \
+	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true -Dit.timeout.s=14400 \
 		'-Dit.tags=$(or $(LEVELS),any() | none())' $(LEAVE_OUT)
 	$(if $(KAFKA),,target/release/tollgate-reports part docs/measurements.md 'make test-java-all' < java/it/target/versions.md)
 
