@@ -30,16 +30,9 @@ pub mod trace;
 
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::LazyLock;
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use clap_complete::Shell;
-
-/// scripts/build-cli names the commit.
-static VERSION: LazyLock<String> = LazyLock::new(|| match option_env!("TOLLGATE_COMMIT") {
-    None | Some("unknown") => env!("CARGO_PKG_VERSION").to_owned(),
-    Some(commit) => format!("{} (commit {commit})", env!("CARGO_PKG_VERSION")),
-});
 
 /// How a command succeeded.
 enum Success {
@@ -49,7 +42,7 @@ enum Success {
 }
 
 #[derive(Parser)]
-#[command(name = "tollgate", version = VERSION.as_str(), about)]
+#[command(name = "tollgate", version, about)]
 #[command(after_help = "Examples:
   tollgate size --heap 6G
   tollgate size --rate 1000 --principals 200 --partitions 50
@@ -96,7 +89,16 @@ enum Command {
 
 /// Runs what the command line asks for.
 pub fn run() -> ExitCode {
-    let command = match Cli::try_parse() {
+    run_with_commit(None)
+}
+
+/// Like [`run`], and `--version` shows the commit of the build.
+pub fn run_with_commit(commit: Option<&str>) -> ExitCode {
+    let mut parser = Cli::command();
+    if let Some(commit) = commit {
+        parser = parser.version(&*format!("{} (commit {commit})", env!("CARGO_PKG_VERSION")).leak());
+    }
+    let command = match parser.try_get_matches().and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli.command,
         Err(message) => {
             // clap's own status for a wrong command line is 2, which means "skipped" here.

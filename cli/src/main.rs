@@ -3,5 +3,6 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    tollgate_cli::run()
+    // scripts/build-cli sets it. In the library, each commit would compile all of it again.
+    tollgate_cli::run_with_commit(option_env!("TOLLGATE_COMMIT").filter(|commit| *commit != "unknown"))
 }
