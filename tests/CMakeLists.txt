@@ -19,7 +19,7 @@ file(READ ${root}/target/c/static-libs system_libraries)
 separate_arguments(system_libraries)
 set(library ${root}/target/c/release/libtollgate.a ${system_libraries})
 include_directories(${root}/include)
-add_compile_options(${warnings} -g $<IF:$<BOOL:${ALL}>,-O1,-O0>)
+add_compile_options(${warnings} -g1 $<IF:$<BOOL:${ALL}>,-O1,-O0>)
 add_link_options(-pthread)
 
 # The arguments after the standard are sources.
