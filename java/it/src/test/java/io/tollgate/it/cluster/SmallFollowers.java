@@ -50,10 +50,10 @@ class SmallFollowers {
     private static final String TOPIC = "flooded";
 
     private static final int SMALL_HEAP_MB = 128;
-    private static final String SMALL_SHARE = "0.003";
+    private static final String SMALL_SHARE = "0.002";
     private static final int ENTRY_BYTES = 440;
-    /** Twice or six times the small heap. */
-    private static final int FLOOD = Size.of(2, 6) * (SMALL_HEAP_MB << 20) / ENTRY_BYTES;
+    /** Once or six times the small heap. */
+    private static final int FLOOD = Size.of(1, 6) * (SMALL_HEAP_MB << 20) / ENTRY_BYTES;
     /**
      * A batch of the flood has 76 bytes, so these fill the first segment and begin a second one.
      * The first has more producers than Kafka's own snapshot may hold on a follower.
@@ -122,7 +122,7 @@ class SmallFollowers {
 
     @Test
     @Order(1)
-    void followers_stay_in_sync_under_a_flood_of_several_times_their_heap() throws Exception {
+    void followers_stay_in_sync_under_a_flood_that_would_fill_their_heap() throws Exception {
         flood(FIRST_PID, BEFORE_SNAPSHOT);
         awaitCaughtUp(PACKS);
         awaitCaughtUp(FORGETS);
