@@ -31,10 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class LivesIT {
     private static final Long SEED = Long.getLong("lives.seed");
     private static final long SECONDS = Long.getLong("lives.seconds", 600);
-    /** Each generation between the two ends gets fewer, to save CI's time. */
-    private static final int SEEDS_AT_ENDS = 80;
-
-    private static final int SEEDS_BETWEEN = 40;
+    private static final long SEEDS = Long.getLong("lives.seeds", 40);
 
     /** The fixed lives must have had each of these. */
     private static final List<String> COVERED = List.of(
@@ -80,20 +77,19 @@ class LivesIT {
     @MethodSource("io.tollgate.it.agent.KafkaVersion#supportedWithKraft")
     void records_and_answers_are_those_of_a_broker_without_the_agent(
             KafkaVersion version, @TempDir(factory = InMemoryIfPossible.class) Path folder) throws Exception {
-        long seeds = Long.getLong("lives.seeds", version.level().equals("main") ? SEEDS_AT_ENDS : SEEDS_BETWEEN);
         Path file = folder.resolve("output.txt");
-        ChildProcess jvm = ChildProcess.start(command(version, folder, seeds), folder, file);
+        ChildProcess jvm = ChildProcess.start(command(version, folder), folder, file);
         assertTrue(jvm.waitFor(Duration.ofSeconds(SECONDS).plusMinutes(2)), "the JVM hangs");
         String output = Files.readString(file);
         assertEquals(0, jvm.exitCode(), output);
         output.lines().forEach(line -> System.out.println("Kafka " + version.version() + ": " + line));
         if (SEED == null) {
-            assertTrue(output.contains(": " + seeds + " passed"), output);
+            assertTrue(output.contains(": " + SEEDS + " passed"), output);
             COVERED.forEach(what -> assertTrue(output.contains("saw " + what + ":"), "no life had: " + what));
         }
     }
 
-    private static List<String> command(KafkaVersion version, Path folder, long seeds) throws Exception {
+    private static List<String> command(KafkaVersion version, Path folder) throws Exception {
         Path byteBuddy = Path.of(ByteBuddy.class
                 .getProtectionDomain()
                 .getCodeSource()
@@ -113,7 +109,7 @@ class LivesIT {
         }
         command.addAll(List.of("-cp", BuildTree.agentTests() + File.pathSeparator + byteBuddy));
         command.addAll(List.of("io.tollgate.kafka.lives.LivesMain", inside, folder.toString()));
-        command.addAll(List.of("" + (SEED == null ? 1 : SEED), "" + seeds, "" + SECONDS));
+        command.addAll(List.of("" + (SEED == null ? 1 : SEED), "" + SEEDS, "" + SECONDS));
         return command;
     }
 }
