@@ -52,7 +52,7 @@ class SmallFollowers {
     private static final int SMALL_HEAP_MB = 128;
     private static final String SMALL_SHARE = "0.002";
     private static final int ENTRY_BYTES = 440;
-    /** Once or six times the small heap. */
+    /** Unpacked, these entries count as one small heap in CI, and as six for a release. */
     private static final int FLOOD = Size.of(1, 6) * (SMALL_HEAP_MB << 20) / ENTRY_BYTES;
     /**
      * A batch of the flood has 76 bytes, so these fill the first segment and begin a second one.

@@ -212,7 +212,8 @@ class ThrottleLogTest {
                 try {
                     start.await();
                     for (int i = 0; i < each; i++) {
-                        // Goes on just when a tick removes the users, to race with it.
+                        // Waits until a tick has removed a user. The next requests then race
+                        // with the removal of the others.
                         while (i % 10_000 == 0 && log.size() == users) {
                             Thread.yield();
                         }
