@@ -31,6 +31,13 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- Later versions leave it to the tests' Kerberos server to close a connection that a client
+           has ended. It never does, so its threads spin, and the tests of quotas fail. -->
+      <dependency>
+        <groupId>org.apache.mina</groupId>
+        <artifactId>mina-core</artifactId>
+        <version>2.0.7</version>
+      </dependency>
     </dependencies>
   </dependencyManagement>
 
