@@ -31,8 +31,9 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- Later versions leave it to the tests' Kerberos server to close a connection that a client
-           has ended. It never does, so its threads spin, and the tests of quotas fail. -->
+      <!-- This version of MINA closes a connection when its client has ended it. Later versions
+           expect the server to do that, and the tests' Kerberos server never does. Its threads
+           then spin, and the tests of quotas run too slowly to be throttled. -->
       <dependency>
         <groupId>org.apache.mina</groupId>
         <artifactId>mina-core</artifactId>
