@@ -118,8 +118,9 @@ pub const ROWS: &[Row] = &[
     Row::new("known, two threads over one, 4 x 1,000", two_over_one("known_1000/shared", "known_1000/alone"), FASTBLOOM, two_over_one("known_1000/fastbloom_shared", "known_1000/fastbloom_alone")).in_unit("x").at_most(1.05).off_page(),
 
     Row::new("known from Java, many", from_java("KnownNewest.tollgateMany"), "ConcurrentHashMap's key set", from_java("KnownNewest.concurrentHashMap")).at_most(0.5),
-    Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")),
+    Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")).off_page(),
     Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine", Jmh("KnownNewest.caffeine", Some(1_000))).at_most(1.0),
+    Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "ConcurrentHashMap's key set", Jmh("KnownNewest.concurrentHashMap", Some(1_000))),
 
     Row::new("refused by a quota, many", track("refused/many"), FOUR_LOOKUPS, track("refused/fastbloom")),
     Row::new("refused by a quota, single", track("refused/single"), FOUR_LOOKUPS, track("refused/fastbloom")),
