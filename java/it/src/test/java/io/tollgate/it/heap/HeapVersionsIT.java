@@ -5,6 +5,7 @@ import static io.tollgate.it.heap.Heap.PARTITIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.tollgate.it.BesideOtherClasses;
 import io.tollgate.it.Ci;
@@ -425,30 +426,49 @@ class HeapVersionsIT {
             // rate.
             heap.set(Heap.MIN_IDLE, SHORT_IDLE_MS);
 
-            assertEquals(Errors.COORDINATOR_LOAD_IN_PROGRESS, openUntilRefused(flood));
+            int refusals = openUntilNewIdIsRefused(flood);
 
-            assertEquals(1, heap.get("HeapRefusals"));
+            assertEquals(refusals, heap.get("HeapRefusals"));
             assertTrue(heap.get("HeapUsedBytes") > heap.get("HeapBudgetBytes"));
             heap.assertLine("Tollgate refuses new producers: ", "topic flooded", "127.0.0.6");
             assertEquals(paused, neighbour.send(FLOODED, 600_000, 0));
             assertEquals(Errors.NONE, neighbour.send(FLOODED, 600_001, 0).error());
             Transactional.start(neighbour, "neighbour").open();
-            assertEquals(1, heap.get("HeapRefusals"));
+            assertEquals(refusals, heap.get("HeapRefusals"));
             assertEquals(0, heap.get("Forgotten"));
         }
     }
 
-    /** Opens transactions in all partitions, each with a new ID, and returns the first error. */
-    private static Errors openUntilRefused(BatchSender flood) throws Exception {
+    /**
+     * Opens transactions in all partitions, each with a new ID. The reserve can run out at any of a
+     * transaction's three requests, so the other two may be refused before an ID is.
+     *
+     * @return how many requests were refused
+     */
+    private static int openUntilNewIdIsRefused(BatchSender flood) throws Exception {
         int most = heap.entriesIn(Heap.LAST_RESORT) / PARTITIONS;
+        int refusals = 0;
         for (int n = 0; n < most; n++) {
             InitProducerIdResponseData answer = Transactional.ask(flood, "job-" + n);
-            if (answer.errorCode() != Errors.NONE.code()) {
-                return Errors.forCode(answer.errorCode());
+            if (isRefusal(Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.forCode(answer.errorCode()))) {
+                return refusals + 1;
             }
-            new Transactional(flood, "job-" + n, answer, PARTITIONS).open();
+            Transactional producer = new Transactional(flood, "job-" + n, answer, PARTITIONS);
+            if (isRefusal(Errors.CONCURRENT_TRANSACTIONS, producer.add())
+                    || isRefusal(Errors.REQUEST_TIMED_OUT, producer.send().error())) {
+                refusals++;
+            }
         }
-        return Errors.NONE;
+        return fail("none of " + most + " transactional IDs was refused");
+    }
+
+    /** Fails at any other error than the one that a client retries. */
+    private static boolean isRefusal(Errors retried, Errors answer) {
+        if (answer == Errors.NONE) {
+            return false;
+        }
+        assertEquals(retried, answer);
+        return true;
     }
 
     private static long lastStableOffset() throws Exception {
