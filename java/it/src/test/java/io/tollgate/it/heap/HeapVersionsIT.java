@@ -462,12 +462,12 @@ class HeapVersionsIT {
         return fail("none of " + most + " transactional IDs was refused");
     }
 
-    /** Fails at any other error than the one that a client retries. */
-    private static boolean isRefusal(Errors retried, Errors answer) {
+    /** Each request has one error that stands for a refusal. Any other error fails the test. */
+    private static boolean isRefusal(Errors refusal, Errors answer) {
         if (answer == Errors.NONE) {
             return false;
         }
-        assertEquals(retried, answer);
+        assertEquals(refusal, answer);
         return true;
     }
 
