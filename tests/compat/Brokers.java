@@ -236,10 +236,22 @@ public final class Brokers {
         }
         defaults(promised, arguments.length > 2 ? Path.of(arguments[2]) : null);
         for (String[] line : promised) {
+            if (line[0].equals("lenient")) {
+                lenient(line[1]);
+            }
             if (line[0].equals("chain") && arguments.length > 2) {
                 chain(Path.of(arguments[2]), line[1], Integer.parseInt(line[2]));
             }
         }
+    }
+
+    static void lenient(String mode) throws Exception {
+        KafkaRaftServer broker = start(mode, null, Map.of("producer.id.quota.mode", mode, "producer.id.quota.default.rate", "0.5"));
+        logs("Tollgate guards this broker: mode " + mode);
+        use("JMX shows mode " + mode, () -> read("kafka.server:type=ProducerIds", "Mode").equals(mode));
+        use("mode " + mode + " refuses nobody", () -> arrives(send("seen")) && arrives(send("seen")));
+        logs("Tollgate in mode " + mode + " would have throttled user ANONYMOUS");
+        stop(broker);
     }
 
     /** Lets a broker recover the topic from its oldest snapshot with a file of packed producers. */
