@@ -1,5 +1,7 @@
 package io.tollgate.kafka.broker;
 
+import java.util.List;
+
 /**
  * What the heap's budget needs from one broker, without a Kafka type. Every method may throw
  * anything, as in {@link BrokerAdapter}.
@@ -18,6 +20,14 @@ public interface HeapAdapter {
 
     /** Whether this broker leads the partition, or is its first or second choice for that. */
     boolean mayLead(ProducerState log);
+
+    /**
+     * The broker IDs of each partition of {@link Coordinator#TOPIC} in the whole cluster, in the
+     * order of their assignment. Empty if they are unknown.
+     */
+    default List<List<Integer>> coordinatorReplicas() {
+        return List.of();
+    }
 
     Coordinator coordinator();
 

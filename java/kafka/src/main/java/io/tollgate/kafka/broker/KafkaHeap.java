@@ -1,5 +1,6 @@
 package io.tollgate.kafka.broker;
 
+import java.util.List;
 import kafka.cluster.Partition;
 import kafka.server.KafkaApis;
 import org.apache.kafka.common.TopicPartition;
@@ -44,6 +45,11 @@ public final class KafkaHeap implements HeapAdapter {
     public boolean mayLead(ProducerState log) {
         Partition partition = partition(log);
         return partition != null && (metadata.isFirstOrSecondReplica(partition) || partition.isLeader());
+    }
+
+    @Override
+    public List<List<Integer>> coordinatorReplicas() {
+        return metadata.replicas(Coordinator.TOPIC);
     }
 
     private Partition partition(ProducerState log) {

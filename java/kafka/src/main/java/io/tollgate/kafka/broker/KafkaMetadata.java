@@ -2,8 +2,11 @@ package io.tollgate.kafka.broker;
 
 import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.config.Part;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import kafka.cluster.Partition;
 import kafka.server.KafkaApis;
@@ -16,8 +19,8 @@ import scala.jdk.javaapi.CollectionConverters;
  * types in nearly each version. If that fails, all partitions exist and take writes.
  */
 final class KafkaMetadata {
-    private interface Question {
-        boolean ask(Object cache) throws ReflectiveOperationException;
+    private interface Question<T> {
+        T ask(Object cache) throws ReflectiveOperationException;
     }
 
     private final KafkaApis apis;
@@ -59,6 +62,42 @@ final class KafkaMetadata {
         });
     }
 
+    /** The assignment of each partition. Empty if the topic is unknown. */
+    List<List<Integer>> replicas(String topic) {
+        return ask(List.of(), cache -> {
+            boolean hasZooKeeper = cache.getClass().getSimpleName().equals("ZkMetadataCache");
+            return hasZooKeeper ? replicasWithZooKeeper(cache, topic) : replicasWithKRaft(cache, topic);
+        });
+    }
+
+    private static List<List<Integer>> replicasWithKRaft(Object cache, String topic)
+            throws ReflectiveOperationException {
+        Object topics = Reflection.call(Reflection.call(cache, "currentImage"), "topics");
+        Object image = Reflection.call(topics, "getTopic", topic);
+        if (image == null) {
+            return List.of();
+        }
+        List<List<Integer>> all = new ArrayList<>();
+        for (Object partition : ((Map<?, ?>) Reflection.call(image, "partitions")).values()) {
+            int[] replicas = (int[]) Reflection.get(partition, "replicas");
+            all.add(Arrays.stream(replicas).boxed().toList());
+        }
+        return all;
+    }
+
+    private static List<List<Integer>> replicasWithZooKeeper(Object cache, String topic)
+            throws ReflectiveOperationException {
+        List<List<Integer>> all = new ArrayList<>();
+        for (int partition = 0; ; partition++) {
+            Object state = valueOf(Reflection.call(cache, "getPartitionInfo", topic, partition));
+            if (state == null) {
+                return all;
+            }
+            List<?> replicas = (List<?>) Reflection.call(state, "replicas");
+            all.add(replicas.stream().map(Integer.class::cast).toList());
+        }
+    }
+
     private Object stateOf(Object cache, Partition partition) throws ReflectiveOperationException {
         try {
             return Reflection.call(cache, partitionQuery, partition.topic(), partition.partitionId());
@@ -77,12 +116,16 @@ final class KafkaMetadata {
         return scala.isEmpty() ? null : scala.get();
     }
 
-    private boolean ask(Question question) {
+    private boolean ask(Question<Boolean> question) {
+        return ask(true, question);
+    }
+
+    private <T> T ask(T ifUnknown, Question<T> question) {
         try {
-            return Part.METADATA.isOff() || question.ask(Reflection.get(apis, "metadataCache"));
+            return Part.METADATA.isOff() ? ifUnknown : question.ask(Reflection.get(apis, "metadataCache"));
         } catch (ReflectiveOperationException | ClassCastException | LinkageError e) {
             Misfit.METADATA.report(e);
-            return true;
+            return ifUnknown;
         }
     }
 }

@@ -37,6 +37,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public volatile long transactionalIds;
     /** The partitions of the coordinators' topic that this broker leads. */
     int coordinated = 1;
+    /** The assignment of that topic in the whole cluster. */
+    List<List<Integer>> coordinatorReplicas = List.of();
     /** What the partitions in open transactions take at the coordinator. */
     long partitionBytes;
 
@@ -149,6 +151,11 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     @Override
     public boolean mayLead(ProducerState log) {
         return ((FakeLog) log).isFirstOrSecondReplica;
+    }
+
+    @Override
+    public List<List<Integer>> coordinatorReplicas() {
+        return coordinatorReplicas;
     }
 
     @Override

@@ -21,6 +21,7 @@ import java.util.Queue;
 import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import javax.management.ObjectName;
 
 /**
@@ -117,6 +118,17 @@ final class SimulatedBroker implements AutoCloseable {
             open(log);
         }
         return all;
+    }
+
+    /**
+     * Another broker stands alone in its rack. It is next in line for all of so many coordinators,
+     * which include itself and this one. They are all alike.
+     */
+    void addLoneBroker(int allCoordinators) {
+        int lone = 0;
+        machine.coordinatorReplicas = IntStream.range(0, allCoordinators)
+                .mapToObj(leader -> List.of(leader, leader == lone ? 1 : lone))
+                .toList();
     }
 
     /** Each partition gets a new leader, and this broker leads another one in its place. */
@@ -314,8 +326,10 @@ final class SimulatedBroker implements AutoCloseable {
         return bytes;
     }
 
+    /** On the lone broker, if there is one. */
     long fixedBytesAfterTakeover() {
-        return fixedBytes() + coordinatorBytes() * (coordinatorsAfterTakeover() / coordinators - 1);
+        int most = Math.max(coordinatorsAfterTakeover(), machine.coordinatorReplicas.size());
+        return fixedBytes() + coordinatorBytes() * (most - coordinators) / coordinators;
     }
 
     long stateBytesAfterTakeover() {

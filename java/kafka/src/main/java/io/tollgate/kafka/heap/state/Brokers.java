@@ -48,6 +48,14 @@ public final class Brokers {
         return all.stream().anyMatch(broker -> broker.adapter.mayLead(log));
     }
 
+    /** See {@link HeapAdapter#coordinatorReplicas}. All brokers of a cluster say the same. */
+    List<List<Integer>> coordinatorReplicas() {
+        return all.stream()
+                .map(broker -> broker.adapter.coordinatorReplicas())
+                .findFirst()
+                .orElse(List.of());
+    }
+
     List<Coordinator> coordinators() {
         return all.stream().map(broker -> broker.adapter.coordinator()).toList();
     }

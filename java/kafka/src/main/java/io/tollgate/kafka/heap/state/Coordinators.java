@@ -7,7 +7,9 @@ import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.heap.policy.Plan;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -111,13 +113,26 @@ public final class Coordinators {
      * A follower keeps no IDs, but it loads them all when it becomes the leader. A broker or a rack
      * that fails takes one replica of each partition, so only the second replica takes over. IDs
      * spread evenly, so each such partition is taken to have as many as those that are led here.
+     *
+     * <p>That holds only if all coordinators refuse at the same size of a partition. So each leaves
+     * room for the broker that may get most partitions, even if that is another one.
      */
     private double takeoverFactor(int led) {
-        long afterTakeover = logs.open().stream()
+        long here = logs.open().stream()
                 .filter(log -> log.state().topic().equals(Coordinator.TOPIC) && brokers.mayLead(log.state()))
                 .mapToInt(log -> log.state().partition())
                 .distinct()
                 .count();
-        return Math.max(1, (double) afterTakeover / Math.max(1, led));
+        long most = Math.max(here, mostOnOneBroker(brokers.coordinatorReplicas()));
+        return Math.max(1, (double) most / Math.max(1, led));
+    }
+
+    /** The most partitions that have the same broker as their first or second replica. */
+    private static int mostOnOneBroker(List<List<Integer>> assignments) {
+        Map<Integer, Integer> byBroker = new HashMap<>();
+        for (List<Integer> replicas : assignments) {
+            replicas.stream().limit(2).forEach(broker -> byBroker.merge(broker, 1, Integer::sum));
+        }
+        return byBroker.values().stream().reduce(0, Math::max);
     }
 }
