@@ -39,7 +39,7 @@ final class FloodRun implements AutoCloseable {
 
     private static final double RESERVE = STEP_3 - STEP_2;
     /** The part of the reserve that clients get. */
-    private static final double POOLS = RESERVE * 4 / 5;
+    private static final double POOLS = RESERVE * 9 / 10;
 
     private static final double SENSORS = 0.5;
     private static final double LEAST_SENSORS = 0.125;

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
  *
  * <ol>
  *   <li>A user passes if it holds little, compared with what is left of the users' pool.
- *   <li>An address of another user passes by the same rule, from the pool of addresses.
+ *   <li>An address of another user passes by the same rule, from the pool of addresses. That pool
+ *       is larger for the first few kB of each address.
  *   <li>A transactional producer passes while a third pool lasts, because it can lose most.
  *   <li>All others take turns, at the rate that uses up a fourth pool in one window.
  * </ol>
@@ -133,10 +134,11 @@ public final class Ledger {
     /** @return null if the client needs a turn */
     private Account poolFor(Applicant who, Amounts amounts, Plan plan, long nowMs) {
         User user = user(who.user());
-        if (isLittle(user.account, amounts, poolOfUsers, plan, nowMs)) {
+        if (plan.isLittle(heldWith(amounts, user.account, plan, nowMs), spent(poolOfUsers, plan, nowMs))) {
             return poolOfUsers;
         }
-        if (isLittle(address(user, who.source()), amounts, poolOfAddresses, plan, nowMs)) {
+        Account address = address(user, who.source());
+        if (plan.isLittleForAddress(heldWith(amounts, address, plan, nowMs), spent(poolOfAddresses, plan, nowMs))) {
             return poolOfAddresses;
         }
         if (!who.isTransactional()) {
@@ -147,10 +149,9 @@ public final class Ledger {
         return spent + amounts.of(plan.limited()) <= plan.poolBytes() ? poolOfTransactions : null;
     }
 
-    private static boolean isLittle(Account account, Amounts amounts, Account pool, Plan plan, long nowMs) {
+    private static long heldWith(Amounts amounts, Account account, Plan plan, long nowMs) {
         List<Kind> limited = plan.limited();
-        long held = account.held(limited, plan.policy()::windowMs, nowMs) + amounts.of(limited);
-        return plan.isLittle(held, spent(pool, plan, nowMs));
+        return account.held(limited, plan.policy()::windowMs, nowMs) + amounts.of(limited);
     }
 
     /** Of all kinds. One that is limited again later would otherwise find its part given away. */

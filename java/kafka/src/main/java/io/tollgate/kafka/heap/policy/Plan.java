@@ -57,11 +57,19 @@ public record Plan(
     private static final double LEAST_PACKED = 1.0 / 8;
 
     /**
-     * Of the reserve. The ledger has four pools, and the rest is for requests that are under way.
+     * Of the reserve. The ledger has four pools, and half of one more for the first bytes of
+     * addresses. The rest is for requests that are under way.
      */
     private static final double POOL = 1.0 / 5;
     /** Of what a pool has left. So one client takes a seventh of it, and a hundred leave some. */
     private static final double LITTLE = 1.0 / 6;
+    /** Enough for an application to start: about 18 transactional IDs, or 500 entries. */
+    private static final long FIRST_BYTES = 8_000;
+    /**
+     * In pools, what the addresses share for their first bytes. A leaking job gets new addresses
+     * with each deployment, and soon drains one pool. The rest lasts for thousands of addresses.
+     */
+    private static final double POOL_FOR_FIRST_BYTES = 1.5;
     /** Of a pool. So many new entries in a window are a flood, whose client may soon wait. */
     private static final double FLOOD = LITTLE / 2;
 
@@ -176,6 +184,12 @@ public record Plan(
     /** Whether a client that holds so much passes without a turn. */
     boolean isLittle(long heldBytes, long spentOfPool) {
         return heldBytes <= LITTLE * (poolBytes - spentOfPool);
+    }
+
+    /** The same for an address. */
+    boolean isLittleForAddress(long heldBytes, long spentOfPool) {
+        double pools = heldBytes <= FIRST_BYTES ? POOL_FOR_FIRST_BYTES : 1;
+        return heldBytes <= LITTLE * (pools * poolBytes - spentOfPool);
     }
 
     /**
