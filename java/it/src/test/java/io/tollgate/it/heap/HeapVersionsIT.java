@@ -441,19 +441,20 @@ class HeapVersionsIT {
 
     /**
      * Opens transactions in all partitions, each with a new ID. The reserve can run out at any of a
-     * transaction's three requests, so the other two may be refused before an ID is.
+     * transaction's three requests, so the other two may be refused before an ID is. An ID needs
+     * room for just one partition, so narrow transactions then use up what the wide ones have left.
      *
      * @return how many requests were refused
      */
     private static int openUntilNewIdIsRefused(BatchSender flood) throws Exception {
-        int most = heap.entriesIn(Heap.LAST_RESORT) / PARTITIONS;
+        int most = heap.entriesIn(Heap.LAST_RESORT) / PARTITIONS + PARTITIONS;
         int refusals = 0;
         for (int n = 0; n < most; n++) {
             InitProducerIdResponseData answer = Transactional.ask(flood, "job-" + n);
             if (isRefusal(Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.forCode(answer.errorCode()))) {
                 return refusals + 1;
             }
-            Transactional producer = new Transactional(flood, "job-" + n, answer, PARTITIONS);
+            Transactional producer = new Transactional(flood, "job-" + n, answer, refusals == 0 ? PARTITIONS : 1);
             if (isRefusal(Errors.CONCURRENT_TRANSACTIONS, producer.add())
                     || isRefusal(Errors.REQUEST_TIMED_OUT, producer.send().error())) {
                 refusals++;

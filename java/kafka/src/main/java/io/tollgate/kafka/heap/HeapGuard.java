@@ -6,7 +6,6 @@ import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Applicant;
-import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.Planner;
@@ -67,7 +66,7 @@ public final class HeapGuard {
 
     /** Whether known producers need room to open a transaction, too. It allocates nothing. */
     public boolean limitsOpenings() {
-        return planner.latest().limited().contains(Kind.TRANSACTIONS);
+        return refuser.limitsOpenings();
     }
 
     /**

@@ -7,6 +7,7 @@ import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.heap.policy.Kind;
+import io.tollgate.kafka.heap.policy.Ledger.Share;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -115,6 +116,19 @@ class TransactionsTest extends Simulation {
         });
         assertTrue(broker.refused() > 0);
         assertTrue(peakBytes < 2.5 * BUDGET_BYTES, "peak " + peakBytes);
+    }
+
+    @Test
+    void a_new_producer_pays_once_for_each_partition_while_transactions_are_limited() {
+        run(10 * MINUTE, second -> broker.begin(LEAK, newProducerId(), wide));
+        assertTrue(broker.refused() > 0);
+
+        long producerId = newProducerId();
+        assertTrue(broker.begin(NEIGHBOUR, producerId, wide.subList(0, 2)));
+        assertTrue(begin(NEIGHBOUR, producerId, wide.get(2)));
+
+        List<Share> shares = budget.ledger.shares(Kind.TRANSACTIONS, budget.planner.policy(), machine.nowMs);
+        assertEquals(new Share("neighbour", 3L * ObjectSizes.HERE.openTransaction()), shares.get(1));
     }
 
     @Test

@@ -60,13 +60,24 @@ public final class Refuser {
 
     /** Its producer is known afterwards, so that needs room, too. */
     public long waitMsForTransactionalId(Applicant who, long idBytes, long nowMs) {
-        Amounts ofId = ofEntries(who, 1).plus(Kind.TRANSACTIONAL_IDS, idBytes);
+        Amounts ofId = Amounts.NONE
+                .plus(Kind.TRANSACTIONAL_IDS, idBytes)
+                .plus(Kind.PACKED, usage.bytesPerEntry())
+                .plus(Kind.TRANSACTIONS, ObjectSizes.HERE.openTransaction());
         return waitMs(who, ofId.plus(Kind.SENSORS, who.sensorBytes()), nowMs);
     }
 
     public void admitTransactionalId(Applicant who, long idBytes, long nowMs) {
         Amounts ofId = Amounts.NONE.plus(Kind.TRANSACTIONAL_IDS, idBytes);
         charge(who, Member.of(who.client()), ofId.plus(Kind.SENSORS, who.sensorBytes()), nowMs);
+    }
+
+    /**
+     * Whether each transaction pays for its partitions in {@link #openInLogs}. Otherwise only a new
+     * producer pays for them, with its entries and verifications.
+     */
+    public boolean limitsOpenings() {
+        return planner.latest().limited().contains(Kind.TRANSACTIONS);
     }
 
     /** Asks for room for transactions in further partitions, and takes it if there is some. */
@@ -108,16 +119,17 @@ public final class Refuser {
     /** A producer with an entry has paid for this partition, however many transactions follow. */
     public void chargeVerification(TrackedLog log, long producerId) {
         Ticket ticket = tickets.get(producerId);
-        if (ticket != null && !log.state().producers().containsKey(producerId)) {
+        if (ticket != null && !limitsOpenings() && !log.state().producers().containsKey(producerId)) {
             charge(ticket, Amounts.NONE.plus(Kind.TRANSACTIONS, Limits.VERIFICATION_BYTES));
         }
     }
 
     /** Nobody knows yet whether a transaction will stay open, so each counts as if it did. */
     private Amounts ofEntries(Applicant who, long entries) {
+        long openings = who.isTransactional() && !limitsOpenings() ? entries : 0;
         return Amounts.NONE
                 .plus(Kind.PACKED, entries * usage.bytesPerEntry())
-                .plus(Kind.TRANSACTIONS, who.isTransactional() ? entries * ObjectSizes.HERE.openTransaction() : 0);
+                .plus(Kind.TRANSACTIONS, openings * ObjectSizes.HERE.openTransaction());
     }
 
     private long waitMs(Applicant who, Amounts amounts, long nowMs) {
