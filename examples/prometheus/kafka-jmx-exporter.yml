@@ -193,6 +193,18 @@ rules:
     name: tollgate_refused_delays_total
     type: COUNTER
     help: "Requests refused because too many were waiting already."
+  - pattern: '^kafka.server<type=ProducerIds><>HeldConnections:'
+    name: tollgate_held_connections
+    type: GAUGE
+    help: "Connections that are muted now for a refusal or a delay."
+  - pattern: '^kafka.server<type=ProducerIds><>MaxHeldConnections:'
+    name: tollgate_max_held_connections
+    type: GAUGE
+    help: "The most connections that refusals and delays may mute."
+  - pattern: '^kafka.server<type=ProducerIds><>ShortenedThrottles:'
+    name: tollgate_shortened_throttles_total
+    type: COUNTER
+    help: "Refusals that muted their connection briefly or not at all, because too many were muted."
   - pattern: '^kafka.server<type=ProducerIds><>WaitersWithoutTurn:'
     name: tollgate_waiters_without_turn_total
     type: COUNTER

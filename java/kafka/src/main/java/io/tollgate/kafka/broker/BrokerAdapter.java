@@ -100,11 +100,8 @@ public interface BrokerAdapter {
      * Kafka does for its own quotas. Topics that the user may not write to get Kafka's own error.
      * With acks=0 the client expects no answer, and the connection is closed. If this throws, the
      * request has not been answered.
-     *
-     * @param throttleMs 0: the client may send again at once
-     * @param tellClient whether the answer contains that time
      */
-    void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient);
+    void refuse(Object request, short errorCode, String message, Throttle throttle);
 
     /** The broker's transaction coordinator. */
     TransactionAdapter transactions();

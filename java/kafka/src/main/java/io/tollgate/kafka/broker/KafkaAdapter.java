@@ -282,7 +282,7 @@ final class KafkaAdapter implements BrokerAdapter {
     }
 
     @Override
-    public void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient) {
+    public void refuse(Object request, short errorCode, String message, Throttle throttle) {
         ProduceRequest body = requests.produceBody(request);
         Errors code = Errors.forCode(errorCode);
         if (body.acks() == 0 || !isWhole(body)) {
@@ -296,12 +296,12 @@ final class KafkaAdapter implements BrokerAdapter {
         int bytesThrottleMs = quotas.countBytes(apis, request, nowMs);
         int timeThrottleMs = quotas.countTime(apis, request, nowMs);
         int kafkasMs = Math.max(bytesThrottleMs, timeThrottleMs);
-        int longestMs = Math.max(throttleMs, kafkasMs);
-        ProduceResponse response = body.getErrorResponse(tellClient ? longestMs : kafkasMs, error);
+        int longestMs = Math.max(throttle.mutedMs(), kafkasMs);
+        ProduceResponse response = body.getErrorResponse(Math.max(throttle.toldMs(), kafkasMs), error);
         denyForbiddenTopics(request, response);
         if (longestMs > 0) {
             requests.setThrottleTime(request, longestMs);
-            if (longestMs == throttleMs) {
+            if (longestMs == throttle.mutedMs()) {
                 quotas.throttle(apis, request, longestMs);
             } else if (longestMs == bytesThrottleMs) {
                 quotas.throttleForBytes(apis, request, longestMs);

@@ -231,10 +231,10 @@ final class KafkaTransactions implements TransactionAdapter {
     }
 
     @Override
-    public void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient) {
+    public void refuse(Object request, short errorCode, String message, Throttle throttle) {
         ApiException error = Errors.forCode(errorCode).exception(message);
         AbstractRequest body = requests.body(request);
-        respond(request, throttleMs, tellClient, toldMs -> {
+        respond(request, throttle, toldMs -> {
             AbstractResponse answer = body.getErrorResponse(toldMs, error);
             // Older versions leave it out of the answer to InitProducerId.
             answer.maybeSetThrottleTimeMs(toldMs);
@@ -268,19 +268,22 @@ final class KafkaTransactions implements TransactionAdapter {
 
     @Override
     public void confirmAbort(Object request) {
-        respond(request, 0, false, toldMs -> new EndTxnResponse(new EndTxnResponseData().setThrottleTimeMs(toldMs)));
+        respond(
+                request,
+                Throttle.NONE,
+                toldMs -> new EndTxnResponse(new EndTxnResponseData().setThrottleTimeMs(toldMs)));
     }
 
     /** Kafka's own quota counts the request, as any other. The longest throttle time counts. */
-    private void respond(Object request, int throttleMs, boolean tellClient, IntFunction<AbstractResponse> response) {
+    private void respond(Object request, Throttle throttle, IntFunction<AbstractResponse> response) {
         int timeThrottleMs = quotas.countTime(apis, request, System.currentTimeMillis());
-        AbstractResponse answer = response.apply(Math.max(timeThrottleMs, tellClient ? throttleMs : 0));
-        if (timeThrottleMs > throttleMs) {
+        AbstractResponse answer = response.apply(Math.max(timeThrottleMs, throttle.toldMs()));
+        if (timeThrottleMs > throttle.mutedMs()) {
             requests.setThrottleTime(request, timeThrottleMs);
             quotas.throttleForTime(apis, request, timeThrottleMs);
-        } else if (throttleMs > 0) {
-            requests.setThrottleTime(request, throttleMs);
-            quotas.throttle(apis, request, throttleMs);
+        } else if (throttle.mutedMs() > 0) {
+            requests.setThrottleTime(request, throttle.mutedMs());
+            quotas.throttle(apis, request, throttle.mutedMs());
         }
         requests.sendResponse(apis, request, answer);
     }

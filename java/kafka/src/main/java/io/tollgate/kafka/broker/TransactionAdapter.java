@@ -61,10 +61,8 @@ public interface TransactionAdapter {
     /**
      * Answers a request that adds or asks for a producer ID with an error, and throttles its connection.
      * If this throws, the request has not been answered.
-     *
-     * @param tellClient whether the answer contains the throttle time
      */
-    void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient);
+    void refuse(Object request, short errorCode, String message, Throttle throttle);
 
     /**
      * The producer ID of a request that aborts a transaction to which nothing was ever added;

@@ -5,6 +5,7 @@ import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.guard.HeldConnections.Hold;
 import io.tollgate.kafka.guard.ProducerIdQuota.Sender;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Context;
@@ -41,13 +42,18 @@ import java.util.function.ObjIntConsumer;
  *   <li>There are never more requests or bytes than the settings allow. A user whose clients have
  *       many addresses gets a tenth of the requests, or as many as get a token within the longest
  *       delay.
+ *   <li>Each request counts among the {@link HeldConnections}.
  * </ul>
  *
  * <p>A client cannot overtake its own request: Kafka reads nothing more from a connection until the
  * current request is answered.
  */
 final class DelayedRequests implements AutoCloseable {
-    private record Delayed(Object request, String user, Client client, long producerId, int bytes, long deadlineMs) {}
+    private record Delayed(Object request, String user, Client client, long producerId, int bytes, Hold hold) {
+        long deadlineMs() {
+            return hold.endMs();
+        }
+    }
 
     /** @param throttleMs 0: the request passes; otherwise it is refused */
     private record Released(Delayed delayed, int throttleMs) {}
@@ -71,6 +77,7 @@ final class DelayedRequests implements AutoCloseable {
     private final BrokerAdapter broker;
     private final ProducerIdQuota quota;
     private final Users users;
+    private final HeldConnections held;
     private final ObjIntConsumer<Object> refuse;
     private final Faults faults;
     private final CurrentMode mode;
@@ -92,11 +99,17 @@ final class DelayedRequests implements AutoCloseable {
 
     /** @param refuse answers a request, given the throttle time in milliseconds */
     DelayedRequests(
-            Context context, BrokerAdapter broker, ProducerIdQuota quota, Users users, ObjIntConsumer<Object> refuse) {
+            Context context,
+            BrokerAdapter broker,
+            ProducerIdQuota quota,
+            Users users,
+            HeldConnections held,
+            ObjIntConsumer<Object> refuse) {
         this.clock = context.clock();
         this.broker = broker;
         this.quota = quota;
         this.users = users;
+        this.held = held;
         this.refuse = refuse;
         this.faults = context.faults();
         this.mode = context.mode();
@@ -128,22 +141,23 @@ final class DelayedRequests implements AutoCloseable {
         if (maxDelayMs == 0 || !mode.allows(Capability.THROTTLE) || !broker.canResubmit(request)) {
             return false;
         }
-        return enqueue(
-                new Delayed(request, user, client, producerId, broker.sizeInBytes(request), nowMs + maxDelayMs), nowMs);
+        return enqueue(request, user, client, producerId, nowMs);
     }
 
-    private synchronized boolean enqueue(Delayed delayed, long nowMs) {
+    private synchronized boolean enqueue(Object request, String user, Client client, long producerId, long nowMs) {
         if (closed) {
             return false;
         }
-        Sender sender = quota.sender(delayed.user, delayed.client);
+        Sender sender = quota.sender(user, client);
         Queue queue = queues.get(sender);
-        int waitMs =
-                quota.timeToTokenMs(delayed.user, delayed.client, queue == null ? 0 : queue.requests.size(), nowMs);
+        int waitMs = quota.timeToTokenMs(user, client, queue == null ? 0 : queue.requests.size(), nowMs);
         if (waitMs == 0 || waitMs > maxDelayMs) {
             return false;
         }
-        if (requests >= maxRequests || bytes + delayed.bytes > maxBytes || crowdsOutOthers(delayed, nowMs)) {
+        int size = broker.sizeInBytes(request);
+        boolean fits = requests < maxRequests && bytes + size <= maxBytes && !crowdsOutOthers(user, client, nowMs);
+        Hold hold = fits ? held.hold(user, client, nowMs + maxDelayMs, nowMs) : null;
+        if (hold == null) {
             rejected++;
             return false;
         }
@@ -155,23 +169,22 @@ final class DelayedRequests implements AutoCloseable {
         }
         // Last, because after a failure the request must not be in here. An empty queue does no
         // harm.
-        queue.requests.add(delayed);
+        queue.requests.add(new Delayed(request, user, client, producerId, size, hold));
         requests++;
-        bytes += delayed.bytes;
+        bytes += size;
         return true;
     }
 
     /** Whether the user has a tenth of the room, and more requests than get a token in time. */
-    private boolean crowdsOutOthers(Delayed delayed, long nowMs) {
+    private boolean crowdsOutOthers(String user, Client client, long nowMs) {
         if (requests < maxRequests / 10) {
             return false;
         }
         int ofUser = queues.values().stream()
-                .filter(queue -> queue.sender.user().equals(delayed.user))
+                .filter(queue -> queue.sender.user().equals(user))
                 .mapToInt(queue -> queue.requests.size())
                 .sum();
-        return ofUser >= maxRequests / 10
-                && quota.timeToTokenMs(delayed.user, delayed.client, ofUser, nowMs) > maxDelayMs;
+        return ofUser >= maxRequests / 10 && quota.timeToTokenMs(user, client, ofUser, nowMs) > maxDelayMs;
     }
 
     /** @return true if the request waited here and was charged: it passes now */
@@ -220,11 +233,11 @@ final class DelayedRequests implements AutoCloseable {
             Queue queue = byDue.peek();
             Delayed first = queue.requests.peek();
             int throttleMs = first == null || closed ? 0 : charge(first, nowMs);
-            boolean keepsWaiting = throttleMs > 0 && nowMs < first.deadlineMs;
+            boolean keepsWaiting = throttleMs > 0 && nowMs < first.deadlineMs();
             Released released = first == null || keepsWaiting ? null : new Released(first, throttleMs);
             byDue.remove();
             if (keepsWaiting) {
-                queue.dueMs = Math.min(nowMs + throttleMs, first.deadlineMs);
+                queue.dueMs = Math.min(nowMs + throttleMs, first.deadlineMs());
             } else {
                 queue.requests.poll();
             }
@@ -245,7 +258,7 @@ final class DelayedRequests implements AutoCloseable {
         try {
             int waitMs = quota.timeToTokenMs(first.user, first.client, 0, nowMs);
             // Without a token charge() counts a refusal, so it has to be the last try.
-            return waitMs > 0 && nowMs < first.deadlineMs
+            return waitMs > 0 && nowMs < first.deadlineMs()
                     ? waitMs
                     : quota.charge(first.user, first.client, first.producerId, nowMs);
         } catch (Throwable e) {
@@ -258,6 +271,7 @@ final class DelayedRequests implements AutoCloseable {
         Object request = released.delayed.request;
         boolean passes = released.throttleMs == 0;
         try {
+            held.release(released.delayed.hold);
             // If one fails, the other is tried, so that the client gets an answer.
             if (passes && !resubmit(request)) {
                 passes = false;

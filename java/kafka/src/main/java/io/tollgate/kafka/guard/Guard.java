@@ -10,6 +10,7 @@ import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.BudgetMember;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
@@ -25,6 +26,11 @@ import java.util.function.LongSupplier;
  * {@link TransactionGuard}. If they fail, the request passes.
  */
 public final class Guard implements BrokerGuard {
+    /** Not more often, because a broker may have 100,000 file descriptors to count. */
+    private static final long CONNECTION_LIMITS_MS = 10_000;
+
+    private final BrokerAdapter broker;
+    private final Jvm jvm;
     private final LongSupplier clock;
     private final Tollgate engine;
     private final LiveQuotas liveQuotas;
@@ -39,6 +45,7 @@ public final class Guard implements BrokerGuard {
     private final BudgetMember member;
     private final TransactionalWaits waits;
     private final NewTransactionalIds newTransactionalIds;
+    private final HeldConnections held;
     private final ProduceGuard produce;
     private final TransactionGuard transactions;
     private final Scheduler scheduler;
@@ -53,10 +60,12 @@ public final class Guard implements BrokerGuard {
             OldProducers oldProducers,
             HeapBudget budget,
             HeapAdapter heapAdapter) {
+        this.broker = broker;
+        this.jvm = budget.jvm();
         this.engine = engine;
         this.liveQuotas = liveQuotas;
         this.oldProducers = oldProducers;
-        Context context = Context.of(settings, budget.jvm()::nowMs);
+        Context context = Context.of(settings, jvm::nowMs);
         this.clock = context.clock();
         this.mode = context.mode();
         this.faults = context.faults();
@@ -68,17 +77,18 @@ public final class Guard implements BrokerGuard {
         HeapGuard heap = member.guard();
         this.waits = new TransactionalWaits(context, quota);
         this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota, waits, heap);
+        this.held = new HeldConnections(context, connectionLimits(0));
         this.produce = new ProduceGuard(
-                context, broker, quota, waits, users, oldProducers, heap, throttles, newTransactionalIds);
+                context, broker, quota, waits, users, oldProducers, heap, throttles, newTransactionalIds, held);
         this.transactions =
-                new TransactionGuard(broker, quota, waits, oldProducers, heap, throttles, newTransactionalIds);
+                new TransactionGuard(broker, quota, waits, oldProducers, heap, throttles, newTransactionalIds, held);
         beans.attribute("DefaultQuotaPerHour", liveQuotas::defaultPerHour);
         beans.attribute("OwnQuotas", liveQuotas::users);
         beans.attribute("RefusedQuotas", liveQuotas::refused);
         beans.attribute("IgnoredAddresses", engine::ignoredSources);
         beans.attribute("DroppedOldProducers", oldProducers::drops);
         Status.show(context, member);
-        this.scheduler = new Scheduler(budget.jvm(), this::addFault);
+        this.scheduler = new Scheduler(jvm, this::addFault);
         try {
             start(context);
         } catch (Throwable e) {
@@ -92,6 +102,7 @@ public final class Guard implements BrokerGuard {
         scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(clock.getAsLong()));
         scheduler.every(ThrottleLog.TICK_MS, users::warnIfAddressesAreIgnored);
         scheduler.every(ThrottleLog.TICK_MS, this::sweepWaiters);
+        scheduler.every(CONNECTION_LIMITS_MS, () -> held.setLimits(connectionLimits(held.count(clock.getAsLong()))));
         scheduler.start();
         liveQuotas.onRaise(new RaiseLog(context, quota, throttles)::raised);
         liveQuotas.attach(engine, context.settings());
@@ -167,6 +178,10 @@ public final class Guard implements BrokerGuard {
     /** The name of the MBean with the sums. */
     public String jmxName() {
         return beans.totalsName();
+    }
+
+    private ConnectionLimits connectionLimits(long heldNow) {
+        return ConnectionLimits.of(jvm.heapBytes(), jvm.freeDescriptors() + heldNow, broker.properties());
     }
 
     private void sweep() {

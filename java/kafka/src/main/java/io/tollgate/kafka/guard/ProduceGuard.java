@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.Batch;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.BrokerAdapter.Presence;
 import io.tollgate.kafka.broker.Opening;
+import io.tollgate.kafka.broker.Throttle;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.Setting;
@@ -75,6 +76,7 @@ final class ProduceGuard implements AutoCloseable {
     private final HeapGuard heap;
     private final ThrottleLog throttles;
     private final NewTransactionalIds newTransactionalIds;
+    private final HeldConnections held;
     private final Turns turns;
     private final RefusedBatches refused;
     private final DelayedRequests delayed;
@@ -88,7 +90,8 @@ final class ProduceGuard implements AutoCloseable {
             OldProducers oldProducers,
             HeapGuard heap,
             ThrottleLog throttles,
-            NewTransactionalIds newTransactionalIds) {
+            NewTransactionalIds newTransactionalIds,
+            HeldConnections held) {
         this.clock = context.clock();
         this.broker = broker;
         this.mode = context.mode();
@@ -99,9 +102,10 @@ final class ProduceGuard implements AutoCloseable {
         this.heap = heap;
         this.throttles = throttles;
         this.newTransactionalIds = newTransactionalIds;
+        this.held = held;
         this.turns = new Turns(context, quota);
         this.refused = new RefusedBatches(context.settings().whole(Setting.MAX_THROTTLE) + RETURN_MS);
-        this.delayed = new DelayedRequests(context, broker, quota, users, this::refuseDelayed);
+        this.delayed = new DelayedRequests(context, broker, quota, users, held, this::refuseDelayed);
     }
 
     void start() {
@@ -260,11 +264,12 @@ final class ProduceGuard implements AutoCloseable {
         String message = refuse.cause().message(user, refuse.throttleMs());
         boolean tellClient = RefusalCode.takesThrottleTime(produce.client().software(), produce.version());
         int throttleMs = tellClient ? refuse.throttleMs() : Math.min(refuse.throttleMs(), MAX_UNTOLD_MS);
+        Throttle throttle = held.throttle(user, produce.client(), throttleMs, tellClient, nowMs);
         List<Batch> expected = produce.expectedBack();
         // Before the answer, because the client may send the next batch as soon as it has that.
         refused.refused(quota.sender(user, produce.client()), expected, nowMs);
         try {
-            broker.refuse(produce.request(), errorCode, message, throttleMs, tellClient);
+            broker.refuse(produce.request(), errorCode, message, throttle);
         } catch (Throwable e) {
             refused.passed(user, expected);
             throw e;

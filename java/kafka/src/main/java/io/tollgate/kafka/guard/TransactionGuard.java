@@ -3,6 +3,7 @@ package io.tollgate.kafka.guard;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.BrokerAdapter.Presence;
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.broker.Throttle;
 import io.tollgate.kafka.broker.TransactionAdapter;
 import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.heap.policy.Applicant;
@@ -53,6 +54,7 @@ final class TransactionGuard {
     private final HeapGuard heap;
     private final ThrottleLog throttles;
     private final NewTransactionalIds newIds;
+    private final HeldConnections held;
 
     TransactionGuard(
             BrokerAdapter broker,
@@ -61,7 +63,8 @@ final class TransactionGuard {
             OldProducers oldProducers,
             HeapGuard heap,
             ThrottleLog throttles,
-            NewTransactionalIds newIds) {
+            NewTransactionalIds newIds,
+            HeldConnections held) {
         this.broker = broker;
         this.transactions = broker.transactions();
         this.quota = quota;
@@ -70,6 +73,7 @@ final class TransactionGuard {
         this.heap = heap;
         this.throttles = throttles;
         this.newIds = newIds;
+        this.held = held;
     }
 
     /** @return true if the request for a producer ID was refused */
@@ -155,12 +159,9 @@ final class TransactionGuard {
     private boolean refuse(Object request, Client client, short errorCode, Cause cause, int throttleMs, long nowMs) {
         String user = broker.user(request);
         boolean tellClient = RefusalCode.takesThrottleTimeInTransactions(client.software(), broker.version(request));
-        transactions.refuse(
-                request,
-                errorCode,
-                cause.message(user, throttleMs),
-                tellClient ? throttleMs : Math.min(throttleMs, MAX_UNTOLD_MS),
-                tellClient);
+        int waitMs = tellClient ? throttleMs : Math.min(throttleMs, MAX_UNTOLD_MS);
+        Throttle throttle = held.throttle(user, client, waitMs, tellClient, nowMs);
+        transactions.refuse(request, errorCode, cause.message(user, throttleMs), throttle);
         if (cause == Cause.QUOTA) {
             throttles.add(user, client, nowMs);
         } else {

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.jvm;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import io.tollgate.kafka.config.Clock;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
@@ -54,6 +55,11 @@ public interface Jvm {
         return free > 0 || directory.toFile().getTotalSpace() > 0 ? free : Long.MAX_VALUE;
     }
 
+    /** How many more files and sockets the process may open. */
+    default int freeDescriptors() {
+        return Integer.MAX_VALUE;
+    }
+
     /** Runs work on the disks, one task after the other. */
     Executor background();
 
@@ -101,6 +107,23 @@ public interface Jvm {
                     }
                 }
                 return new Reading(live, used, max > 0 ? max : heapBytes());
+            }
+
+            @Override
+            public int freeDescriptors() {
+                try {
+                    UnixOperatingSystemMXBean system =
+                            (UnixOperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
+                    long most = system.getMaxFileDescriptorCount();
+                    boolean isUnlimited = most < 0 || most > Integer.MAX_VALUE;
+                    return isUnlimited
+                            ? Integer.MAX_VALUE
+                            : (int) Math.max(0, most - system.getOpenFileDescriptorCount());
+                } catch (InternalError noneLeftToCountWith) {
+                    return 0;
+                } catch (ClassCastException | LinkageError jvmDoesNotTell) {
+                    return Integer.MAX_VALUE;
+                }
             }
 
             @Override

@@ -56,6 +56,7 @@ class DelayedRequestsTest {
     private Beans beans;
     private Tollgate engine;
     private ProducerIdQuota quota;
+    private HeldConnections held;
     private DelayedRequests delayed;
     private long nextId = 1_000;
 
@@ -69,7 +70,8 @@ class DelayedRequestsTest {
         Users users = new Users(context, engine, clients);
         ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new RaiseCommand(Map.of()));
         quota = new ProducerIdQuota(context, engine, users, clients, throttles);
-        delayed = new DelayedRequests(context, broker, quota, users, (request, throttleMs) -> {
+        held = new HeldConnections(context, new ConnectionLimits(100_000, 100_000));
+        delayed = new DelayedRequests(context, broker, quota, users, held, (request, throttleMs) -> {
             assertTrue(throttleMs > 0);
             refused.add(request);
         });
@@ -355,5 +357,16 @@ class DelayedRequestsTest {
         properties.put(Setting.MODE.key, mode);
         open();
         assertFalse(add("first", "alice", 0));
+    }
+
+    @Test
+    void a_request_holds_a_connection_until_it_passes() throws Exception {
+        open();
+        held.setLimits(new ConnectionLimits(1, 1));
+        assertTrue(add("first", "alice", 10));
+        assertFalse(add("second", "alice", 10));
+        assertEquals(1, delayed.rejected());
+        assertEquals(List.of("first"), passing(100));
+        assertTrue(add("third", "alice", 110));
     }
 }

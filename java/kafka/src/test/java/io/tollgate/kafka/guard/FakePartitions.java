@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tollgate.kafka.broker.Batch;
 import io.tollgate.kafka.broker.FakeBroker;
+import io.tollgate.kafka.broker.Throttle;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -71,13 +72,13 @@ final class FakePartitions extends FakeBroker {
     }
 
     @Override
-    public void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient) {
+    public void refuse(Object request, short errorCode, String message, Throttle throttle) {
         if (failureToRefuse != null) {
             throw failureToRefuse;
         }
         assertEquals(RefusalCode.REQUEST_TIMED_OUT, errorCode);
-        refusals.add(throttleMs);
-        hasTold = tellClient;
+        refusals.add(Math.max(throttle.toldMs(), throttle.mutedMs()));
+        hasTold = throttle.toldMs() > 0;
     }
 
     /** Does what Kafka does with a request that passes. */

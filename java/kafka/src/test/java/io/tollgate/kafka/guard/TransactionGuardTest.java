@@ -8,6 +8,7 @@ import io.tollgate.kafka.broker.Batch;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.FakeBroker;
 import io.tollgate.kafka.broker.Opening;
+import io.tollgate.kafka.broker.Throttle;
 import io.tollgate.kafka.broker.TransactionAdapter;
 import io.tollgate.kafka.log.Lines;
 import java.util.ArrayList;
@@ -75,8 +76,8 @@ class TransactionGuardTest extends GuardRig<TransactionGuardTest.FakeCoordinator
         }
 
         @Override
-        public void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient) {
-            refusals.add(new Refusal(errorCode, throttleMs, tellClient));
+        public void refuse(Object request, short errorCode, String message, Throttle throttle) {
+            refusals.add(new Refusal(errorCode, throttle.mutedMs(), throttle.toldMs() > 0));
         }
 
         @Override

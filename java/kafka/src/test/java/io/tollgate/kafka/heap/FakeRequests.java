@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.Batch;
 import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.FakeBroker;
 import io.tollgate.kafka.broker.Opening;
+import io.tollgate.kafka.broker.Throttle;
 import io.tollgate.kafka.broker.TransactionAdapter;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -83,7 +84,7 @@ final class FakeRequests extends FakeBroker implements TransactionAdapter {
     }
 
     @Override
-    public void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient) {
+    public void refuse(Object request, short errorCode, String message, Throttle throttle) {
         refused++;
     }
 

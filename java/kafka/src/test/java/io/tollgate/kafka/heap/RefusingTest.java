@@ -51,7 +51,8 @@ class RefusingTest extends Simulation {
         });
         assertNoLastResort();
         assertTrue(passed[0] > BUDGET * (3 * HOUR / MIN_IDLE), "it gets what the heap bears: " + passed[0]);
-        assertEquals(3, lines("").size(), lines("").toString());
+        assertEquals(4, lines("").size(), lines("").toString());
+        assertEquals(1, lines("Tollgate shortens throttling").size());
         assertEquals(1, lines("Tollgate expects to refuse").size());
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user shared (100 %"));
 

@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.Batch;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.FakeBroker;
+import io.tollgate.kafka.broker.Throttle;
 import java.util.List;
 
 /** Reads real requests, for a broker that leads every partition and has no producer state. */
@@ -40,7 +41,7 @@ final class FakeLeader extends FakeBroker {
     }
 
     @Override
-    public void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient) {
+    public void refuse(Object request, short errorCode, String message, Throttle throttle) {
         throw new AssertionError("no request here is over the quota");
     }
 }

@@ -6,6 +6,7 @@ import io.tollgate.kafka.broker.FakeBroker;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.QuotaSensors;
+import io.tollgate.kafka.broker.Throttle;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.lives.Agent.Answer;
 import io.tollgate.kafka.lives.RawBatch;
@@ -84,8 +85,8 @@ final class Leader extends FakeBroker implements HeapAdapter, Coordinator, Quota
     }
 
     @Override
-    public void refuse(Object request, short errorCode, String message, int throttleMs, boolean tellClient) {
-        ((Request) request).answer = throttleMs > 0 ? Answer.NO_ROOM : Answer.NOT_NEXT;
+    public void refuse(Object request, short errorCode, String message, Throttle throttle) {
+        ((Request) request).answer = throttle.toldMs() > 0 ? Answer.NO_ROOM : Answer.NOT_NEXT;
     }
 
     @Override

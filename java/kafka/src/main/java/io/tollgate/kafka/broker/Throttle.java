@@ -1,0 +1,11 @@
+package io.tollgate.kafka.broker;
+
+/**
+ * How a refused client is slowed down.
+ *
+ * @param toldMs the throttle time in the response
+ * @param mutedMs for how long the broker reads nothing from the connection
+ */
+public record Throttle(int toldMs, int mutedMs) {
+    public static final Throttle NONE = new Throttle(0, 0);
+}
