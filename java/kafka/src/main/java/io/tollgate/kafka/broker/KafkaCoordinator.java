@@ -16,7 +16,8 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * The transaction coordinator of a Kafka broker of any supported version. It works by reflection:
- * Kafka offers no count, and the types of these fields differ between versions.
+ * Kafka offers no count, and the types of these fields differ between versions. It names
+ * no class of the coordinator, so packing stays on if Kafka moves them.
  */
 public final class KafkaCoordinator implements Coordinator {
     private static final String PARTITIONS = "topicPartitions";
@@ -42,7 +43,7 @@ public final class KafkaCoordinator implements Coordinator {
 
     /** The IDs of each partition, in concurrent maps. */
     private List<Map<?, ?>> partitions() throws ReflectiveOperationException {
-        Object manager = Reflection.get(apis.txnCoordinator(), "txnManager");
+        Object manager = Reflection.get(Reflection.call(apis, "txnCoordinator"), "txnManager");
         Lock lock = ((ReadWriteLock) Reflection.get(manager, "stateLock")).readLock();
         Map<?, ?> cache = CollectionConverters.asJava(
                 (scala.collection.Map<?, ?>) Reflection.get(manager, "transactionMetadataCache"));

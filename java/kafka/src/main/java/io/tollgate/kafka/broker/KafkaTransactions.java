@@ -72,9 +72,19 @@ final class KafkaTransactions implements TransactionAdapter {
         if (id == null) {
             return null;
         }
-        short error = apis.txnCoordinator().handleDescribeTransactions(id).errorCode();
+        short error = describe(id).errorCode();
         boolean isNew = error == Errors.TRANSACTIONAL_ID_NOT_FOUND.code();
         return isNew && acls.mayWrite(apis, requests.context(request), id) && acceptsTerms(request, id) ? id : null;
+    }
+
+    /** By reflection, because Kafka is moving the coordinator's classes to another package. */
+    private TransactionState describe(String transactionalId) {
+        try {
+            Object coordinator = Reflection.call(apis, "txnCoordinator");
+            return (TransactionState) Reflection.call(coordinator, "handleDescribeTransactions", transactionalId);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     /** Whether Kafka accepts the timeout, or the wish for two-phase commit. */
@@ -100,7 +110,7 @@ final class KafkaTransactions implements TransactionAdapter {
 
     @Override
     public long producerIdOf(String transactionalId) {
-        TransactionState known = apis.txnCoordinator().handleDescribeTransactions(transactionalId);
+        TransactionState known = describe(transactionalId);
         return known.errorCode() == Errors.NONE.code() ? known.producerId() : BrokerAdapter.NONE;
     }
 
@@ -149,7 +159,7 @@ final class KafkaTransactions implements TransactionAdapter {
         String id = body instanceof AddOffsetsToTxnRequest offsets
                 ? offsets.data().transactionalId()
                 : ((AddPartitionsToTxnRequest) body).data().v3AndBelowTransactionalId();
-        return apis.txnCoordinator().handleDescribeTransactions(id).transactionTimeoutMs();
+        return describe(id).transactionTimeoutMs();
     }
 
     @Override
@@ -223,7 +233,7 @@ final class KafkaTransactions implements TransactionAdapter {
     }
 
     private Presence coordinatorPresence(String transactionalId, long producerId) {
-        TransactionState known = apis.txnCoordinator().handleDescribeTransactions(transactionalId);
+        TransactionState known = describe(transactionalId);
         if (known.errorCode() != Errors.NONE.code() || known.producerId() != producerId) {
             return Presence.NOT_LED;
         }
@@ -257,7 +267,7 @@ final class KafkaTransactions implements TransactionAdapter {
         if (!acls.mayWrite(apis, requests.context(request), data.transactionalId())) {
             return BrokerAdapter.NONE;
         }
-        TransactionState known = apis.txnCoordinator().handleDescribeTransactions(data.transactionalId());
+        TransactionState known = describe(data.transactionalId());
         return known.errorCode() == Errors.NONE.code()
                         && known.transactionState().equals(EMPTY)
                         && known.producerId() == data.producerId()

@@ -6,6 +6,7 @@ import static net.bytebuddy.matcher.ElementMatchers.isConstructor;
 import static net.bytebuddy.matcher.ElementMatchers.named;
 import static net.bytebuddy.matcher.ElementMatchers.none;
 import static net.bytebuddy.matcher.ElementMatchers.takesArgument;
+import static net.bytebuddy.matcher.ElementMatchers.takesNoArguments;
 
 import io.tollgate.kafka.broker.Generation;
 import java.util.List;
@@ -49,6 +50,13 @@ final class KafkaClassFile {
     KafkaClassFile other(String name) throws Hook.Unsupported {
         require(kafkaHas(name) ? List.of() : List.of(name));
         return new KafkaClassFile(files, types, types.describe(name).resolve());
+    }
+
+    /** The class that a method without parameters returns, whatever its name. Does not load it. */
+    KafkaClassFile returnedBy(String getter) throws Hook.Unsupported {
+        List<? extends MethodDescription> found = methods(named(getter).and(takesNoArguments()));
+        require(found.isEmpty() ? List.of(name() + "." + getter + "()") : List.of());
+        return other(found.get(0).getReturnType().asErasure().getName());
     }
 
     String name() {

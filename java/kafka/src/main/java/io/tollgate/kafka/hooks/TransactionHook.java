@@ -6,6 +6,9 @@ import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /** Shows the guard each request that adds partitions or offsets to a transaction, or ends it. */
 final class TransactionHook implements Hook {
+    private static final String DESCRIBE =
+            "(Ljava/lang/String;)Lorg/apache/kafka/common/message/DescribeTransactionsResponseData$TransactionState;";
+
     @Override
     public List<String> owners() {
         return List.of(CompatibilityCheck.KAFKA_APIS);
@@ -35,6 +38,8 @@ final class TransactionHook implements Hook {
 
     @Override
     public List<Class<?>> adapters(KafkaClassFile apis) throws Unsupported {
+        // The adapter calls this one by reflection.
+        apis.returnedBy("txnCoordinator").method("handleDescribeTransactions", DESCRIBE);
         return apis.generation().transactionCode();
     }
 }

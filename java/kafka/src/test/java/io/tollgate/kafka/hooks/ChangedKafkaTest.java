@@ -121,6 +121,13 @@ class ChangedKafkaTest {
     }
 
     @Test
+    void packing_needs_no_transaction_coordinator() throws Exception {
+        new ChangedKafka("kafka.server.KafkaApis", "txnCoordinator", removed())
+                .run(Inside.class, "packingIsOn", folder);
+        assertEquals(List.of(), lines.soFar());
+    }
+
+    @Test
     void a_start_does_not_wait_for_a_disk_that_hangs() throws Exception {
         new ChangedKafka(MANAGER, "writeSnapshot", pause(60_000)).run(Inside.class, "proveImpatiently", folder);
         assertOneLine("Tollgate could not finish its test of packing", "it takes too long");
@@ -155,6 +162,10 @@ class ChangedKafkaTest {
         private static final long NOW_MS = 1_800_000_000_000L;
 
         private Inside() {}
+
+        static void packingIsOn(Path folder) {
+            assertEquals("none", partsOffAfterStart());
+        }
 
         static void packingIsOff(Path folder) {
             assertEquals("heap-budget", partsOffAfterStart());

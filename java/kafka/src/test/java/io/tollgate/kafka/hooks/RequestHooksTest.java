@@ -20,6 +20,11 @@ import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.asm.MemberRemoval;
 import net.bytebuddy.dynamic.ClassFileLocator;
 import net.bytebuddy.implementation.StubMethod;
+import net.bytebuddy.jar.asm.ClassReader;
+import net.bytebuddy.jar.asm.ClassWriter;
+import net.bytebuddy.jar.asm.Opcodes;
+import net.bytebuddy.jar.asm.commons.ClassRemapper;
+import net.bytebuddy.jar.asm.commons.SimpleRemapper;
 import net.bytebuddy.matcher.ElementMatchers;
 import net.bytebuddy.pool.TypePool;
 import org.junit.jupiter.api.Test;
@@ -29,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Hooks the real KafkaApis, and leaves a different class with that name alone. */
 class RequestHooksTest {
+    private static final String COORDINATOR = "kafka/coordinator/transaction/TransactionCoordinator";
     private static final ClassLoader KAFKA = RequestHooksTest.class.getClassLoader();
     private static final Generation NEWEST = Generation.ALL.get(0);
 
@@ -157,18 +163,33 @@ class RequestHooksTest {
     }
 
     @Test
-    void a_missing_method_of_the_transaction_coordinator_is_reported() {
-        String owner = "kafka.coordinator.transaction.TransactionCoordinator";
-        byte[] empty = new ByteBuddy().subclass(Object.class).name(owner).make().getBytes();
-        ClassFileLocator real = ClassFileLocator.ForClassLoader.of(KAFKA);
-        TypePool pool =
-                TypePool.Default.of(new ClassFileLocator.Compound(ClassFileLocator.Simple.of(owner, empty), real));
-        assertEquals(List.of(), CompatibilityCheck.missing(NEWEST, pool));
-        assertEquals(
-                List.of(owner + ".handleDescribeTransactions(Ljava/lang/String;)"
-                        + "Lorg/apache/kafka/common/message/DescribeTransactionsResponseData$TransactionState;"),
-                CompatibilityCheck.missing(NEWEST.transactionCode(), pool));
-        assertEquals(List.of(), CompatibilityCheck.missing(NEWEST.transactionCode(), TypePool.Default.of(real)));
+    void transactions_are_checked_if_the_coordinator_has_another_package() throws Exception {
+        String moved = "org/apache/kafka/coordinator/transaction/TransactionCoordinator";
+        byte[] coordinator;
+        try (InputStream stock = KAFKA.getResourceAsStream(COORDINATOR + ".class")) {
+            coordinator = withCoordinator(moved, stock.readAllBytes());
+        }
+        ClassLoader later = new ClassLoader(KAFKA) {
+            @Override
+            public InputStream getResourceAsStream(String name) {
+                if (name.equals(moved + ".class")) {
+                    return new ByteArrayInputStream(coordinator);
+                }
+                return name.equals(COORDINATOR + ".class") ? null : super.getResourceAsStream(name);
+            }
+        };
+        try (Lines lines = new Lines()) {
+            byte[] apis = withCoordinator(moved, realKafkaApis());
+            byte[] code = new HookTransformer().transform(later, "kafka/server/KafkaApis", null, null, apis);
+            assertEquals(List.of(), lines.soFar());
+            assertTrue(new String(code, StandardCharsets.ISO_8859_1).contains("interceptAddToTransaction"));
+        }
+    }
+
+    private static byte[] withCoordinator(String name, byte[] code) {
+        ClassWriter out = new ClassWriter(0);
+        new ClassReader(code).accept(new ClassRemapper(out, new SimpleRemapper(Opcodes.ASM9, COORDINATOR, name)), 0);
+        return out.toByteArray();
     }
 
     @Test
@@ -192,6 +213,7 @@ class RequestHooksTest {
             assertEquals(
                     List.of("Tollgate does not check transactions"),
                     lines.soFar().stream().map(line -> line.split(":")[0]).toList());
+            assertTrue(lines.soFar().get(0).contains("TransactionCoordinator.handleDescribeTransactions("));
             String text = new String(code, StandardCharsets.ISO_8859_1);
             assertTrue(text.contains("interceptProduce"));
             assertFalse(text.contains("interceptAddToTransaction"));
