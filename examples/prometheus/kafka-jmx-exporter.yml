@@ -213,6 +213,10 @@ rules:
     name: tollgate_uncharged_transactional_ids_total
     type: COUNTER
     help: "Transactional producers that passed over the quota, because a longer wait could cost their clients an open transaction."
+  - pattern: '^kafka.server<type=ProducerIds><>HeapLimitPercent:'
+    name: tollgate_heap_limit_percent
+    type: GAUGE
+    help: "How near the broker is to forgetting or refusing producers, which begins at 100. Packing alone leaves it low. Mode observe packs nothing, so entries do not count there."
   - pattern: '^kafka.server<type=ProducerIds><>HeapBudgetBytes:'
     name: tollgate_heap_budget_bytes
     type: GAUGE
@@ -221,6 +225,22 @@ rules:
     name: tollgate_heap_used_bytes
     type: GAUGE
     help: "Producer state as the budget counts it: entries, packed or not, transactions, verifications and transactional IDs."
+  - pattern: '^kafka.server<type=ProducerIds><>UnpackedBytes:'
+    name: tollgate_unpacked_bytes
+    type: GAUGE
+    help: "The heap that entries take which are not packed."
+  - pattern: '^kafka.server<type=ProducerIds><>TransactionBytes:'
+    name: tollgate_transaction_bytes
+    type: GAUGE
+    help: "The heap that open transactions and verifications take."
+  - pattern: '^kafka.server<type=ProducerIds><>TransactionalIdBytes:'
+    name: tollgate_transactional_id_bytes
+    type: GAUGE
+    help: "The heap that the transactional IDs of this broker's coordinator take."
+  - pattern: '^kafka.server<type=ProducerIds><>HeapFailoverBytes:'
+    name: tollgate_heap_failover_bytes
+    type: GAUGE
+    help: "The transaction state that a coordinator failover would add. HeapLimitPercent counts it, and HeapUsedBytes does not."
   - pattern: '^kafka.server<type=ProducerIds><>PackedEntries:'
     name: tollgate_packed_entries
     type: GAUGE

@@ -167,6 +167,9 @@ class WatchIT {
         for (var row : page.ofSums().entrySet()) {
             Object value = jmx.attribute(Guarded.TOTALS, row.getKey());
             String metric = row.getValue().metric();
+            if (metric == null) {
+                continue;
+            }
             String label = metric.replaceFirst("^tollgate_", "");
             readings.put(metric + (value instanceof String word ? "{" + label + "=\"" + word + "\"}" : ""), value);
         }

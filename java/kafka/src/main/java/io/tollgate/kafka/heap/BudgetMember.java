@@ -3,9 +3,11 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.policy.Census;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
+import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Beans;
@@ -39,6 +41,15 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute(
                 "HeapBudgetBytes", () -> budget.planner.policy().limits().budget());
         beans.attribute("HeapUsedBytes", () -> budget.planner.policy().isOn() ? budget.usage.all() : 0);
+        beans.attribute("HeapLimitPercent", () -> budget.situation.gauge().percent());
+        beans.attribute("UnpackedBytes", () -> census().held().of(Kind.UNPACKED));
+        beans.attribute("TransactionBytes", () -> census().held().of(Kind.TRANSACTIONS));
+        beans.attribute("TransactionalIdBytes", () -> census().held().of(Kind.TRANSACTIONAL_IDS));
+        beans.attribute("HeapFailoverBytes", () -> census().failoverBytes());
+        beans.attribute("HeapTopKind", budget.situation::topKind);
+        beans.attribute("HeapTopTopic", budget.situation::topTopic);
+        beans.attribute("HeapTopClient", budget.situation::topClient);
+        beans.attribute("HeapFix", budget.situation::fix);
         beans.attribute("PackedEntries", budget.usage::packedEntries);
         beans.attribute("PackedBytes", budget.usage::packed);
         beans.attribute("Unpacked", budget.usage::unpackings);
@@ -53,6 +64,11 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("HeapSharedAccounts", budget.ledger::withoutAccount);
         beans.attribute("ClientSensorBytes", () -> budget.usage.held(Kind.SENSORS));
         beans.attribute("ExpiredClientSensors", budget.sensors::expired);
+    }
+
+    /** Without a budget, nobody keeps the counts up to date. */
+    private Census census() {
+        return (budget.planner.policy().isOn() ? budget.usage : new Usage()).census();
     }
 
     /** For the broker's requests. */

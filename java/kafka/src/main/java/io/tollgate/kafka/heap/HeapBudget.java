@@ -43,6 +43,7 @@ public final class HeapBudget {
     final Planner planner;
     final Ledger ledger = new Ledger();
     final SnapshotShares shares = new SnapshotShares();
+    final Situation situation;
     final StepReporter steps;
     final Forecaster forecaster;
     final Coordinators coordinators;
@@ -71,7 +72,7 @@ public final class HeapBudget {
         this.jvm = jvm;
         planner = new Planner(jvm, usage, this::wake);
         TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
-        Situation situation = new Situation(jvm, planner, brokers, logs, usage, ledger);
+        situation = new Situation(jvm, planner, brokers, logs, usage, ledger);
         steps = new StepReporter(situation);
         forecaster = new Forecaster(brokers, logs, usage, situation, steps);
         coordinators = new Coordinators(brokers, logs, usage, this::wake);

@@ -42,6 +42,17 @@ public final class Amounts {
         return sum;
     }
 
+    /** The largest kind of the producer state that packing makes no smaller. */
+    public Kind largestFirm() {
+        Kind largest = Kind.PACKED;
+        for (Kind kind : Kind.ALL) {
+            if (kind.remedy == Remedy.NONE && of(kind) > of(largest)) {
+                largest = kind;
+            }
+        }
+        return largest;
+    }
+
     /** State that can be neither packed nor forgotten. */
     long fixed() {
         long sum = 0;

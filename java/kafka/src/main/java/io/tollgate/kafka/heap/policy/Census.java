@@ -19,6 +19,11 @@ public record Census(
         boolean isHeapNearlyFull,
         boolean hasHeavyTransactions) {
 
+    /** What a coordinator failover would add. */
+    public long failoverBytes() {
+        return Math.max(0, expected.all() - held.all());
+    }
+
     Census with(Amounts otherHeld, Amounts otherExpected) {
         return new Census(
                 otherHeld,

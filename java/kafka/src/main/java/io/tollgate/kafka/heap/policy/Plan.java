@@ -113,7 +113,7 @@ public record Plan(
         Limits limits = policy.limits();
         long slack = part(SLACK, limits.budget());
         // The collector's readings may be wrong, so they have no part in the ladder.
-        Limits forGrowth = census.isHeapNearlyFull() ? limits(limits.budget(), 1, 0) : limits;
+        Limits forGrowth = forGrowth(limits, census);
 
         long wanted = limits.budget() + census.unpackings() * Limits.ENTRY_BYTES;
         long most = census.isHeapNearlyFull() ? 0 : limits.refuseAbove();
@@ -157,6 +157,10 @@ public record Plan(
                 new Rung(Scope.IDLE_PLAIN, true, Room.of(harmless, slack)),
                 new Rung(Scope.IDLE, false, Room.of(anyIdle, slack)),
                 new Rung(Scope.ACTIVE, true, Room.of(active, slack)));
+    }
+
+    private static Limits forGrowth(Limits limits, Census census) {
+        return census.isHeapNearlyFull() ? limits(limits.budget(), 1, 0) : limits;
     }
 
     private static long forPacked(long limit, long least, Census census) {
@@ -221,6 +225,20 @@ public record Plan(
             return 2;
         }
         return census.held().of(Kind.PACKED) > ladder.get(0).room().bytes() ? 1 : 0;
+    }
+
+    /**
+     * The nearest of the three limits at which {@link #dueStep} changes. Unpacked entries and the
+     * room of idle sensors do not count, because that heap is freed without harm.
+     */
+    public Gauge gauge() {
+        Amounts state = census.expected();
+        long forgetAbove = ladder.get(0).room().bytes();
+        long refuseAbove = forGrowth(policy.limits(), census).refuseAbove();
+        long forActiveSensors = sensorCap(policy.limits(), census) - sensors.bytes();
+        return Gauge.of(state.largestFirm(), state.firm(), refuseAbove)
+                .orHigher(Gauge.of(Kind.PACKED, state.of(Kind.PACKED), forgetAbove))
+                .orHigher(Gauge.of(Kind.SENSORS, state.of(Kind.SENSORS) - sensors.bytes(), forActiveSensors));
     }
 
     /** Above this, a log that is being loaded gives way even if other loads are to blame. */

@@ -1,24 +1,32 @@
 package io.tollgate.kafka.heap.steps;
 
+import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Census;
+import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
-import io.tollgate.kafka.heap.policy.Kind.Remedy;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Ledger.Share;
+import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Growth;
 import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.Size;
+import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.jvm.Jvm;
-import java.util.Comparator;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.report.TopClients;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
-/** Says for the log what the heap holds, and whose that is. It takes no log's lock. */
+/** Says for the log and JMX what the heap holds, and whose that is. It takes no log's lock. */
 public final class Situation {
     /** The log names no user unless all users together added this part of the budget, packed. */
     private static final int BLAME_DIVISOR = 30_000;
@@ -30,6 +38,9 @@ public final class Situation {
 
     /** A forecast's growth counts as recent for so long. */
     private static final long GROWTH_MS = 15 * 60_000;
+
+    /** Below this, the gauge says little about what fills the heap: packing leaves it low. */
+    private static final int TELLING_PERCENT = 25;
 
     private final Jvm jvm;
     private final Planner planner;
@@ -58,6 +69,66 @@ public final class Situation {
 
     long recentEntries() {
         return recentEntries;
+    }
+
+    /** With the state of this moment, of which the latest plan may lack a little. */
+    public Gauge gauge() {
+        return Plan.of(planner.policy(), usage.census()).gauge();
+    }
+
+    // For JMX. Each is empty if there is nothing to name.
+
+    public String topKind() {
+        return top().map(StepMessages::nameOf).orElse("");
+    }
+
+    public String fix() {
+        return top().map(StepMessages::fixFor).orElse("");
+    }
+
+    public String topTopic() {
+        return top().flatMap(kind -> StepMessages.heaviest(bytesByTopic(kind))).orElse("");
+    }
+
+    public String topClient() {
+        return top().map(this::topClient).orElse("");
+    }
+
+    private Optional<Kind> top() {
+        Amounts state = usage.census().expected();
+        if (!planner.policy().isOn() || state.of(Kind.ALL) == 0) {
+            return Optional.empty();
+        }
+        Gauge gauge = gauge();
+        return Optional.of(gauge.percent() >= TELLING_PERCENT ? gauge.kind() : largest(state));
+    }
+
+    private Map<String, Long> bytesByTopic(Kind kind) {
+        Map<String, Long> held = new HashMap<>();
+        held.put(Coordinator.TOPIC, usage.inCoordinator(kind));
+        for (TrackedLog log : logs.all()) {
+            Size size = log.size();
+            long bytes = switch (kind) {
+                case UNPACKED, PACKED -> size.all() - size.transactionBytes();
+                case TRANSACTIONS -> size.transactionBytes();
+                case TRANSACTIONAL_IDS, SENSORS -> 0;
+            };
+            held.merge(log.state().topic(), bytes, Long::sum);
+        }
+        return held;
+    }
+
+    private String topClient(Kind kind) {
+        Policy policy = planner.policy();
+        List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());
+        long all = shares.stream().mapToLong(Share::bytes).sum();
+        if (all == 0 || all < leastToBlame(recentEntries * usage.bytesPerEntry(), policy)) {
+            return "";
+        }
+        String user = StepMessages.standsOut(shares.get(0), all) ? shares.get(0).user() : TopClients.ALL_USERS;
+        String whose = user == TopClients.ALL_USERS ? "several users" : "user " + user;
+        String clients = ledger.clients(kind, user, jvm.nowMs());
+        return AgentLog.oneLine(clients.isEmpty() ? whose : whose + ", " + clients);
     }
 
     /** @param usedBytes the producer state before the step */
@@ -96,11 +167,7 @@ public final class Situation {
 
     /** All entries count as packed ones here, as they do in the ledger. */
     private static Kind largest(Amounts state) {
-        Amounts charged = state.plus(Kind.PACKED, state.of(Kind.UNPACKED));
-        return Kind.ALL.stream()
-                .filter(kind -> kind.remedy == Remedy.FORGET || kind.remedy == Remedy.NONE)
-                .max(Comparator.comparingLong(charged::of))
-                .orElseThrow();
+        return state.plus(Kind.PACKED, state.of(Kind.UNPACKED)).largestFirm();
     }
 
     /** @param grownBytes what anybody has added lately */
@@ -109,8 +176,11 @@ public final class Situation {
             return "Without its native library, Tollgate cannot tell which clients added it.";
         }
         List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());
-        long leastBytes = Math.max(policy.limits().budget() / BLAME_DIVISOR, grownBytes / RECENT_DIVISOR);
-        return StepMessages.culprits(shares, leastBytes, user -> clients(kind, user));
+        return StepMessages.culprits(shares, leastToBlame(grownBytes, policy), user -> clients(kind, user));
+    }
+
+    private static long leastToBlame(long grownBytes, Policy policy) {
+        return Math.max(policy.limits().budget() / BLAME_DIVISOR, grownBytes / RECENT_DIVISOR);
     }
 
     private String clients(Kind kind, String user) {

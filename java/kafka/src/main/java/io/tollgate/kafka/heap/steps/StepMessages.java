@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap.steps;
 
+import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger.Share;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.report.Portion;
@@ -8,6 +9,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -35,6 +37,35 @@ public final class StepMessages {
     private static String percent(long part, long all) {
         double percent = 100.0 * part / all;
         return String.format(Locale.ROOT, percent < 1 ? "%.1f %%" : "%.0f %%", percent);
+    }
+
+    static String nameOf(Kind kind) {
+        return switch (kind) {
+            case UNPACKED, PACKED -> "entries";
+            case TRANSACTIONS -> "open transactions";
+            case TRANSACTIONAL_IDS -> "transactional IDs";
+            case SENSORS -> "sensors";
+        };
+    }
+
+    static String fixFor(Kind kind) {
+        return switch (kind) {
+            case UNPACKED, PACKED -> "Let the client reuse one producer";
+            case TRANSACTIONS -> "Let the client commit or abort each transaction";
+            case TRANSACTIONAL_IDS -> "Let the client reuse its transactional IDs (Flink: POOLING)";
+            case SENSORS -> "Let the client reuse one producer and one client.id";
+        };
+    }
+
+    static Optional<String> heaviest(Map<String, Long> bytesByTopic) {
+        return bytesByTopic.entrySet().stream()
+                .filter(topic -> topic.getValue() > 0)
+                .max(Map.Entry.comparingByValue())
+                .map(Map.Entry::getKey);
+    }
+
+    static boolean standsOut(Share share, long all) {
+        return share.user() != null && Portion.exact(share.bytes(), all).explainsEnough();
     }
 
     /** The topics that hold most, and transactional IDs if they matter. */
