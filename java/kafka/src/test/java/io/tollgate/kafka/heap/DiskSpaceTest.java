@@ -80,6 +80,35 @@ class DiskSpaceTest {
         assertEquals(ENTRIES, log.log.entries());
     }
 
+    /** Kafka's headroom is 6.7 MB, its own snapshot takes 3.5 MB, and the agent's files less. */
+    private LogOnDisk floodedInLargerHeap(long freeBytes) throws IOException {
+        FakeMachine larger = new FakeMachine(128 * MB, () -> 1);
+        HeapBudget itsBudget = larger.budget();
+        itsBudget.configure(Simulation.settings(Map.of("producer.id.quota.mode", "pack")));
+        LogOnDisk log = new LogOnDisk(disk, "orders");
+        log.load(itsBudget);
+        log.write(0, 80_000);
+        itsBudget.packer.packDownTo(0);
+        larger.freeBytes = () -> freeBytes;
+        return log;
+    }
+
+    @Test
+    void a_roll_saves_all_entries_where_a_stock_broker_would() throws IOException {
+        LogOnDisk log = floodedInLargerHeap(5 * MB);
+        log.roll();
+        log.load(new FakeMachine(128 * MB, () -> 2).budget());
+        assertEquals(80_000, log.log.entries());
+    }
+
+    @Test
+    void a_shutdown_leaves_the_whole_headroom_to_the_other_logs() throws IOException {
+        LogOnDisk log = floodedInLargerHeap(5 * MB);
+        log.close();
+        assertFalse(Files.exists(log.packedFile));
+        assertTrue(log.entriesInSnapshot() < 40_000);
+    }
+
     @Test
     void an_unfinished_file_counts_with_its_whole_size() throws IOException {
         machine.freeBytes = () -> 10 * MB;

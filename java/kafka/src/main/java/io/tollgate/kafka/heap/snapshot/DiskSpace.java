@@ -47,7 +47,23 @@ public final class DiskSpace {
      * @throws IOException if so many bytes would cut into Kafka's headroom
      */
     public Closeable claim(Path directory, long bytes) throws IOException {
-        long headroom = headroom();
+        return claim(directory, bytes, headroom());
+    }
+
+    /**
+     * A claim for the snapshot of an open log. Kafka loses nothing to files that take the place of
+     * its own snapshot, if that would fit and they are no larger. They leave the least headroom.
+     *
+     * @param stockBytes the size of the snapshot that Kafka would write without the agent
+     */
+    Closeable claimAtRoll(Path directory, long bytes, long stockBytes) throws IOException {
+        if (bytes > stockBytes || stockBytes > jvm.freeBytes(directory)) {
+            return claim(directory, bytes);
+        }
+        return claim(directory, bytes, LEAST_HEADROOM_BYTES + bytesOfRecoveries());
+    }
+
+    private Closeable claim(Path directory, long bytes, long headroom) throws IOException {
         // Before the look at the disk, so that each earlier file counts here or there.
         long ofOthers = claimed.getAndAdd(bytes);
         long free = jvm.freeBytes(directory) - ofOthers;
@@ -87,8 +103,11 @@ public final class DiskSpace {
         // The snapshots keep within the first. In mode observe, they may have all state.
         long entries = Math.max(shares.limits().refuseAbove(), usage.all()) / Limits.ENTRY_BYTES;
         long forEachLog = Math.max(LEAST_HEADROOM_BYTES, SplitSnapshot.bytesFor(entries));
-        return forEachLog
-                + logs.loading().stream().mapToLong(this::bytesToRecover).sum();
+        return forEachLog + bytesOfRecoveries();
+    }
+
+    private long bytesOfRecoveries() {
+        return logs.loading().stream().mapToLong(this::bytesToRecover).sum();
     }
 
     private long bytesToRecover(TrackedLog log) {

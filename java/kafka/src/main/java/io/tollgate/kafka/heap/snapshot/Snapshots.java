@@ -129,13 +129,13 @@ public final class Snapshots {
             return false;
         }
         if (stage == Stage.OPEN) {
-            writeSplit(state, log.folder(), file, most, sync);
+            writeSplit(log, log.folder(), file, most, sync);
             if (sync) {
                 disks.tidy(log);
             }
         } else if (stage != Stage.LOADING) {
             // Nobody will flush a log that is closed.
-            writeSplit(state, new PackedFolder(state::directory), file, most, true);
+            writeSplit(log, new PackedFolder(state::directory), file, most, true);
         } else if (space.isShort(file.getParent())) {
             // Each load gives its room back, so one after the other they may all find enough.
             synchronized (turn) {
@@ -153,13 +153,13 @@ public final class Snapshots {
      */
     private void writeInLoad(TrackedLog log, Path file, long most) throws IOException {
         disks.tidyNow(log);
-        writeSplit(log.state(), log.folder(), file, most, true);
+        writeSplit(log, log.folder(), file, most, true);
         disks.tidyNow(log);
     }
 
-    private void writeSplit(ProducerState state, PackedFolder folder, Path file, long most, boolean sync)
+    private void writeSplit(TrackedLog log, PackedFolder folder, Path file, long most, boolean sync)
             throws IOException {
-        Frozen entries = state.producers().freeze();
+        Frozen entries = log.state().producers().freeze();
         Selection selection = new Selection(entries, most);
         if (selection.leftOut() == 0) {
             // It is the very file that Kafka would write.
@@ -167,13 +167,20 @@ public final class Snapshots {
             return;
         }
         try {
-            Closeable claim = space.claim(file.getParent(), selection.bytesOnDisk());
+            Closeable claim = claim(log, file, selection.bytesOnDisk(), entries);
             try (claim) {
                 folder.write(file, selection, (int) jvm.secret(), sync);
             }
         } catch (IOException | RuntimeException failure) {
-            writeWithoutFile(state, folder, file, entries, selection, sync, failure);
+            writeWithoutFile(log, folder, file, entries, selection, sync, failure);
         }
+    }
+
+    /** At startup and shutdown, the snapshots of all other logs follow, and need the headroom. */
+    private Closeable claim(TrackedLog log, Path file, long bytes, Frozen entries) throws IOException {
+        return log.isOpen()
+                ? space.claimAtRoll(file.getParent(), bytes, SplitSnapshot.bytesFor(entries.count()))
+                : space.claim(file.getParent(), bytes);
     }
 
     /**
@@ -196,7 +203,7 @@ public final class Snapshots {
     }
 
     private void writeWithoutFile(
-            ProducerState state,
+            TrackedLog log,
             PackedFolder folder,
             Path file,
             Frozen entries,
@@ -205,11 +212,11 @@ public final class Snapshots {
             Exception failure)
             throws IOException {
         try {
-            Closeable claim = space.claim(file.getParent(), SplitSnapshot.bytesFor(entries.count()));
+            Closeable claim = claim(log, file, SplitSnapshot.bytesFor(entries.count()), entries);
             try (claim) {
                 folder.writeWhole(file, entries, sync);
             }
-            shares.set(state, state.endOffset(), entries.count());
+            shares.set(log.state(), log.state().endOffset(), entries.count());
             disks.reportWhole(file, failure);
         } catch (IOException noRoom) {
             folder.writeWithoutFile(file, selection, (int) jvm.secret(), sync);
