@@ -58,6 +58,19 @@ class LastResortTest extends Simulation {
     }
 
     @Test
+    void a_writer_forgets_nothing_for_transactions_that_have_ended_since_the_last_tick() {
+        FakeLog committed = log("committed");
+        LongStream.range(0, UNPACKED).forEach(id -> write(committed, id, () -> committed.beginTransaction(id)));
+        idle(MINUTE);
+        // Kafka changes these entries in place, so the agent hears nothing.
+        synchronized (committed) {
+            LongStream.range(0, UNPACKED).forEach(id -> committed.commit(id, machine.wallMs()));
+        }
+        fill(log("followed"), 0, 2 * BUDGET);
+        assertEquals(0, budget.forgetter.entries());
+    }
+
+    @Test
     void a_flood_of_transactional_producers_costs_the_others_nothing() {
         FakeLog log = log("followed");
         run(HOUR, second -> {

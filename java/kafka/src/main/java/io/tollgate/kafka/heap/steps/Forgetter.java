@@ -104,10 +104,28 @@ public final class Forgetter {
      * too.
      */
     public void help(Plan plan, TrackedLog own) {
-        Room room = plan.lastResort();
-        if (!plan.policy().allows(Capability.FORGET) || usage.packed() <= room.overdue() || !own.tryBeginHelp()) {
+        if (!isOverdue(plan) || !own.tryBeginHelp()) {
             return;
         }
+        // Kafka does not report the end of a transaction, so the plan may still leave room for it.
+        for (TrackedLog log : logs.open()) {
+            if (log.size().transactionBytes() > 0) {
+                log.count();
+            }
+        }
+        Plan fresh = planner.current(own.phase());
+        if (isOverdue(fresh)) {
+            takeLastResort(fresh, own);
+        }
+    }
+
+    private boolean isOverdue(Plan plan) {
+        return plan.policy().allows(Capability.FORGET)
+                && usage.packed() > plan.lastResort().overdue();
+    }
+
+    private void takeLastResort(Plan plan, TrackedLog own) {
+        Room room = plan.lastResort();
         for (Rung rung : plan.ladder()) {
             cut(plan.policy(), rung, room, log -> log == own || own.isLoading() && !log.isLoading());
         }
