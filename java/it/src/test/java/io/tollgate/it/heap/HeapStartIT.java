@@ -60,7 +60,7 @@ class HeapStartIT {
     }
 
     @Test
-    void a_snapshot_that_does_not_even_fit_packed_keeps_the_newest() throws Exception {
+    void a_snapshot_beyond_a_small_share_keeps_the_newest_after_startup() throws Exception {
         int producers = 500_000;
         try (PartitionFiles files = new PartitionFiles(broker, FLOODED, 0)) {
             files.addCompactedProducers(producers);

@@ -46,8 +46,7 @@ class PackModeIT {
             assertTrue(heap.packedBudgets() > 4 * Heap.LAST_RESORT, heap.packedBudgets() + " budgets");
             assertNothingIsLost(heap, endId);
 
-            // The stored mode may arrive only after the logs have loaded.
-            Guarded.append(broker, Guarded.MODE, "pack");
+            // The logs load in mode enforce, because the dynamic config arrives after that.
             broker.kill();
             heap.startAgain(PARTITIONS);
             assertNothingIsLost(heap, endId);

@@ -9,6 +9,9 @@ import java.util.List;
 public interface HeapAdapter {
     int NO_LEADER = -1;
 
+    /** True until the broker has loaded its logs and its dynamic configs. */
+    boolean isStarting();
+
     /**
      * The epoch of the partition's leader, here or on another broker. {@link #NO_LEADER} if clients
      * cannot write to it, as far as this broker knows. Takes no lock of a log.

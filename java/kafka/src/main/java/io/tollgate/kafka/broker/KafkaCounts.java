@@ -5,11 +5,19 @@ import javax.management.JMException;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 
-/** Kafka's own counts of what else can fill a heap, as JMX shows them. */
+/** Reads Kafka's own MBeans: the broker's state, and the counts of what else can fill a heap. */
 final class KafkaCounts {
     private static final long UNKNOWN = -1;
+    /** The states before it are NOT_RUNNING, STARTING and RECOVERY. */
+    private static final long RUNNING = 3;
 
     private KafkaCounts() {}
+
+    /** False if the MBean is hidden, because startup would otherwise never end. */
+    static boolean isBrokerStarting() {
+        long state = sum("kafka.server:type=KafkaServer,name=BrokerState", "Value");
+        return state != UNKNOWN && state < RUNNING;
+    }
 
     static String describe() {
         // The two group coordinators have metrics of their own, and the newer one has both.

@@ -12,12 +12,21 @@ public final class KafkaHeap implements HeapAdapter {
     private final KafkaMetadata metadata;
     private final Coordinator coordinator;
     private final QuotaSensors sensors;
+    private volatile boolean hasStarted;
 
     KafkaHeap(KafkaApis apis, QuotaSensors sensors) {
         this.apis = apis;
         this.metadata = new KafkaMetadata(apis);
         this.coordinator = new KafkaCoordinator(apis);
         this.sensors = sensors;
+    }
+
+    @Override
+    public boolean isStarting() {
+        if (!hasStarted && !KafkaCounts.isBrokerStarting()) {
+            hasStarted = true;
+        }
+        return !hasStarted;
     }
 
     @Override

@@ -93,6 +93,7 @@ public final class HeapBudget {
         tick = new Tick(
                 jvm,
                 planner,
+                brokers,
                 counter,
                 packer,
                 forgetter,
@@ -143,6 +144,7 @@ public final class HeapBudget {
 
     synchronized void join(GuardedBroker broker) {
         brokers.add(broker);
+        planner.setStarting(brokers.isStarting());
         sensors.watch(broker.adapter().sensors());
     }
 

@@ -4,6 +4,7 @@ import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.snapshot.Removal;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
+import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.steps.Forecaster;
 import io.tollgate.kafka.heap.steps.Forgetter;
@@ -27,6 +28,7 @@ final class Tick {
 
     private final Jvm jvm;
     private final Planner planner;
+    private final Brokers brokers;
     private final Counter counter;
     private final Packer packer;
     private final Forgetter forgetter;
@@ -43,6 +45,7 @@ final class Tick {
     Tick(
             Jvm jvm,
             Planner planner,
+            Brokers brokers,
             Counter counter,
             Packer packer,
             Forgetter forgetter,
@@ -55,6 +58,7 @@ final class Tick {
             OldProducers oldProducers) {
         this.jvm = jvm;
         this.planner = planner;
+        this.brokers = brokers;
         this.counter = counter;
         this.packer = packer;
         this.forgetter = forgetter;
@@ -69,6 +73,7 @@ final class Tick {
 
     /** @return the milliseconds until it is due again */
     long run() {
+        planner.setStarting(brokers.isStarting());
         Policy policy = planner.policy();
         long nowMs = jvm.nowMs();
         counter.countLogs(policy);

@@ -44,6 +44,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     LongSupplier freeBytes = () -> Long.MAX_VALUE;
 
+    volatile boolean isStarting;
     int measurements;
     /** Whether the agent gets real threads, which wait by the real clock. */
     boolean hasThreads;
@@ -136,6 +137,11 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     @Override
     public long wallMs() {
         return nowMs + wallAheadMs;
+    }
+
+    @Override
+    public boolean isStarting() {
+        return isStarting;
     }
 
     @Override

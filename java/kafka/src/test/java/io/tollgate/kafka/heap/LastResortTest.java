@@ -7,6 +7,7 @@ import io.tollgate.kafka.pack.PackedEntry;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -140,6 +141,20 @@ class LastResortTest extends Simulation {
         logs.add(open(load("b", 12 * BUDGET / 10)));
         idle(14 * MINUTE);
         assertEquals(24 * BUDGET / 10, held());
+    }
+
+    @Test
+    void a_small_share_forgets_nothing_until_the_broker_has_its_dynamic_configs() {
+        change(settings(Map.of("producer.id.quota.heap.share", "0.025")));
+        machine.isStarting = true;
+        broker.restart();
+        logs.add(open(load("a", 2 * BUDGET)));
+        idle(MINUTE);
+        assertEquals(2 * BUDGET, held());
+
+        machine.isStarting = false;
+        idle(MINUTE);
+        assertTrue(held() <= BUDGET / 4, "held " + held());
     }
 
     @Test

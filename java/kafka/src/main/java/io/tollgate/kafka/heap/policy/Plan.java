@@ -136,7 +136,7 @@ public record Plan(
                 census,
                 ofTest == null ? Room.of(unpacked, slack) : new Room(ofTest, 0, ofTest),
                 wanted < most,
-                ladder(limits, census, hasFlood, slack),
+                ladder(policy.forForgetting(), census, hasFlood),
                 Room.of(part(IDLE_SENSORS, sensorCap), slack),
                 limited,
                 poolBytes);
@@ -146,7 +146,8 @@ public record Plan(
      * Fixed state takes only the room that the packed entries leave, so it pushes none out of their
      * budget. But in a flood of entries, idle ones go before step 2, however early that begins.
      */
-    private static List<Rung> ladder(Limits limits, Census census, boolean hasFlood, long slack) {
+    private static List<Rung> ladder(Limits limits, Census census, boolean hasFlood) {
+        long slack = part(SLACK, limits.budget());
         long least = part(LEAST_PACKED, limits.budget());
         long beforeDanger = forPacked(Math.max(limits.budget(), limits.refuseAbove() - slack), least, census);
         long active = forPacked(limits.forgetActiveAbove(), least, census);
@@ -243,7 +244,8 @@ public record Plan(
 
     /** Above this, a log that is being loaded gives way even if other loads are to blame. */
     public long mostWhileLoading() {
-        return lastResort().bytes() + part(PATIENCE_OF_LOADS, policy.limits().budget());
+        return lastResort().bytes()
+                + part(PATIENCE_OF_LOADS, policy.forForgetting().budget());
     }
 
     /** A change of so many bytes needs a new plan. */

@@ -9,9 +9,14 @@ import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import java.util.Set;
 
-/** The settings in force, and what they allow, for one heap and one {@link Phase}. */
-public record Policy(Limits limits, Mode mode, Set<Capability> allowed, long minIdleMs, KafkaLimits kafka) {
-    public static final Policy OFF = new Policy(Limits.NONE, Mode.OFF, Set.of(), 0, KafkaLimits.DEFAULTS);
+/**
+ * The settings in force, and what they allow, for one heap and one {@link Phase}.
+ *
+ * @param forForgetting the same as {@code limits}, except during startup
+ */
+public record Policy(
+        Limits limits, Limits forForgetting, Mode mode, Set<Capability> allowed, long minIdleMs, KafkaLimits kafka) {
+    public static final Policy OFF = new Policy(Limits.NONE, Limits.NONE, Mode.OFF, Set.of(), 0, KafkaLimits.DEFAULTS);
 
     private static final Long UNPACKED_IN_TESTS = Long.getLong("tollgate.test.unpacked.bytes");
 
@@ -29,7 +34,8 @@ public record Policy(Limits limits, Mode mode, Set<Capability> allowed, long min
         if (!allowed.contains(Capability.COUNT) || limits.budget() == 0) {
             return OFF;
         }
-        return new Policy(limits, conditions.mode(), allowed, settings.whole(Setting.MIN_IDLE), settings.kafka());
+        return new Policy(
+                limits, limits, conditions.mode(), allowed, settings.whole(Setting.MIN_IDLE), settings.kafka());
     }
 
     /**
@@ -43,6 +49,10 @@ public record Policy(Limits limits, Mode mode, Set<Capability> allowed, long min
 
     private static Limits limitsOf(double share, Settings settings, long heapBytes, long workingBytes) {
         return Plan.limits(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
+    }
+
+    public Policy forgettingAt(Limits other) {
+        return isOn() ? new Policy(limits, other, mode, allowed, minIdleMs, kafka) : this;
     }
 
     public boolean allows(Capability capability) {

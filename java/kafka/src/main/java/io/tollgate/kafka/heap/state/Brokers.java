@@ -28,6 +28,11 @@ public final class Brokers {
         return all.isEmpty();
     }
 
+    /** Whether dynamic configs may be missing. With ZooKeeper, logs load before a broker joins. */
+    public boolean isStarting() {
+        return all.isEmpty() || all.stream().anyMatch(broker -> broker.adapter.isStarting());
+    }
+
     public int leaderEpoch(ProducerState log) {
         int epoch = HeapAdapter.NO_LEADER;
         for (GuardedBroker broker : all) {

@@ -21,6 +21,7 @@ public final class Planner {
 
     // They change only under this object's monitor.
     private Settings settings;
+    private boolean isStarting = true;
     private volatile Conditions conditions;
     private volatile Plan running;
     private volatile Plan loading;
@@ -47,6 +48,14 @@ public final class Planner {
         use(settings, conditions.withPackedDisks());
     }
 
+    /** See {@link Brokers#isStarting}. */
+    public synchronized void setStarting(boolean next) {
+        if (next != isStarting) {
+            isStarting = next;
+            use(settings, conditions);
+        }
+    }
+
     private void use(Settings nextSettings, Conditions nextConditions) {
         settings = nextSettings;
         plan(policyOf(nextConditions, Phase.RUNNING), policyOf(nextConditions, Phase.LOADING));
@@ -55,7 +64,12 @@ public final class Planner {
     }
 
     private Policy policyOf(Conditions given, Phase phase) {
-        return Policy.of(settings, given, phase, jvm.heapBytes(), jvm.workingBytes());
+        Policy policy = Policy.of(settings, given, phase, jvm.heapBytes(), jvm.workingBytes());
+        if (phase == Phase.RUNNING && !isStarting) {
+            return policy;
+        }
+        // A dynamic config may yet forbid forgetting, so only what does not fit into the heap goes.
+        return policy.forgettingAt(Policy.limitsForLoads(settings, jvm.heapBytes(), jvm.workingBytes()));
     }
 
     private void plan(Policy ofRunning, Policy ofLoading) {

@@ -31,6 +31,8 @@ final class Leader extends FakeBroker implements HeapAdapter, Coordinator, Quota
         }
     }
 
+    boolean isStarting;
+
     private Settings settings;
     /** Null unless the agent listens. */
     private Consumer<Settings> listener;
@@ -92,6 +94,11 @@ final class Leader extends FakeBroker implements HeapAdapter, Coordinator, Quota
     @Override
     public HeapAdapter heap() {
         return this;
+    }
+
+    @Override
+    public boolean isStarting() {
+        return isStarting;
     }
 
     @Override
