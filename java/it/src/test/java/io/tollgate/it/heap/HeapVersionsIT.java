@@ -106,6 +106,7 @@ class HeapVersionsIT {
     @AfterEach
     void nothing_failed() throws Exception {
         assertEquals(0, heap.get("Faults"));
+        assertEquals(List.of(), heap.lines("Tollgate cannot read the cluster's metadata"));
     }
 
     @Test
