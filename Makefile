@@ -268,6 +268,7 @@ test-lives: engine-jni
 test-policy: engine-jni
 	scripts/maven test -am -pl kafka $(ANY_TESTS) -Dtest=RandomFloodsTest -Dunit.jvm=-XX:+UseSerialGC \
 		-Dunit.timeout.s=0 -Dfloods.seed=$(or $(SEED),$$(date +%s)00000) -Dfloods.seeds=$(or $(SEEDS),300)
+	@grep -h ' excuses ' java/kafka/target/surefire-reports/*.RandomFloodsTest-output.txt
 
 # A clone in another folder must give the same bytes. It gets uncommitted changes, too.
 test-release: release

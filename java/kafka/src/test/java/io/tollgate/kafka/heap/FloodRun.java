@@ -11,12 +11,18 @@ import io.tollgate.kafka.heap.Scenario.Habit;
 import io.tollgate.kafka.log.Lines;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Queue;
 import java.util.Random;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -44,6 +50,10 @@ final class FloodRun implements AutoCloseable {
     private static final double SENSORS = 0.5;
     private static final double LEAST_SENSORS = 0.125;
     private static final double LEAST_PACKED = 0.125;
+    /** Beside fixed state, step 1 begins so far below step 2. */
+    private static final double BEFORE_STEP_2 = 1.0 / 16;
+    /** What the addresses share for their first bytes, divided by the replicas. */
+    private static final double POOL_OF_ADDRESSES = RESERVE * 3 / 10;
     /** The plan follows each kind of state in steps of a 64th. */
     private static final double STALE = 3.0 / 64;
     /** A client adds little with at most this much in a window, divided by the replicas. */
@@ -59,7 +69,13 @@ final class FloodRun implements AutoCloseable {
     private static final String MODE = "producer.id.quota.mode";
 
     /** @param producers a hash of the producer IDs that the logs held when the floods ended */
-    record Outcome(double peakBudgets, long refused, long forgotten, long forgottenActive, int producers) {}
+    record Outcome(
+            double peakBudgets,
+            long refused,
+            long forgotten,
+            long forgottenActive,
+            int producers,
+            Set<FloodExcuse> excuses) {}
 
     /** The log must have this entry until it is idle. */
     private record Write(FakeLog log, long producerId, long timeMs, long idleMs) {}
@@ -73,14 +89,15 @@ final class FloodRun implements AutoCloseable {
     private final List<Flooder> flooders = new ArrayList<>();
     private final List<FakeLog> quiet;
     private final Queue<Write> active = new ArrayDeque<>();
+    private final Set<FloodExcuse> excuses = EnumSet.noneOf(FloodExcuse.class);
+    /** Entries that were written before one of these times may go at step 3. */
+    private final Map<FloodExcuse, Long> lastResortUntilMs = new EnumMap<>(FloodExcuse.class);
 
     private long step;
     private long minIdleMs;
     private double budgetBytes;
     /** Mode enforce comes back at this step; -1 while it holds. */
     private long pausedUntil = -1;
-    /** Entries that were written before this time may go at step 3. */
-    private long lastResortUntilMs = -1;
 
     private long lostControlMs = Long.MIN_VALUE;
     /** The most that could be neither packed nor forgotten at such a time. */
@@ -89,6 +106,10 @@ final class FloodRun implements AutoCloseable {
     /** The latest step in which a refusal had a cause. */
     private long dangerStep = Long.MIN_VALUE;
 
+    /** The most fixed state in each step so far, in bytes. */
+    private final NavigableMap<Long, Long> fixedByStep = new TreeMap<>();
+
+    private long forgottenBeforeStep;
     private long forgottenActive;
     private double peakBudgets;
 
@@ -110,6 +131,9 @@ final class FloodRun implements AutoCloseable {
         broker.afterRefusal = this::checkThatRefusalHasCause;
         quiet = broker.addPartition("quiet", 1);
         broker.addPartition(Coordinator.TOPIC, scenario.coordinators());
+        if (scenario.onLoneBroker() > 0) {
+            broker.addLoneBroker(scenario.onLoneBroker());
+        }
         addFloods();
     }
 
@@ -132,7 +156,7 @@ final class FloodRun implements AutoCloseable {
                 partitions = List.of(broker.addPartition("followed", 1));
                 partitions.get(0).get(0).replicas = 0;
                 // Nobody here can refuse it.
-                lastResortUntilMs = Long.MAX_VALUE;
+                allowLastResort(FloodExcuse.UNGUARDED_LEADER, Long.MAX_VALUE);
             }
             if (flood.habit() == Habit.NUMBERS_ITS_CLIENT_ID) {
                 broker.machine.sensors.bytesEach = (int) (budgetBytes / 1_000);
@@ -166,6 +190,7 @@ final class FloodRun implements AutoCloseable {
                 allowLastResortInInheritedReserve();
                 broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
             }
+            checkThatForgettingHasCause();
             checkOrderOfHarm(nowMs());
         }
         checkOrderOfHarm(Long.MAX_VALUE);
@@ -175,7 +200,8 @@ final class FloodRun implements AutoCloseable {
                 broker.refused(),
                 forgotten(),
                 forgottenActive,
-                broker.logs.stream().map(FakeLog::fingerprint).toList().hashCode());
+                broker.logs.stream().map(FakeLog::fingerprint).toList().hashCode(),
+                excuses);
         checkThatAllEnds();
         return outcome;
     }
@@ -189,6 +215,7 @@ final class FloodRun implements AutoCloseable {
     }
 
     private void noteDanger() {
+        fixedByStep.merge(step, broker.fixedBytes(), Math::max);
         if (broker.stateBytesAfterTakeover() >= (STEP_2 - STALE) * budgetBytes || sensors() >= LEAST_SENSORS) {
             dangerStep = step;
         }
@@ -198,6 +225,28 @@ final class FloodRun implements AutoCloseable {
     private void checkThatRefusalHasCause() {
         noteDanger();
         assertTrue(dangerStep >= step - stepsInTick(), "a refusal below step 2");
+    }
+
+    /** Nothing is forgotten while the packed entries fit into one budget. */
+    private void checkThatForgettingHasCause() {
+        long inStep = forgotten() - forgottenBeforeStep;
+        forgottenBeforeStep += inStep;
+        double packed = (entries() + inStep) * scenario.entryBytes() / budgetBytes;
+        if (inStep > 0 && packed < 1 - STALE) {
+            double fixed =
+                    Collections.max(fixedByStep.tailMap(step - stepsInTick()).values()) / budgetBytes;
+            double room = Math.max(LEAST_PACKED, STEP_2 - BEFORE_STEP_2 - fixed);
+            excuse(
+                    FloodExcuse.TRANSACTIONS_TAKE_THE_ROOM,
+                    packed >= room - STALE,
+                    "entries were forgotten at " + packed + " budgets");
+        }
+    }
+
+    /** A plain promise is broken. That is a failure unless the excuse applies. */
+    private void excuse(FloodExcuse excuse, boolean applies, String failure) {
+        assertTrue(applies, failure);
+        excuses.add(excuse);
     }
 
     private long stepsInTick() {
@@ -231,6 +280,7 @@ final class FloodRun implements AutoCloseable {
             case LEADER_MOVE -> broker.moveLeaders();
             case TAKEOVER -> {
                 broker.takeOver();
+                noteDanger();
                 allowLastResortInDanger();
                 broker.advance(Tick.BUSY_MS);
             }
@@ -275,17 +325,20 @@ final class FloodRun implements AutoCloseable {
 
     /** Only if the state is beyond step 2 now, and only until today's entries are idle. */
     private void allowLastResortInDanger() {
-        long entries = broker.logs.stream().mapToLong(FakeLog::entries).sum();
-        if (entries * scenario.entryBytes() + broker.fixedBytes() > STEP_2 * budgetBytes) {
-            lastResortUntilMs = Math.max(lastResortUntilMs, nowMs() + minIdleMs * 5 / 4);
+        if (entries() * scenario.entryBytes() + broker.fixedBytes() > STEP_2 * budgetBytes) {
+            allowLastResort(FloodExcuse.BEYOND_STEP_2_AFTER_A_CHANGE, nowMs() + minIdleMs * 5 / 4);
         }
     }
 
     /** Fixed state that this broker has not admitted stays in the reserve until Kafka ends it. */
     private void allowLastResortInInheritedReserve() {
         if (Math.min(inheritedBytes, broker.fixedBytes()) > (STEP_3 - POOLS) * budgetBytes) {
-            lastResortUntilMs = Math.max(lastResortUntilMs, nowMs());
+            allowLastResort(FloodExcuse.INHERITED_STATE_IN_RESERVE, nowMs());
         }
+    }
+
+    private void allowLastResort(FloodExcuse excuse, long untilMs) {
+        lastResortUntilMs.merge(excuse, untilMs, Math::max);
     }
 
     /** A client that adds little is never refused, unless it shares a flood's user and address. */
@@ -303,7 +356,9 @@ final class FloodRun implements AutoCloseable {
             Sender neighbour = Sender.of("neighbour-" + step, 1);
             assertTrue(broker.produce(neighbour, broker.newProducerId(), quiet), "another user is refused");
             Sender otherHost = Sender.of(flooders.get(0).user(0), 100 + (int) step);
-            assertTrue(broker.produce(otherHost, broker.newProducerId(), quiet), "another address is refused");
+            if (!broker.produce(otherHost, broker.newProducerId(), quiet)) {
+                excuse(FloodExcuse.MANY_ADDRESSES, mayHaveDrainedAddresses(), "another address is refused");
+            }
         }
         if (step % STEPS_IN_WINDOW == scenario.budgetEntries() % STEPS_IN_WINDOW && JOB_BYTES <= little) {
             Sender job = Sender.of("job-" + step, 1);
@@ -314,12 +369,21 @@ final class FloodRun implements AutoCloseable {
         }
     }
 
+    /** Each address takes up to a seventh of what it finds, and may hold a sixth of what is left. */
+    private boolean mayHaveDrainedAddresses() {
+        int addresses = flooders.stream().mapToInt(Flooder::addresses).sum();
+        double left = POOL_OF_ADDRESSES * budgetBytes / scenario.mostReplicas() * Math.pow(6.0 / 7, addresses);
+        return flooders.stream().anyMatch(Flooder::wasRedeployed)
+                && left / 6 < scenario.entryBytes() + broker.machine.sensors.bytesEach;
+    }
+
     /** However often it commits, it holds one transaction. In a toy budget, even that is much. */
     private void commitAgain() {
         boolean passes = broker.begin(Sender.of("committer", 1), COMMITTER, quiet);
         broker.commit(COMMITTER, quiet);
-        if (scenario.isLittle(COMMITTER_BYTES) && budgetBytes == scenario.budgetBytes()) {
-            assertTrue(passes, "a job that keeps committing is refused");
+        if (!passes) {
+            boolean isLarge = !scenario.isLittle(COMMITTER_BYTES, budgetBytes);
+            excuse(FloodExcuse.JOB_IS_LARGE_FOR_THE_BUDGET, isLarge, "a job that keeps committing is refused");
         }
     }
 
@@ -328,12 +392,34 @@ final class FloodRun implements AutoCloseable {
         double fixed = broker.fixedBytes() / budgetBytes;
         double sensors = sensors();
         peakBudgets = Math.max(peakBudgets, inheritedBytes > STEP_2 * budgetBytes ? 0 : state);
-        assertTrue(
-                fixed <= Math.max(STEP_2, inheritedBytes / budgetBytes) + RESERVE, () -> fixed + " budgets cannot go");
-        assertTrue(
-                state <= Math.max(STEP_3, fixed + LEAST_PACKED) + ABOUT, () -> "the state has " + state + " budgets");
-        boolean areInherited = nowMs() <= lostControlMs + 2 * FakeSensors.WINDOW_MS;
-        assertTrue(areInherited || sensors <= SENSORS + RESERVE, () -> "the sensors have " + sensors + " budgets");
+        if (fixed > STEP_3 || state > STEP_3 + ABOUT) {
+            boolean isInherited = fixed <= reserveBegins() + RESERVE && state <= fixed + LEAST_PACKED + ABOUT;
+            excuse(FloodExcuse.INHERITED_STATE_BEYOND_STEP_3, isInherited, "the state has " + state + " budgets");
+        }
+        if (sensors > SENSORS + RESERVE) {
+            boolean areInherited = nowMs() <= lostControlMs + 2 * FakeSensors.WINDOW_MS;
+            excuse(FloodExcuse.INHERITED_SENSORS, areInherited, "the sensors have " + sensors + " budgets");
+        }
+        checkThatFailoverFits();
+    }
+
+    /** A lone broker loads what each coordinator has admitted from its part of the reserve. */
+    private void checkThatFailoverFits() {
+        double fixed = broker.fixedBytesAfterTakeover() / budgetBytes;
+        if (fixed > reserveBegins() + RESERVE) {
+            double reserves = RESERVE * scenario.onLoneBroker() / scenario.mostReplicas();
+            excuse(
+                    FloodExcuse.VERY_UNEVEN_RACKS,
+                    fixed <= reserveBegins() + reserves,
+                    "a failover would bring " + fixed + " budgets");
+        } else if (fixed > STEP_3) {
+            excuses.add(FloodExcuse.INHERITED_STATE_BEYOND_STEP_3);
+        }
+    }
+
+    /** In budgets. What this broker admits comes on top of what it has inherited. */
+    private double reserveBegins() {
+        return Math.max(STEP_2, inheritedBytes / budgetBytes);
     }
 
     /** A leader forgets no active producer where refusing would have been enough. */
@@ -343,9 +429,16 @@ final class FloodRun implements AutoCloseable {
             Write write = active.remove();
             if (write.idleMs > nowMs() && !write.log.has(write.producerId)) {
                 forgottenActive++;
-                assertTrue(write.timeMs <= lastResortUntilMs, "an active entry was forgotten");
+                excuses.add(lastResortUntilMs.keySet().stream()
+                        .filter(excuse -> write.timeMs <= lastResortUntilMs.get(excuse))
+                        .findFirst()
+                        .orElseThrow(() -> new AssertionError("an active entry was forgotten")));
             }
         }
+    }
+
+    private long entries() {
+        return broker.logs.stream().mapToLong(FakeLog::entries).sum();
     }
 
     private long forgotten() {
@@ -358,7 +451,7 @@ final class FloodRun implements AutoCloseable {
         assertEquals(broker.refused() + observedRefusals, broker.jmx("HeapRefusals"), "HeapRefusals");
         assertEquals(forgotten, broker.jmx("Forgotten"), "Forgotten");
         assertTrue(early > 0 || forgottenActive == 0 || linesBefore > 0, "ForgottenEarly");
-        assertTrue(early == 0 || lastResortUntilMs >= 0, "the last resort has no cause");
+        assertTrue(early == 0 || !lastResortUntilMs.isEmpty(), "the last resort has no cause");
         assertEquals(broker.refused() > 0, count("Tollgate refuses new producers") > 0, "a line about refusals");
         assertEquals(early > 0, count("Tollgate forgets active") > 0, "a line about the last resort");
         assertEquals(forgotten > 0, count("Tollgate forgets") > 0, "a line about forgetting");

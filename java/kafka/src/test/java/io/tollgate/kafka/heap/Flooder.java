@@ -28,6 +28,7 @@ final class Flooder {
     private final List<List<FakeLog>> partitions;
 
     private final Queue<Producer> known = new ArrayDeque<>();
+    private int redeployments;
 
     Flooder(Flood flood, Scenario scenario, SimulatedBroker broker, Random random, List<List<FakeLog>> partitions) {
         this.flood = flood;
@@ -41,6 +42,15 @@ final class Flooder {
         return flood.habit() + "-" + number;
     }
 
+    /** Those of all users and of all deployments so far. */
+    int addresses() {
+        return flood.users() * flood.addresses() * (1 + redeployments);
+    }
+
+    boolean wasRedeployed() {
+        return redeployments > 0;
+    }
+
     /**
      * Sends what is due between two times, in windows. Refused clients rest until the next call.
      */
@@ -52,8 +62,10 @@ final class Flooder {
         long producers = (long) (to * inWindow) - (long) (from * inWindow);
         int patience = flood.users() * flood.addresses();
         boolean isLate = from > (flood.from() + flood.to()) / 2;
+        redeployments = (int) (flood.deployments() * (from - flood.from()) / (flood.to() - flood.from()));
         for (long n = 0; n < producers && patience > 0; n++) {
-            Sender sender = Sender.of(user(random.nextInt(flood.users())), random.nextInt(flood.addresses()));
+            int address = redeployments * flood.addresses() + random.nextInt(flood.addresses());
+            Sender sender = Sender.of(user(random.nextInt(flood.users())), address);
             patience -= sendOne(sender, isLate) ? 0 : 1;
         }
     }

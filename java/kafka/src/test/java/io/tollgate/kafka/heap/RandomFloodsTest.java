@@ -3,7 +3,11 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -13,6 +17,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * floods.seed and floods.seeds choose other floods, as {@code make test-policy} does.
  */
 class RandomFloodsTest {
+    /** Those that each flood has needed. */
+    private static final List<Set<FloodExcuse>> EXCUSES = new ArrayList<>();
+
     static LongStream seeds() {
         long first = Long.getLong("floods.seed", 1);
         return LongStream.range(first, first + Long.getLong("floods.seeds", 50));
@@ -21,7 +28,23 @@ class RandomFloodsTest {
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
     void the_state_is_bounded_harm_comes_in_order_and_bystanders_pass(long seed) {
-        run(seed);
+        EXCUSES.add(run(seed).excuses());
+    }
+
+    @AfterAll
+    static void no_excuse_is_common() {
+        List<String> common = new ArrayList<>();
+        for (FloodExcuse excuse : FloodExcuse.values()) {
+            long count =
+                    EXCUSES.stream().filter(ofFlood -> ofFlood.contains(excuse)).count();
+            int limit = excuse.limit(EXCUSES.size());
+            String line = "%s excuses %d of %d floods; the limit is %d".formatted(excuse, count, EXCUSES.size(), limit);
+            System.out.println(line);
+            if (count > limit) {
+                common.add(line);
+            }
+        }
+        assertEquals(List.of(), common);
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -47,7 +70,8 @@ class RandomFloodsTest {
     @Test
     void most_floods_have_a_budget_in_which_a_job_must_keep_committing() {
         long count = LongStream.rangeClosed(1, 50)
-                .filter(seed -> Scenario.draw(FloodRun.randomOf(seed)).isLittle(FloodRun.COMMITTER_BYTES))
+                .mapToObj(seed -> Scenario.draw(FloodRun.randomOf(seed)))
+                .filter(scenario -> scenario.isLittle(FloodRun.COMMITTER_BYTES, scenario.budgetBytes()))
                 .count();
         assertTrue(count > 25, count + " of 50");
     }

@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
  * @param budgetEntries so many packed entries fill the budget
  * @param weight see {@link FakeLog#weight}
  * @param coordinators the replicas of the coordinators' topic
+ * @param onLoneBroker 0 with even racks; otherwise see {@link SimulatedBroker#addLoneBroker}
  * @param lag see {@link SimulatedBroker#lag}
  */
 record Scenario(
@@ -23,6 +24,7 @@ record Scenario(
         int transactionWindows,
         int transactionalIdWindows,
         int coordinators,
+        int onLoneBroker,
         int lag,
         List<Topic> topics,
         List<Flood> floods,
@@ -73,8 +75,19 @@ record Scenario(
     /**
      * @param budgets in each window, if nobody is refused
      * @param width each producer writes to so many partitions
+     * @param addresses of each user at one time
+     * @param deployments each has new addresses
      */
-    record Flood(Habit habit, double budgets, double from, double to, int topic, int width, int users, int addresses) {}
+    record Flood(
+            Habit habit,
+            double budgets,
+            double from,
+            double to,
+            int topic,
+            int width,
+            int users,
+            int addresses,
+            int deployments) {}
 
     record Event(Change change, double at) {}
 
@@ -98,6 +111,8 @@ record Scenario(
         }
         // Only in a large budget is a whole transaction little. But such a run takes much longer.
         boolean isLarge = random.nextInt(16) == 0;
+        int coordinators = 1 + random.nextInt(3);
+        boolean hasUnevenRacks = coordinators > 1 && random.nextBoolean();
         return new Scenario(
                 isLarge ? 6_000 : 2_500 + random.nextInt(1_500),
                 isLarge ? 8 : 4 + random.nextInt(3),
@@ -105,7 +120,8 @@ record Scenario(
                 60_000L * (2 + random.nextInt(14)),
                 1 + random.nextInt(3),
                 WINDOWS + random.nextInt(4),
-                1 + random.nextInt(3),
+                coordinators,
+                hasUnevenRacks ? 3 + random.nextInt(2) : 0,
                 1 << random.nextInt(7),
                 topics,
                 floods,
@@ -123,7 +139,8 @@ record Scenario(
                 topic,
                 1 + random.nextInt(topics.get(topic).partitions),
                 random.nextBoolean() ? 1 : 1 + random.nextInt(4),
-                random.nextBoolean() ? 1 : 1 + random.nextInt(3));
+                random.nextBoolean() ? 1 : 1 + random.nextInt(3),
+                random.nextInt(3) > 0 ? 1 : 2 + random.nextInt(15));
     }
 
     int entryBytes() {
@@ -146,9 +163,9 @@ record Scenario(
      * Whether a user that holds so much has to pass beside these floods. Users share a tenth of a
      * budget, divided by the replicas. One alone gets a seventh of that, and each further one less.
      */
-    boolean isLittle(long bytes) {
+    boolean isLittle(long bytes, double budgetBytes) {
         int floodingUsers = floods.stream().mapToInt(Flood::users).sum();
-        return bytes <= budgetBytes() / 10 / mostReplicas() / (7 + floodingUsers);
+        return bytes <= budgetBytes / 10 / mostReplicas() / (7 + floodingUsers);
     }
 
     long ms(double windows) {
