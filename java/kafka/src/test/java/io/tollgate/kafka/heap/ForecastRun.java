@@ -14,7 +14,8 @@ import java.util.Random;
 
 /**
  * One steady flood that a seed draws, over minutes or days. It either reaches a step or levels off
- * before it. The forecasts along the way are compared with what happens.
+ * before it. The forecasts along the way are compared with what happens. {@link Weeks} has the
+ * loads with a rhythm, and those that peak near a step.
  */
 final class ForecastRun implements AutoCloseable {
     private static final int STEPS = 300;
@@ -26,7 +27,6 @@ final class ForecastRun implements AutoCloseable {
     private static final double BURST = 0.1;
 
     private static final long BUDGET_BYTES = 400_000;
-    private static final int WEIGHT = 4;
     private static final Sender LEAK = Sender.of("leak", 1).withClientId("orders-sink");
 
     enum Habit {
@@ -76,7 +76,7 @@ final class ForecastRun implements AutoCloseable {
         }
     }
 
-    private record Reading(long atMs, long inMs) {}
+    private record Reading(long atMs, long inMs, long percent) {}
 
     final Drawn drawn;
 
@@ -98,7 +98,6 @@ final class ForecastRun implements AutoCloseable {
         led = broker.addPartition("events", drawn.replicas).subList(0, 1);
         broker.addPartition(Coordinator.TOPIC, drawn.replicas);
         for (FakeLog log : broker.logs) {
-            log.weight = drawn.habit == Habit.WRITES ? WEIGHT : 1;
             log.expirationMs = drawn.habit == Habit.WRITES ? drawn.expirationMs() : 0;
         }
     }
@@ -115,7 +114,10 @@ final class ForecastRun implements AutoCloseable {
             if (step * (drawn.fillMs / STEPS) % CHECK_MS < drawn.fillMs / STEPS) {
                 broker.expire();
             }
-            readings.add(new Reading(broker.machine.nowMs, 1_000 * broker.budget.forecaster.nextStepInSeconds()));
+            readings.add(new Reading(
+                    broker.machine.nowMs,
+                    1_000 * broker.budget.forecaster.nextStepInSeconds(),
+                    broker.jmx("HeapLimitPercent")));
         }
         assertEquals(drawn.level > 1, broker.jmx("HeapStep") > 0, "whether a step has begun");
         if (drawn.level > 1) {
@@ -131,7 +133,7 @@ final class ForecastRun implements AutoCloseable {
 
     private double producersToThreshold() {
         return switch (drawn.habit) {
-            case WRITES -> (double) BUDGET_BYTES / (WEIGHT * FakeLog.PACKED_BYTES) / drawn.replicas;
+            case WRITES -> (double) BUDGET_BYTES / FakeLog.PACKED_BYTES / drawn.replicas;
             case LEAVES_OPEN -> 2.0 * BUDGET_BYTES / ObjectSizes.HERE.openTransaction() / drawn.replicas;
             case TAKES_TRANSACTIONAL_ID ->
                 2.0
@@ -166,11 +168,12 @@ final class ForecastRun implements AutoCloseable {
         }
     }
 
-    /** In the third quarter of the way, when the events are over and some entries are packed. */
+    /** With a quarter of the time left, the step must be in sight. */
     private void checkTimes(long stepMs) {
         for (Reading reading : readings) {
             double leftMs = stepMs - reading.atMs;
-            if (leftMs < stepMs / 2.0 && leftMs > stepMs / 4.0) {
+            if (leftMs < stepMs / 4.0 && leftMs > stepMs / 5.0) {
+                assertTrue(reading.percent >= 70, reading + " raises no alert");
                 double factor = reading.inMs / leftMs;
                 assertTrue(factor > 1 / 1.5 && factor < 1.5, reading + ", but the step began at " + stepMs);
             }

@@ -11,13 +11,11 @@ import java.util.Optional;
  * Asks the {@link Plan} what it would do with the state of a later time. So a forecast has no
  * thresholds of its own. It covers steps 1 and 2, because refusals then change the pace.
  *
- * @param rises in bytes, after a takeover. Those of entries stand under {@link Kind#PACKED}
- * @param unpackedBytes what the unpacked entries will take when they are packed
- * @param recentBytes the same for the entries that are too young to be idle
+ * @param rises in bytes, after a takeover: those of packed entries and of each kind of fixed state
+ * @param recentBytes the packed size of the entries that are too young to be idle
  */
-public record Projection(Plan plan, Map<Kind, Rise> rises, long unpackedBytes, long recentBytes) {
-    /** The time is exact to a few ten-thousandths of the horizon. */
-    private static final int HALVINGS = 12;
+public record Projection(Plan plan, Map<Kind, Rise> rises, long recentBytes) {
+    private static final long HORIZON_MS = 14 * 86_400_000L;
 
     /** @param kind the one that grows most, by so many bytes */
     public record Forecast(int step, long inMs, Kind kind, double bytesPerMs) {}
@@ -26,18 +24,19 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long unpackedBytes, l
      * @param underWay the step that has begun already, or 0
      * @return empty if nothing grows, or no further step begins within the horizon
      */
-    public Optional<Forecast> nextStep(int underWay, long horizonMs) {
+    public Optional<Forecast> nextStep(int underWay) {
         Kind fastest = rises.keySet().stream()
-                .max(Comparator.comparingDouble(kind -> rises.get(kind).within(horizonMs)))
+                .max(Comparator.comparingDouble(kind -> rises.get(kind).within(HORIZON_MS)))
                 .orElseThrow();
         // Beyond that, step 1 is due and finds nothing to forget.
         int reached = Math.max(underWay, packed() > harmless(plan).overdue() ? 1 : 0);
-        if (rises.get(fastest).perMs() == 0 || stepAt(horizonMs, reached) <= reached) {
+        if (rises.get(fastest).within(HORIZON_MS) == 0 || stepAt(HORIZON_MS, reached) <= reached) {
             return Optional.empty();
         }
         long beforeMs = 0;
-        long atMs = stepAt(0, reached) > reached ? 0 : horizonMs;
-        for (int i = 0; i < HALVINGS; i++) {
+        long atMs = stepAt(0, reached) > reached ? 0 : HORIZON_MS;
+        // To a second, or to one per cent.
+        while (atMs - beforeMs > Math.max(1_000, atMs / 100)) {
             long middleMs = (beforeMs + atMs) / 2;
             if (stepAt(middleMs, reached) > reached) {
                 atMs = middleMs;
@@ -50,11 +49,11 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long unpackedBytes, l
     }
 
     private int stepAt(long ms, int reached) {
-        long packed = packed() + unpackedBytes + (long) rise(Kind.PACKED).within(ms);
+        long packed = packed() + (long) rises.get(Kind.PACKED).within(ms);
         Plan later = planAt(ms, packed);
         if (reached > 0 && forgetsEnough()) {
             long active = Math.max(recentBytes, (long)
-                    (rise(Kind.PACKED).perMs() * plan.policy().windowMs()));
+                    (rises.get(Kind.PACKED).perMs() * plan.policy().windowMs()));
             later = planAt(ms, Math.min(packed, Math.max(harmless(later).bytes(), active)));
         }
         return later.dueStep();
@@ -71,7 +70,7 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long unpackedBytes, l
         Census now = plan.census();
         Amounts expected = Amounts.from(kind -> switch (kind.remedy) {
             case FORGET -> packed;
-            case NONE -> now.expected().of(kind) + (long) rise(kind).within(ms);
+            case NONE -> now.expected().of(kind) + (long) rises.get(kind).within(ms);
             case PACK, EXPIRE -> 0;
         });
         Amounts held = Amounts.from(kind -> (long) (expected.of(kind) * heldShare(kind)));
@@ -81,10 +80,6 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long unpackedBytes, l
     private double heldShare(Kind kind) {
         long expected = plan.census().expected().of(kind);
         return expected == 0 ? 1 : (double) plan.census().held().of(kind) / expected;
-    }
-
-    private Rise rise(Kind kind) {
-        return rises.getOrDefault(kind, Rise.NONE);
     }
 
     private long packed() {

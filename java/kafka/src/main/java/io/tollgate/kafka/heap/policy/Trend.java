@@ -1,116 +1,99 @@
 package io.tollgate.kafka.heap.policy;
 
-import java.util.Arrays;
-
 /**
- * The history of one amount, and the steady growth that it shows. It looks at the last four slices
- * of time, and the slowest one counts. So a start, a takeover or a burst, which fill one or two
- * slices, show no growth.
+ * The history of one amount, and how fast it grows. It compares whole days, so the time of day is
+ * no trend. The tool has the same {@link #pace}, and tests/vectors/pace.csv holds both to it.
  *
- * <p>Bounded: a week of samples. Not thread-safe.
+ * <p>Ages are in samples, and paces are per millisecond. Bounded: 60 hours of samples. Not
+ * thread-safe.
  */
 public final class Trend {
     public static final long SAMPLE_MS = 30_000;
-    public static final int SLICES = 4;
-    /** In samples: about two hours. */
-    public static final int LONGEST_SLICE = 256;
-    /** Kafka keeps transactional IDs for so long. */
-    public static final int SAMPLES = (int) (7 * 86_400_000 / SAMPLE_MS);
 
-    /** Kafka removes expired state up to an hour apart. The rise between two times is no growth. */
-    private static final int SAMPLES_OF_PEAK = (int) (90 * 60_000 / SAMPLE_MS);
-
-    /** Of a pace. If longer slices show so much of it, they measure it better. */
-    private static final double SIMILAR = 0.75;
+    private static final int HOUR = 120;
+    private static final int DAY = 24 * HOUR;
+    /** If a job runs only once, for under twelve hours, 60 hours have a whole day without it. */
+    private static final int SAMPLES = 60 * HOUR + 1;
+    /** Kafka removes expired state in batches. So small a part of the amount may be one batch. */
+    private static final int NOISE_DIVISOR = 16;
 
     /** A steady growth, which ends when the amount has grown by {@code most}. */
     public record Rise(double perMs, double most) {
-        public static final Rise NONE = new Rise(0, 0);
-
         double within(long ms) {
             return Math.min(most, perMs * ms);
         }
-
-        public Rise times(double factor) {
-            return new Rise(perMs * factor, most * factor);
-        }
     }
 
-    /** A ring. Each sample is the highest amount of this period and of the one before. */
-    private final float[] samples = new float[SAMPLES];
-
+    private final long[] ring = new long[SAMPLES];
+    private final long startupSamples;
     private long count;
-    private float peak;
-    private float peakBefore;
 
-    /** Call it once for each {@link #SAMPLE_MS}. */
-    public void add(long amount) {
-        if (count % SAMPLES_OF_PEAK == 0) {
-            peakBefore = peak;
-            peak = 0;
+    /** @param startupMs what comes within this time is no part of a day's growth */
+    public Trend(long startupMs) {
+        this.startupSamples = startupMs / SAMPLE_MS;
+    }
+
+    /** @param samples how many times {@link #SAMPLE_MS} has passed since the last call */
+    public void add(long amount, long samples) {
+        for (long i = 0; i < Math.min(samples, SAMPLES); i++) {
+            ring[(int) (count++ % SAMPLES)] = amount;
         }
-        peak = Math.max(peak, amount);
-        samples[(int) (count++ % SAMPLES)] = Math.max(peak, peakBefore);
+    }
+
+    /** The growth that comes day after day. It levels off when Kafka expires as much as comes. */
+    public Rise lasting(long expirationMs) {
+        double slowest = dailyPace(0);
+        for (int age = HOUR; age + DAY < SAMPLES && slowest > 0; age += HOUR) {
+            slowest = Math.min(slowest, dailyPace(age));
+        }
+        return new Rise(dailyPace(0), Math.max(0, slowest * expirationMs - at(0)));
+    }
+
+    /** Any growth, as if it had only just begun. */
+    public Rise atWorst(long expirationMs) {
+        double pace = pace();
+        return new Rise(pace, pace * expirationMs);
+    }
+
+    /** The pace of the last day, or that of a newer leak if it is faster. */
+    double pace() {
+        return Math.max(dailyPace(0), recentPace());
+    }
+
+    /** A shorter history is not scaled up, because its hours may be the busy ones. */
+    private double dailyPace(int age) {
+        long begin = Math.min(age + DAY, count - 1 - startupSamples);
+        return begin <= age ? 0 : perMs(at(age) - at(begin), DAY);
     }
 
     /**
-     * @param slice its length in samples
-     * @param expirationMs for how long Kafka keeps what is added
-     * @return no rise if a slice shows none, or if longer slices show about the same
+     * Splits the time in which the latest half of today's rise came into two spans. The slower one
+     * counts, so a burst has no pace, and neither has a leak that is over.
      */
-    public Rise rise(int slice, long expirationMs) {
-        double[] paces = paces(slice, expirationMs);
-        if (paces[0] <= 0 || fastestOfLonger(slice, expirationMs) >= SIMILAR * paces[0]) {
-            return Rise.NONE;
+    private double recentPace() {
+        long lowest = at(0);
+        for (int age = 1; age <= DAY; age++) {
+            lowest = Math.min(lowest, at(age));
         }
-        // The slowest slice may have the end of the growth in it.
-        double whole = paces[1] * expirationMs;
-        double grown = grown(SLICES * slice, paces[0] / 2);
-        // If it has grown by more than the expiration explains, it may go as far beyond that again.
-        return new Rise(paces[0], Math.min(paces[0] * expirationMs, Math.abs(whole - grown)));
-    }
-
-    /**
-     * The fastest steady pace that any longer slice shows. The next longer one is not enough: if a
-     * job's period is near that length, some of those slices miss a run, and the job seems slower.
-     */
-    private double fastestOfLonger(int slice, long expirationMs) {
-        double fastest = 0;
-        for (int longer = 2 * slice; longer <= LONGEST_SLICE; longer *= 2) {
-            fastest = Math.max(fastest, paces(longer, expirationMs)[0]);
+        long rise = at(0) - lowest;
+        if (rise <= at(0) / NOISE_DIVISOR) {
+            return 0;
         }
-        return fastest;
-    }
-
-    /** Those of the last slices, the slowest first. All are 0 if such slices cannot tell. */
-    private double[] paces(int slice, long expirationMs) {
-        double[] paces = new double[SLICES];
-        // No steady growth lasts for longer than the expiration.
-        if (slice <= LONGEST_SLICE && has(SLICES * slice) && SLICES * slice * SAMPLE_MS <= expirationMs) {
-            Arrays.setAll(paces, i -> (sample(i * slice) - sample((i + 1) * slice)) / (slice * SAMPLE_MS));
-            Arrays.sort(paces);
+        long halfway = at(0) - rise / 2;
+        int age = 0;
+        while (at(age) > halfway) {
+            age++;
         }
-        return paces;
+        int span = Math.max(2, age / 2);
+        return perMs(Math.min(at(0) - at(span), at(span) - at(2 * span)), span);
     }
 
-    /**
-     * What has come since a span was last slower than this; all, if none was. A short span cannot
-     * tell, because the samples pause after each removal of expired state.
-     */
-    private double grown(int span, double leastPerMs) {
-        for (int age = span; span > SAMPLES_OF_PEAK && has(age + span); age += span) {
-            if (sample(age) - sample(age + span) < leastPerMs * span * SAMPLE_MS) {
-                return sample(0) - sample(age);
-            }
-        }
-        return sample(0);
+    private static double perMs(long growth, int samples) {
+        return Math.max(0.0, growth) / (samples * SAMPLE_MS);
     }
 
-    private boolean has(int age) {
-        return age < Math.min(count, SAMPLES);
-    }
-
-    private double sample(int age) {
-        return samples[(int) ((count - 1 - age) % SAMPLES)];
+    /** The first sample stands for all time before it. */
+    private long at(long age) {
+        return ring[(int) (Math.max(0, count - 1 - age) % SAMPLES)];
     }
 }

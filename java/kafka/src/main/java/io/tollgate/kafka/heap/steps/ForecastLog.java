@@ -14,7 +14,7 @@ final class ForecastLog {
     private static final long HOUR_MS = 3_600_000;
     private static final List<Long> MARKS_MS = List.of(72 * HOUR_MS, 24 * HOUR_MS, HOUR_MS);
     /** If a step was not in sight for so long, the next growth is news again. */
-    private static final long QUIET_MS = 3 * HOUR_MS;
+    private static final long QUIET_MS = 24 * HOUR_MS;
 
     /** @param marks how many of them the latest line had passed */
     private record Told(long marks, long seenMs) {}

@@ -3,7 +3,6 @@ package io.tollgate.kafka.heap.steps;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Kind;
-import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Projection;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
@@ -20,12 +19,14 @@ import java.util.Optional;
 /**
  * Works out when the next step begins, for JMX and the log. Nothing is decided by that.
  *
- * <p>It tries slices of time from one sample to two hours, and the earliest result counts. Short
- * slices see a fast flood at once, and long ones see a slow leak or an hourly job.
+ * <p>In its first hours, a nightly job looks just like a flood. So while the gauge is low, only
+ * growth counts that comes day after day. Near the limit, any growth counts.
  */
 public final class Forecaster {
-    /** A pace is taken to go on for at most so many times as long as it was seen. */
-    private static final int REACH = 32;
+    /** Above two thirds. */
+    private static final int NEAR_PERCENT = 67;
+    /** After a restart, replicas catch up, and the coordinator gets its partitions back. */
+    private static final long STARTUP_MS = 30 * 60_000;
 
     private static final int REFUSING = 2;
     private static final Forecast NONE = new Forecast(0, -1, null, 0);
@@ -38,7 +39,6 @@ public final class Forecaster {
     private final StepReporter steps;
 
     // Only for the thread that ticks:
-    /** In bytes, but all entries are counted by their number under {@link Kind#PACKED}. */
     private final Map<Kind, Trend> trends = new EnumMap<>(Kind.class);
 
     private final ForecastLog log;
@@ -61,16 +61,18 @@ public final class Forecaster {
             latest = NONE;
             return;
         }
-        if (trends.isEmpty() && !begin(nowMs) || nowMs < nextSampleMs) {
+        if (trends.isEmpty() && !begin(nowMs)) {
             return;
         }
-        sample(plan.census().expected(), nowMs);
+        if (nowMs >= nextSampleMs) {
+            sample(plan.census().expected(), nowMs);
+        }
         int underWay = (int) steps.highest();
         if (underWay >= REFUSING) {
             latest = UNDER_WAY;
             return;
         }
-        Optional<Forecast> next = earliest(plan, underWay);
+        Optional<Forecast> next = project(plan).nextStep(underWay);
         latest = next.orElse(NONE);
         next.ifPresent(forecast -> log.report(forecast, plan.policy(), usage.all(), nowMs));
     }
@@ -81,7 +83,7 @@ public final class Forecaster {
             return false;
         }
         for (Kind kind : List.of(Kind.PACKED, Kind.TRANSACTIONS, Kind.TRANSACTIONAL_IDS)) {
-            trends.put(kind, new Trend());
+            trends.put(kind, new Trend(STARTUP_MS));
         }
         nextSampleMs = nowMs;
         return true;
@@ -91,43 +93,18 @@ public final class Forecaster {
     private void sample(Amounts expected, long nowMs) {
         long due = 1 + (nowMs - nextSampleMs) / Trend.SAMPLE_MS;
         nextSampleMs += due * Trend.SAMPLE_MS;
-        trends.forEach((kind, trend) -> {
-            long amount = kind == Kind.PACKED ? usage.packedEntries() + unpackedEntries(expected) : expected.of(kind);
-            for (long i = 0; i < Math.min(due, Trend.SAMPLES); i++) {
-                trend.add(amount);
-            }
-        });
+        trends.forEach((kind, trend) -> trend.add(expected.of(kind), due));
     }
 
-    private static long unpackedEntries(Amounts state) {
-        return state.of(Kind.UNPACKED) / Limits.ENTRY_BYTES;
-    }
-
-    private Optional<Forecast> earliest(Plan plan, int underWay) {
-        Optional<Forecast> earliest = Optional.empty();
-        for (int slice = 1; slice <= Trend.LONGEST_SLICE; slice *= 2) {
-            long reachMs = REACH * Trend.SLICES * slice * Trend.SAMPLE_MS;
-            long horizonMs = Math.min(reachMs, earliest.map(Forecast::inMs).orElse(reachMs));
-            Optional<Forecast> found = project(plan, slice).nextStep(underWay, horizonMs);
-            earliest = found.isPresent() ? found : earliest;
-        }
-        return earliest;
-    }
-
-    private Projection project(Plan plan, int slice) {
-        // Nobody knows the size of these entries before some are packed. Until then they are few.
-        long bytesPerEntry = usage.packedEntries() == 0 ? 0 : usage.bytesPerEntry();
+    private Projection project(Plan plan) {
+        boolean isNear = plan.gauge().percent() >= NEAR_PERCENT;
         Map<Kind, Rise> rises = new EnumMap<>(Kind.class);
-        trends.forEach((kind, trend) -> rises.put(
-                kind,
-                kind == Kind.PACKED
-                        ? trend.rise(slice, entryExpirationMs()).times(bytesPerEntry)
-                        : trend.rise(slice, plan.policy().windowMs(kind))));
-        return new Projection(
-                plan,
-                rises,
-                unpackedEntries(plan.census().held()) * bytesPerEntry,
-                situation.recentEntries() * bytesPerEntry);
+        trends.forEach((kind, trend) -> {
+            long expirationMs =
+                    kind == Kind.PACKED ? entryExpirationMs() : plan.policy().windowMs(kind);
+            rises.put(kind, isNear ? trend.atWorst(expirationMs) : trend.lasting(expirationMs));
+        });
+        return new Projection(plan, rises, situation.recentEntries() * usage.bytesPerEntry());
     }
 
     /** All logs have the same. */
