@@ -18,6 +18,7 @@ import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.seen.OldProducers;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
@@ -41,6 +42,8 @@ public final class LogEvents implements TrackedLog.Listener {
     private final OldProducers oldProducers;
     private final Runnable wakeBudget;
     private final Faults faults;
+    /** The packed entries in the latest line about a load. */
+    private final AtomicLong toldEntries = new AtomicLong();
     /** Set while a thread answers DescribeProducers. */
     private final ThreadLocal<Boolean> describes = new ThreadLocal<>();
 
@@ -86,13 +89,20 @@ public final class LogEvents implements TrackedLog.Listener {
         oldProducers.opened(log);
         packer.helpAfterLoad(planner.current(Phase.LOADING), log);
         disks.opened(log);
-        if (log.size().packedEntries() > 0) {
-            AgentLog.info("Tollgate has loaded " + log.size().packedEntries() + " packed entries of "
-                    + log.state().topic() + "-" + log.state().partition() + ". The broker now has "
-                    + usage.packedEntries() + ", in " + StepMessages.megabytes(usage.packed()));
-        }
+        reportLoad(log);
         if (log.size().entries() > 0) {
             wakeBudget.run();
+        }
+    }
+
+    /** A broker has thousands of partitions, so only a tenfold growth gets a further line. */
+    private void reportLoad(TrackedLog log) {
+        long told = toldEntries.get();
+        long all = usage.packedEntries();
+        if (log.size().packedEntries() > 0 && all >= 10 * told && toldEntries.compareAndSet(told, all)) {
+            AgentLog.info("Tollgate has loaded " + log.size().packedEntries() + " packed entries of "
+                    + log.state().topic() + "-" + log.state().partition() + ". So far the broker has " + all + ", in "
+                    + StepMessages.megabytes(usage.packed()) + ". PackedEntries in JMX has the final count");
         }
     }
 

@@ -92,7 +92,7 @@ public final class Packer {
     /** @param usedBytes the producer state before these entries were packed */
     public void report(long usedBytes, long entries) {
         Policy policy = planner.policy();
-        // If only a start packs, its line for each log says so.
+        // If only a start packs, its own lines say so.
         if (entries > 0 && policy.allows(Capability.PACK)) {
             steps.needed(Step.PACK, policy, usedBytes, entries, jvm.nowMs());
         }
