@@ -49,7 +49,7 @@ final class Expectations {
                 ? Pattern.quote(Network.LOCALHOST)
                 : Pods.COUNT + " addresses \\(such as " + Pattern.quote(Network.OF_PODS) + "[^)]*\\)";
         Pattern podsFirst =
-                Pattern.compile("min: \\d+ % from " + addresses + " client.id \"" + Pattern.quote(Pods.PATTERN));
+                Pattern.compile("%; \\d+ % from " + addresses + " client.id \"" + Pattern.quote(Pods.PATTERN));
         List<String> words = List.of(guarded.warning().split("[^\\w.]+|\\.(\\s|$)"));
         if (!podsFirst.matcher(guarded.warning()).find() || !words.contains(BrokerRun.EVENTS)) {
             failures.add("the guarded broker's log does not name the flood's pods and topic: " + guarded.warning());

@@ -33,7 +33,7 @@ class ExpectationsTest {
         long retries;
         int started = 70;
         long retriesOfService;
-        String warning = "Tollgate packs producers: topic events (99 %), in 1 min: 98 % from 100 addresses"
+        String warning = "Tollgate packs producers: topic events. user a (99 %; 98 % from 100 addresses"
                 + " (such as 127.1.0.7) client.id \"checkout-*\".";
         BrokerRestart afterRestart = new BrokerRestart(900_000, 9_070, true);
 

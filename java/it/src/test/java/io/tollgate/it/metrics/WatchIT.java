@@ -325,7 +325,8 @@ class WatchIT {
         Pattern form = Pattern.compile("\\[[^]]+] WARN Tollgate throttled user CN=eve, .* \\(1 request\\)."
                 + " It exceeded its quota of 5 new producer IDs per hour \\(producer.id.quota.default.rate\\)."
                 + " It tried 6 new producer IDs in 1 min: 100 % from 127.0.0.1 client.id \"[^\"]*\"."
-                + " Let the client keep its producers open, or raise the quota, with the agent in KAFKA_OPTS:"
+                + " Let the client reuse producers"
+                + " and transactional IDs, or raise the quota, with the agent in KAFKA_OPTS:"
                 + " (kafka-configs.sh .*) \\(io.tollgate.kafka\\)");
         Matcher first = form.matcher(lines.get(0));
         assertTrue(first.matches(), lines.toString());

@@ -82,7 +82,7 @@ public enum Misfit {
             List.of(Part.DYNAMIC_SETTINGS),
             (why, cause) -> AgentLog.error(
                     "Tollgate cannot hear of changed settings. They need a restart of this broker."
-                            + " Please report this error",
+                            + " Dynamic configs have no effect. Please report this error",
                     cause)),
     METADATA(
             List.of(Part.METADATA),

@@ -17,6 +17,7 @@ import io.tollgate.kafka.config.UserRoom;
 import io.tollgate.kafka.guard.BrokerGuard;
 import io.tollgate.kafka.guard.Guard;
 import io.tollgate.kafka.guard.PackingGuard;
+import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.hooks.Feature.Group;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Version;
@@ -170,8 +171,9 @@ final class BrokerGuards {
         }
         runtime.quotas.of(broker.quotaManagers).disable();
         broker.guard = new PackingGuard(settings, runtime.budget, heap);
-        AgentLog.withoutEngine(
-                why.getMessage() + broker.node, runtime.budget + ", version " + Version.NUMBER + Version.AFTER_NUMBER);
+        String details = runtime.budget + ", version " + Version.NUMBER + Version.AFTER_NUMBER;
+        Set<Capability> allowed = Capability.allowed(Conditions.of(settings, true, false), Phase.RUNNING);
+        AgentLog.withoutEngine(why.getMessage() + broker.node, StepMessages.withoutEngine(allowed, details));
         reportWrong(broker, settings, true);
     }
 

@@ -88,11 +88,8 @@ public final class AgentLog {
     }
 
     /** The broker runs with only those parts that are plain Java. Alerts match the line's start. */
-    public static void withoutEngine(String reason, String budget) {
-        error(
-                DISABLED + reason + ". Only packing and forgetting go on (" + budget + "). Nobody is refused, so"
-                        + " transactions can fill the heap, and a large flood can cost active producers their entries",
-                null);
+    public static void withoutEngine(String reason, String whatGoesOn) {
+        error(DISABLED + reason + ". " + whatGoesOn, null);
     }
 
     /** @param cause logged with its stack trace, or null */

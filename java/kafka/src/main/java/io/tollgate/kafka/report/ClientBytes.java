@@ -42,13 +42,13 @@ public final class ClientBytes {
     }
 
     /**
-     * The applications that added most, with their shares; empty if none is known.
+     * The application that added most, with its share; empty if none is known.
      *
      * @param user a name, or {@link TopClients#ALL_USERS}
      */
     public String describe(String kind, String user, long nowMs) {
         Counts found = counts.get(key(kind, user));
-        return found == null ? "" : found.at(nowMs).causes(Long.MAX_VALUE);
+        return found == null ? "" : found.at(nowMs).topCause();
     }
 
     /** Forgets the users that have added nothing for two periods. */

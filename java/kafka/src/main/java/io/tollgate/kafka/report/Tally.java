@@ -80,12 +80,22 @@ final class Tally {
      * @return empty if nothing was counted
      */
     String causes(long flood) {
+        return causes(flood, LISTED);
+    }
+
+    /** The same with only the heaviest group. */
+    String topCause() {
+        return causes(Long.MAX_VALUE, 1);
+    }
+
+    private String causes(long flood, int listed) {
         if (total == 0) {
             return "";
         }
         GroupCounts counts = mostTelling(flood);
         long missed = counts == byPattern ? unnamed : unnamed + beforeWider;
         String names = large(counts, flood).stream()
+                .limit(listed)
                 .map(group -> name(group, missed, counts != byAddress))
                 .collect(Collectors.joining(", "));
         String causes = names.isEmpty() ? "no client stands out" : names;

@@ -146,7 +146,8 @@ public final class ThrottleLog {
             AgentLog.warn("Tollgate sees a flood of new producer IDs from user " + userName
                     + ", who has no quota. It brought "
                     + clients.describe(userName, nowMs)
-                    + ". They fill the broker's heap. Let the client keep its producers open, or set a quota"
+                    + ". They fill the broker's heap. Let the client reuse producers and transactional IDs,"
+                    + " or set a quota"
                     + raise.how(userName, perHour));
         }
     }
@@ -156,7 +157,7 @@ public final class ThrottleLog {
         if (clients.takeSpreadFlood(nowMs)) {
             AgentLog.warn("Tollgate sees a flood of new producer IDs from several users. Together they brought "
                     + clients.describe(TopClients.ALL_USERS, nowMs)
-                    + ". They fill the broker's heap. Let the client keep its producers open");
+                    + ". They fill the broker's heap. Let the client reuse producers and transactional IDs");
         }
     }
 
@@ -272,7 +273,7 @@ public final class ThrottleLog {
             write("user " + userName + counted + tried + ". Meanwhile its quota was changed to " + terms);
         } else {
             write("user " + userName + counted + ". It exceeded its quota of " + terms + tried
-                    + ". Let the client keep its producers open, or "
+                    + ". Let the client reuse producers and transactional IDs, or "
                     + (quotas.isAvailable()
                             ? "raise the quota" + raise.how(userName, quota.perHour())
                             : "raise " + Setting.RATE.key + " with kafka-configs.sh --entity-type brokers"));

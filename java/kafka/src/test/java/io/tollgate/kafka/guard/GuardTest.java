@@ -232,7 +232,8 @@ class GuardTest extends ProduceRig {
                     List.of("Tollgate throttled user alice (1 request). It exceeded its quota of 1 new producer IDs"
                             + " per hour (producer.id.quota.default.rate). It tried 3 new producer IDs in 1"
                             + " min: 100 % from 127.0.0.1 client.id \"rdkafka\" (librdkafka 2.16.0)."
-                            + " Let the client keep its producers open, or raise the quota,"
+                            + " Let the client reuse producers"
+                            + " and transactional IDs, or raise the quota,"
                             + " with the agent in KAFKA_OPTS: kafka-configs.sh --bootstrap-server"
                             + " localhost:9092 --alter --add-config producer_ids_rate=2 --entity-type users"
                             + " --entity-name alice"),

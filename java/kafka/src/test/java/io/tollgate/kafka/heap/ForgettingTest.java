@@ -66,7 +66,7 @@ class ForgettingTest extends Simulation {
         long toldMs = budget.forgetter.latestIdleMs();
         assertTrue(toldMs > 4.5 * HOUR && toldMs <= 6 * HOUR, "told " + toldMs);
         String line = lines("Tollgate forgets idle producers").get(0);
-        assertTrue(line.matches(".* keep idle producers for about [56] h\\..*"), line);
+        assertTrue(line.matches(".* retry after about [56] h .*"), line);
     }
 
     @Test
@@ -84,7 +84,7 @@ class ForgettingTest extends Simulation {
         assertTrue(shortestIdleMs >= MIN_IDLE);
         assertEquals(2, lines("").size(), lines("").toString());
         assertTrue(
-                lines("").get(1).matches(".* keep idle producers for about 1[56] min\\..*"),
+                lines("").get(1).matches(".* retry after about 1[56] min .*"),
                 lines("").get(1));
     }
 

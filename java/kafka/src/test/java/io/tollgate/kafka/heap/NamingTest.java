@@ -45,7 +45,7 @@ class NamingTest extends Simulation {
     }
 
     private static void assertNamesOnlyExport(String line) {
-        assertHas("\\d+ new producer IDs in \\d+ min: (9\\d|100) % from 0.0.0.1 client.id \"export", line);
+        assertHas("bytes: (user shared \\(\\d+ %; )?(9\\d|100) % from 0.0.0.1 client.id \"export", line);
         assertFalse(line.contains("billing"), line);
     }
 

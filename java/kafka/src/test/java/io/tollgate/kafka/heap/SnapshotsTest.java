@@ -233,7 +233,7 @@ class SnapshotsTest {
         disk.roll();
         start("enforce");
         String line = lines.soFar().get(0);
-        assertTrue(line.startsWith("Tollgate packs producers: producer state has reached 2.1 MB"), line);
+        assertTrue(line.startsWith("Tollgate packs producers: ") && line.contains("took 2.1 MB"), line);
     }
 
     @Test

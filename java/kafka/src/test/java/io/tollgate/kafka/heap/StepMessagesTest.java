@@ -11,7 +11,10 @@ import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.report.TopClients;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Whom the warnings about packing, forgetting and refusing name. */
 class StepMessagesTest {
@@ -33,14 +36,22 @@ class StepMessagesTest {
         return StepMessages.culprits(
                 ledger.shares(Kind.PACKED, PLAN.policy(), 0),
                 0,
-                user -> user == TopClients.ALL_USERS ? "IDs of all" : "IDs of " + user);
+                user -> user == TopClients.ALL_USERS ? "clients of all" : "clients of " + user);
     }
 
     @Test
     void a_user_with_a_small_share_is_not_named_beside_a_flood() {
         add("flood", 10_000, 9);
         add("billing", 1, 9_500);
-        assertEquals("Most was added lately by user flood (90 %; IDs of flood).", culprits());
+        assertEquals("Top source by bytes: user flood (90 %; clients of flood).", culprits());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"enforce, Only packing and forgetting go on", "pack, Only packing goes on", "observe, Nothing is packed"
+    })
+    void without_the_engine_the_line_promises_only_what_the_mode_does(String mode, String promise) {
+        Policy policy = Simulation.policy(Simulation.settings(Map.of("producer.id.quota.mode", mode)), 1 << 30, 0);
+        assertEquals(promise, StepMessages.withoutEngine(policy.allowed(), "").split(" \\(")[0]);
     }
 
     @Test
@@ -49,7 +60,7 @@ class StepMessagesTest {
         for (int pod = 0; pod < 2_000; pod++) {
             add("pod-" + pod, 1, 1);
         }
-        assertEquals("Of 2001 users, none stands out. Together they brought IDs of all.", culprits());
+        assertEquals("Of 2001 users, none stands out. By bytes: clients of all.", culprits());
     }
 
     @Test
@@ -57,6 +68,6 @@ class StepMessagesTest {
         add("billing", Ledger.ACCOUNTS / 2, 1);
         add("search", Ledger.ACCOUNTS / 2, 1);
         add("flood", 1, 1_000_000);
-        assertEquals("Of at least 3 users, none is known to stand out. Together they brought IDs of all.", culprits());
+        assertEquals("Of at least 3 users, none is known to stand out. By bytes: clients of all.", culprits());
     }
 }

@@ -1,8 +1,7 @@
 package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.config.Capability;
-import io.tollgate.kafka.heap.policy.Kind;
-import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.log.AgentLog;
 import java.util.HashMap;
@@ -27,42 +26,28 @@ final class ForecastLog {
         this.situation = situation;
     }
 
-    void report(Forecast forecast, Policy policy, long usedBytes, long nowMs) {
+    void report(Forecast forecast, Plan plan, long nowMs) {
         long marks = MARKS_MS.stream().filter(ms -> forecast.inMs() < ms).count();
         Told before = told.get(forecast.step());
         long toldMarks = before == null || nowMs - before.seenMs >= QUIET_MS ? 0 : before.marks;
         told.put(forecast.step(), new Told(Math.max(marks, toldMarks), nowMs));
         if (marks > toldMarks) {
-            AgentLog.warn(line(forecast, policy, usedBytes));
+            AgentLog.warn(line(forecast, plan));
         }
     }
 
-    private String line(Forecast forecast, Policy policy, long usedBytes) {
+    private String line(Forecast forecast, Plan plan) {
+        boolean enforces = plan.policy().allows(Capability.REFUSE);
+        String who = enforces ? "to " : "that mode enforce would ";
         String harm = forecast.step() == 1 ? "forget idle producers" : "refuse new producers";
+        String risk = forecast.step() == 1 ? "Late retries can write duplicates " : "Messages can fail ";
         String when = forecast.inMs() < 1_000 ? "any moment now" : "in about " + StepMessages.time(forecast.inMs());
         String pace = StepMessages.megabytes((long) (forecast.bytesPerMs() * HOUR_MS));
-        return "Tollgate expects " + (policy.allows(Capability.REFUSE) ? "to " : "that mode enforce would ") + harm
-                + " " + when + ", because " + nameOf(forecast.kind()) + " grow by " + pace + " per hour: "
-                + situation.ofGrowth(forecast, policy, usedBytes) + " " + cureFor(forecast.kind())
-                + " Or give the broker more heap";
-    }
-
-    private static String nameOf(Kind kind) {
-        return switch (kind) {
-            case TRANSACTIONAL_IDS -> "transactional IDs";
-            case TRANSACTIONS -> "open transactions";
-            default -> "packed entries";
-        };
-    }
-
-    private static String cureFor(Kind kind) {
-        return switch (kind) {
-            case TRANSACTIONAL_IDS ->
-                "Let that application reuse its transactional IDs. In Flink, set the sink's transaction naming"
-                        + " strategy to POOLING (docs/clients.md). A shorter transactional.id.expiration.ms also"
-                        + " helps, but a job that is down for longer than that can fail to restore or lose records.";
-            case TRANSACTIONS -> "Let that application commit or abort each transaction.";
-            default -> "If that application creates producers in a loop, change it to reuse one.";
-        };
+        return "Tollgate expects " + who + harm + ": "
+                + StepMessages.gauge(plan.gauge().percent()) + ", and "
+                + StepMessages.nameOf(forecast.kind()) + " grow by " + pace + " per hour. "
+                + (enforces ? risk : "That would begin ") + when + ". "
+                + situation.origin(forecast, plan.policy()) + " " + StepMessages.fixFor(forecast.kind())
+                + ", or add heap";
     }
 }

@@ -74,7 +74,7 @@ public final class Forecaster {
         }
         Optional<Forecast> next = project(plan).nextStep(underWay);
         latest = next.orElse(NONE);
-        next.ifPresent(forecast -> log.report(forecast, plan.policy(), usage.all(), nowMs));
+        next.ifPresent(forecast -> log.report(forecast, plan, nowMs));
     }
 
     /** Only when the broker serves, because a long recovery looks like a flood. */

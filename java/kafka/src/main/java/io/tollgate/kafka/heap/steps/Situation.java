@@ -3,7 +3,6 @@ package io.tollgate.kafka.heap.steps;
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.heap.policy.Amounts;
-import io.tollgate.kafka.heap.policy.Census;
 import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
@@ -18,6 +17,7 @@ import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.StepReporter.Step;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.TopClients;
@@ -131,38 +131,34 @@ public final class Situation {
         return AgentLog.oneLine(clients.isEmpty() ? whose : whose + ", " + clients);
     }
 
-    /** @param usedBytes the producer state before the step */
-    String ofProducers(Policy policy, long usedBytes) {
-        Kind blamed = limitsSensors() ? Kind.SENSORS : largest(usage.census().expected());
-        return describe(policy, usedBytes) + " " + culprits(blamed, recentEntries * usage.bytesPerEntry(), policy);
+    /** The kind of state that has led to a step. */
+    Kind causeOf(Step step) {
+        Amounts state = usage.census().expected();
+        return switch (step) {
+            case PACK -> largest(state);
+            case EXPIRE_SENSORS -> Kind.SENSORS;
+            case FORGET_IDLE -> Kind.PACKED;
+            case REFUSE -> planner.latest().limited().contains(Kind.SENSORS) ? Kind.SENSORS : state.largestFirm();
+            case LAST_RESORT -> state.largestFirm();
+        };
     }
 
-    /** The same for a forecast. What a start has loaded is no part of that growth. */
-    String ofGrowth(Forecast forecast, Policy policy, long usedBytes) {
-        long grownBytes = (long) (forecast.bytesPerMs() * GROWTH_MS);
-        return describe(policy, usedBytes) + " " + culprits(forecast.kind(), grownBytes, policy);
+    /** Where a kind of state is, and who adds it. */
+    String origin(Kind kind, Policy policy) {
+        return where(kind) + " " + culprits(kind, recentEntries * usage.bytesPerEntry(), policy);
     }
 
-    private boolean limitsSensors() {
-        return planner.latest().limited().contains(Kind.SENSORS);
+    /** Who causes the growth in a forecast. What a start has loaded is no part of it. */
+    String origin(Forecast forecast, Policy policy) {
+        return culprits(forecast.kind(), (long) (forecast.bytesPerMs() * GROWTH_MS), policy);
     }
 
-    private String describe(Policy policy, long usedBytes) {
-        Census census = usage.census();
-        long budget = policy.limits().budget();
-        long forTakeover = census.expected().all() - census.held().all();
-        String takeover = forTakeover > budget / 16
-                ? StepMessages.megabytes(forTakeover)
-                        + " stay free for transactional IDs that this broker may have to take over. "
-                : "";
-        String sensors = limitsSensors()
-                ? "Active sensors of client quotas take another "
-                        + StepMessages.megabytes(census.held().of(Kind.SENSORS)) + ". "
-                : "";
-        long ofCoordinator = Kind.ALL.stream().mapToLong(usage::inCoordinator).sum();
-        return "producer state has reached " + StepMessages.megabytes(usedBytes) + ", and its budget is "
-                + StepMessages.megabytes(budget) + " of " + StepMessages.megabytes(jvm.heapBytes()) + " of heap. "
-                + takeover + sensors + StepMessages.holders(logs.all(), ofCoordinator);
+    private String where(Kind kind) {
+        return switch (kind) {
+            case UNPACKED, PACKED, TRANSACTIONS -> StepMessages.holder(kind, bytesByTopic(kind));
+            case TRANSACTIONAL_IDS -> "Most is held by transactional IDs.";
+            case SENSORS -> "The cause: sensors of client quotas or client telemetry.";
+        };
     }
 
     /** All entries count as packed ones here, as they do in the ledger. */
@@ -183,20 +179,10 @@ public final class Situation {
         return Math.max(policy.limits().budget() / BLAME_DIVISOR, grownBytes / RECENT_DIVISOR);
     }
 
+    /** The ledger counts clients for a limited number of users. */
     private String clients(Kind kind, String user) {
         String clients = ledger.clients(kind, user, jvm.nowMs());
-        String newIds = brokers.newIds(user);
-        if (clients.isEmpty()) {
-            return newIds;
-        }
-        return (newIds.isEmpty() ? "" : newIds + ": ") + clients + "; shares by bytes";
-    }
-
-    String ofSensors(long usedBytes) {
-        return "they have reached " + StepMessages.megabytes(usedBytes) + " of "
-                + StepMessages.megabytes(jvm.heapBytes())
-                + " of heap, because Kafka keeps them for each client ID for an hour."
-                + " Those of client telemetry count, too.";
+        return clients.isEmpty() ? brokers.newIds(user) : clients;
     }
 
     public String ofFullHeap(Policy policy, Jvm.Reading reading) {

@@ -1,22 +1,19 @@
 package io.tollgate.kafka.heap.steps;
 
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger.Share;
-import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.report.Portion;
 import io.tollgate.kafka.report.TopClients;
-import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 
-/** The parts of the lines in {@link StepReporter}. */
+/** The parts of the lines about the heap. */
 public final class StepMessages {
-    private static final int LISTED = 3;
-
     private StepMessages() {}
 
     public static String time(long ms) {
@@ -68,28 +65,35 @@ public final class StepMessages {
         return share.user() != null && Portion.exact(share.bytes(), all).explainsEnough();
     }
 
-    /** The topics that hold most, and transactional IDs if they matter. */
-    static String holders(Collection<TrackedLog> logs, long transactionalIdBytes) {
-        Map<String, Long> held = logs.stream()
-                .collect(Collectors.toMap(
-                        log -> "topic " + log.state().topic(), log -> log.size().all(), Long::sum));
-        held.put("transactional IDs", transactionalIdBytes);
-        long all = held.values().stream().mapToLong(Long::longValue).sum();
-        return held.entrySet().stream()
-                .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
-                .limit(LISTED)
-                .takeWhile(holder -> holder.getValue() * 1_000 >= all)
-                .map(holder -> holder.getKey() + " (" + percent(holder.getValue(), all) + ")")
-                .collect(Collectors.collectingAndThen(
-                        Collectors.joining(", "),
-                        most -> most.isEmpty() ? "It is spread over many topics." : "Most is held by " + most + "."));
+    /** What is left of the heap's protection without the native library. */
+    public static String withoutEngine(Set<Capability> allowed, String details) {
+        if (allowed.contains(Capability.FORGET)) {
+            return "Only packing and forgetting go on (" + details + "). Nobody is refused, so transactions can fill"
+                    + " the heap, and a large flood can cost active producers their entries";
+        }
+        String left = allowed.contains(Capability.PACK) ? "Only packing goes on" : "Nothing is packed";
+        return left + " (" + details + "). Producer state can fill the heap";
+    }
+
+    /** The first figure of each warning. */
+    static String gauge(long percent) {
+        return "producer state is at " + percent + " % of its limit";
+    }
+
+    /** The topic that holds most of a kind. */
+    static String holder(Kind kind, Map<String, Long> bytesByTopic) {
+        long all = bytesByTopic.values().stream().mapToLong(Long::longValue).sum();
+        return heaviest(bytesByTopic)
+                .map(topic -> percent(bytesByTopic.get(topic), all) + " of the " + nameOf(kind) + " are in topic "
+                        + topic + ".")
+                .orElse("No topic stands out.");
     }
 
     /**
-     * The users that added most. A user is named only if this broker's clients caused a good part
+     * The user that added most. A user is named only if this broker's clients caused a good part
      * of the growth. Otherwise a follower would blame whoever started a producer lately. If no
-     * user has a large share, it names the applications of all users, because each pod may have
-     * one.
+     * user has a large share, it names the top application of all users, because each pod may have
+     * a user.
      *
      * @param shares the heaviest first
      * @param leastBytes what all users together must have added
@@ -98,30 +102,20 @@ public final class StepMessages {
     public static String culprits(List<Share> shares, long leastBytes, UnaryOperator<String> clients) {
         long all = shares.stream().mapToLong(Share::bytes).sum();
         if (all == 0 || all < leastBytes) {
-            return "This broker's clients added little of it lately: it is older, or came from a start or from"
-                    + " other leaders, whose logs name the clients.";
+            return "This broker's clients added little lately: the state is older, or the logs of other leaders name"
+                    + " the client.";
         }
-        List<Share> large = shares.stream()
-                .filter(share -> share.user() != null)
-                .limit(LISTED)
-                .filter(share -> Portion.exact(share.bytes(), all).isLarge())
-                .toList();
+        Share top = shares.get(0);
+        if (standsOut(top, all)) {
+            String its = clients.apply(top.user());
+            return "Top source by bytes: user " + top.user() + " (" + percent(top.bytes(), all)
+                    + (its.isEmpty() ? "" : "; " + its) + ").";
+        }
         boolean hasFurtherUsers = shares.stream().anyMatch(share -> share.user() == null);
-        String ofUsers = "Of " + (hasFurtherUsers ? "at least " : "") + shares.size() + " users, ";
-        long explained = large.stream().mapToLong(Share::bytes).sum();
-        if (!Portion.exact(explained, all).explainsEnough()) {
-            String together = clients.apply(TopClients.ALL_USERS);
-            return ofUsers
-                    + (hasFurtherUsers ? "none is known to stand out." : "none stands out.")
-                    + (together.isEmpty() ? "" : " Together they brought " + together + ".");
-        }
-        String most = large.stream()
-                .map(share -> {
-                    String its = clients.apply(share.user());
-                    return "user " + share.user() + " (" + percent(share.bytes(), all)
-                            + (its.isEmpty() ? "" : "; " + its) + ")";
-                })
-                .collect(Collectors.joining(", "));
-        return (shares.size() > LISTED ? ofUsers + "most" : "Most") + " was added lately by " + most + ".";
+        String together = clients.apply(TopClients.ALL_USERS);
+        return (hasFurtherUsers
+                        ? "Of at least " + shares.size() + " users, none is known to stand out."
+                        : "Of " + shares.size() + " users, none stands out.")
+                + (together.isEmpty() ? "" : " By bytes: " + together + ".");
     }
 }

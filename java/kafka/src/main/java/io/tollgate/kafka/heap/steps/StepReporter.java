@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.steps;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.log.AgentLog;
 import java.util.EnumMap;
@@ -37,11 +38,6 @@ public final class StepReporter {
     }
 
     private static final long LEAST_QUIET_MS = 10_000;
-    private static final String ADVICE_IF_OBSERVING =
-            " Mode observe does not protect the heap. Set " + Setting.MODE.key + " = enforce";
-    private static final String ADVICE_IF_PACKING = " Mode pack harms no client, but this state can fill the heap."
-            + " Stop the flood, or give the broker more heap. Or set " + Setting.MODE.key + " = enforce, which"
-            + " bounds it at the price that docs/heap.md names, and forgets idle producers before active ones";
 
     private static final class UnderWay {
         /** Null if the step is really taken. Otherwise the mode that only announces it. */
@@ -75,7 +71,7 @@ public final class StepReporter {
         UnderWay underWay = steps.get(step);
         Mode heldBackBy = policy.allows(step.needs) ? null : policy.mode();
         if (underWay != null && underWay.heldBackBy != heldBackBy) {
-            end(step, steps.remove(step));
+            end(step, steps.remove(step), policy);
             underWay = null;
         }
         if (underWay == null) {
@@ -101,43 +97,42 @@ public final class StepReporter {
             toldMs = nowMs;
             if (!isFirst) {
                 AgentLog.info("Tollgate now keeps idle producers for about " + StepMessages.time(idleMs)
-                        + " in the fullest topics, to stay within the heap's budget");
+                        + " in the fullest topics. A later retry can write a duplicate");
             }
         }
         needed(Step.FORGET_IDLE, policy, usedBytes, count, nowMs);
     }
 
+    /** What happens, the risk, who causes it, and the fix. */
     private String beginning(Step step, Policy policy, long usedBytes) {
-        String why =
-                step == Step.EXPIRE_SENSORS ? situation.ofSensors(usedBytes) : situation.ofProducers(policy, usedBytes);
-        if (!policy.allows(step.needs)) {
-            return policy.mode().would() + " " + step.verb + " " + step.whom + ": " + why
-                    + (policy.allows(Capability.PACK) ? ADVICE_IF_PACKING : ADVICE_IF_OBSERVING);
-        }
-        String meaning = switch (step) {
-            case PACK ->
-                " Packing loses nothing, and no client notices it. If a client creates producers in a loop,"
-                        + " change it to reuse one, before the packed state fills the budget, too";
-            case EXPIRE_SENSORS ->
-                " No quota gets weaker by that, but the metrics of idle clients go. If a client creates producers"
-                        + " in a loop, change it to reuse one, or give them all one client.id";
-            case FORGET_IDLE ->
-                " Packing no longer makes enough room. The fullest topics keep idle producers for about "
-                        + StepMessages.time(toldIdleMs)
-                        + ". If a client creates producers in a loop, change it to reuse one."
-                        + " To keep idle producers for longer, give the broker more heap";
-            case REFUSE ->
-                " The heap is in danger, so new producers of the users and addresses that add most have to"
-                        + " wait. If they wait too long, their messages fail and their transactions are aborted."
-                        + " Change those clients to reuse their producers, or give the broker more heap";
-            case LAST_RESORT ->
-                " This is the last resort against a full heap: the fullest topics lose their oldest"
-                        + " entries, even if those were used within " + StepMessages.time(policy.minIdleMs())
-                        + ". If such a producer sends a batch again, it may be stored twice or out of order."
-                        + " Change clients to reuse their producers, and give all brokers the agent and the"
-                        + " same heap";
+        boolean isTaken = policy.allows(step.needs);
+        String what = isTaken ? "Tollgate " + step.verb + "s" : policy.mode().would() + " " + step.verb;
+        // Forgetting has lowered the gauge again by now.
+        long percent = step.number > 0 ? 100 : situation.gauge().percent();
+        String risk = isTaken ? riskOf(step, usedBytes) : "In this mode, it can fill the heap.";
+        Kind cause = situation.causeOf(step);
+        return what + " " + step.whom + ": " + StepMessages.gauge(percent) + ". " + risk + " "
+                + situation.origin(cause, policy) + " " + StepMessages.fixFor(cause) + otherFix(step, policy);
+    }
+
+    private String riskOf(Step step, long usedBytes) {
+        return switch (step) {
+            case PACK -> "It took " + StepMessages.megabytes(usedBytes) + " before packing, which loses nothing.";
+            case EXPIRE_SENSORS -> "Only metrics of idle clients are lost.";
+            case FORGET_IDLE -> "A retry after about " + StepMessages.time(toldIdleMs) + " can now write a duplicate.";
+            case REFUSE -> "Messages and transactions of the heaviest clients can fail.";
+            case LAST_RESORT -> "Any retry can now write a duplicate, or out of order.";
         };
-        return "Tollgate " + step.verb + "s " + step.whom + ": " + why + meaning;
+    }
+
+    private static String otherFix(Step step, Policy policy) {
+        if (!policy.allows(Capability.PACK)) {
+            return ", and set " + Setting.MODE.key + " = enforce";
+        }
+        if (step == Step.LAST_RESORT && policy.allows(step.needs)) {
+            return ", and give all brokers the agent and the same heap";
+        }
+        return step.number > 0 ? ", or add heap" : "";
     }
 
     /** Ends the steps that are no longer needed. */
@@ -145,19 +140,20 @@ public final class StepReporter {
         for (Step step : Step.values()) {
             UnderWay underWay = steps.get(step);
             if (underWay != null && (!policy.isOn() || nowMs - underWay.neededMs >= quietMs(policy))) {
-                end(step, steps.remove(step));
+                end(step, steps.remove(step), policy);
             }
         }
     }
 
-    private static void end(Step step, UnderWay underWay) {
+    /** With the gauge, because the end of a step is no all-clear. */
+    private void end(Step step, UnderWay underWay, Policy policy) {
         String lasted = StepMessages.time(Math.max(1_000, underWay.neededMs - underWay.sinceMs));
-        AgentLog.info(
-                underWay.heldBackBy == null
-                        ? "Tollgate no longer " + step.verb + "s " + step.whom + ": " + underWay.count + " " + step.unit
-                                + " in " + lasted
-                        : underWay.heldBackBy.would() + " no longer " + step.verb + " " + step.whom + ", after "
-                                + lasted);
+        String ended = underWay.heldBackBy == null
+                ? "Tollgate no longer " + step.verb + "s " + step.whom + ": " + underWay.count + " " + step.unit
+                        + " in " + lasted
+                : underWay.heldBackBy.would() + " no longer " + step.verb + " " + step.whom + ", after " + lasted;
+        String now = ". Now " + StepMessages.gauge(situation.gauge().percent());
+        AgentLog.info(policy.isOn() ? ended + now : ended);
     }
 
     private static long quietMs(Policy policy) {
