@@ -19,7 +19,7 @@ CI_COMPUTES := lint docs test-rust lint-scripts lint-benches lint-clients test-r
 CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
-ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-cluster test-clients test-frameworks test-platforms test-flood test-release
+ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
 # All targets are commands, except the files that are built.
 .PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
@@ -269,6 +269,11 @@ test-policy: engine-jni
 	scripts/maven test -am -pl kafka $(ANY_TESTS) -Dtest=RandomFloodsTest -Dunit.jvm=-XX:+UseSerialGC \
 		-Dunit.timeout.s=0 -Dfloods.seed=$(or $(SEED),$$(date +%s)00000) -Dfloods.seeds=$(or $(SEEDS),300)
 	@grep -h ' excuses ' java/kafka/target/surefire-reports/*.RandomFloodsTest-output.txt
+
+# The alerts in simulated weeks from 1,000 fresh seeds, in about a minute. SEEDS and SEED as above.
+test-weeks: engine-jni
+	scripts/maven test -am -pl kafka $(ANY_TESTS) -Dtest=RandomWeeksTest -Dunit.jvm=-XX:+UseSerialGC \
+		-Dunit.timeout.s=0 -Dweeks.seed=$(or $(SEED),$$(date +%s)00000) -Dweeks.seeds=$(or $(SEEDS),1000)
 
 # A clone in another folder must give the same bytes. It gets uncommitted changes, too.
 test-release: release

@@ -264,7 +264,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapNextStepSeconds:'
     name: tollgate_heap_next_step_seconds
     type: GAUGE
-    help: "The time until that step begins. -1 if the state does not grow, or levels off before it. 0 from step 2 on."
+    help: "The time until that step begins. -1 if none is in sight, which is no all-clear: see HeapLimitPercent. 0 from step 2 on."
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER
