@@ -33,6 +33,7 @@ class ClientLibraries {
     private static final ClientProgram.Load LOAD = new ClientProgram.Load(80, 25, 40);
     private static final ClientProgram.Load TRANSACTIONS = new ClientProgram.Load(60, 10, 20);
     private static final ClientProgram.Load FEWER_ACKS = new ClientProgram.Load(40, 5, 20);
+    private static final ClientProgram.Load CROWD = new ClientProgram.Load(20, 10, 20);
     private static final ClientProgram.Load LONG_WAIT = new ClientProgram.Load(12, 3, 12);
     private static final List<String> PROGRAMS = List.of(
             "kafka-clients-4.4.0",
@@ -113,6 +114,32 @@ class ClientLibraries {
                     GIVEN_UP.add(without);
                 })
                 .onClose(scarce::close);
+    }
+
+    /** Another listener's limit lets this broker mute four connections, and twenty producers wait. */
+    @TestFactory
+    Stream<DynamicTest> beyond_the_muted_connections_each_client_delivers_and_pauses_between_retries()
+            throws Exception {
+        BrokerProcess crowded = Guarded.broker("clients-crowded")
+                .kafka(KAFKA)
+                .property(Guarded.RATE, "7200")
+                .property(Guarded.BURST, "0")
+                .property("listener.name.controller.max.connections", "16")
+                .start();
+        return Stream.of("advised", "transactions")
+                .flatMap(mode -> each(PROGRAMS, program -> {
+                    long shortened = Guarded.total(crowded, "ShortenedThrottles");
+                    long throttled = Guarded.total(crowded, "Throttled");
+                    ClientRun run = ClientRun.of(crowded, program, mode, CROWD);
+                    long refusals = Guarded.total(crowded, "Throttled") - throttled;
+                    double perSecond = refusals / run.result().seconds() / CROWD.producers();
+                    ClientRun.tell("%s, %.1f refusals a second for each producer", run.line(), perSecond);
+                    run.assertDelivered();
+                    assertTrue(Guarded.total(crowded, "ShortenedThrottles") > shortened, "all were muted");
+                    assertTrue(perSecond < 50, "the client retries without a pause");
+                    assertEquals(0, Guarded.total(crowded, "Faults"));
+                }))
+                .onClose(crowded::close);
     }
 
     private static void assertGaveUpAndSaidSo(ClientRun run) {
