@@ -14,12 +14,12 @@ enum FloodExcuse {
     INHERITED_STATE_IN_RESERVE(0.3),
 
     // There was too much state:
-    INHERITED_STATE_BEYOND_STEP_3(5),
+    INHERITED_STATE_BEYOND_STEP_3(6),
     INHERITED_SENSORS(0.5),
     VERY_UNEVEN_RACKS(0.5),
 
     // A bystander was refused:
-    MANY_ADDRESSES(1.5),
+    MANY_ADDRESSES(3),
     JOB_IS_LARGE_FOR_THE_BUDGET(0.8);
 
     /** The measured rate, and a margin for the error of that measurement. */

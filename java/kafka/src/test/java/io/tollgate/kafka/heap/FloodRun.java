@@ -68,7 +68,7 @@ final class FloodRun implements AutoCloseable {
     private static final String MIN_IDLE = "producer.id.quota.min.idle.ms";
     private static final String MODE = "producer.id.quota.mode";
 
-    /** @param producers a hash of the producer IDs that the logs held when the floods ended */
+    /** @param producers a hash of the producer IDs that the logs held after the floods */
     record Outcome(
             double peakBudgets,
             long refused,
@@ -194,6 +194,7 @@ final class FloodRun implements AutoCloseable {
             checkOrderOfHarm(nowMs());
         }
         checkOrderOfHarm(Long.MAX_VALUE);
+        letEntriesBecomeIdle();
         checkCountersAndLines();
         Outcome outcome = new Outcome(
                 peakBudgets,
@@ -204,6 +205,15 @@ final class FloodRun implements AutoCloseable {
                 excuses);
         checkThatAllEnds();
         return outcome;
+    }
+
+    /** Most floods keep over a budget active. Only their end shows where forgetting stops. */
+    private void letEntriesBecomeIdle() {
+        for (long endMs = nowMs() + minIdleMs; nowMs() < endMs; step++) {
+            noteDanger();
+            broker.advance(minIdleMs / 16);
+            checkThatForgettingHasCause();
+        }
     }
 
     private void sendRequests() {
