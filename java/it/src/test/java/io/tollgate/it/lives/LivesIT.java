@@ -44,6 +44,7 @@ class LivesIT {
             "answer NOT_NEXT",
             "start without a guard",
             "request beyond the heap in mode pack",
+            "life without transactions",
             "unpacked",
             "loaded packed",
             "compaction beside packed entries",

@@ -44,6 +44,10 @@ public record BudgetProbe(HeapBudget budget) {
         return budget.faults.count();
     }
 
+    public long packedBytes() {
+        return budget.usage.packed();
+    }
+
     public long usedBytes() {
         return budget.usage.all();
     }

@@ -22,6 +22,14 @@ public interface Agent {
         NOT_NEXT
     }
 
+    /**
+     * The producers that it has forgotten or found expired.
+     *
+     * @param ids by partition
+     * @param mostPackedBytes of all logs, just before any of these went
+     */
+    record Removed(Map<String, Set<Long>> ids, long mostPackedBytes) {}
+
     /** With ZooKeeper, a broker loads its logs before it takes requests. */
     void logsWillLoad(Map<String, String> settings);
 
@@ -31,6 +39,9 @@ public interface Agent {
      * @param settings null if the agent cannot guard this broker
      */
     void join(Map<String, String> settings);
+
+    /** Whether the broker has yet to load its logs or its dynamic configs. */
+    void setStarting(boolean isStarting);
 
     /** As kafka-configs does. */
     void change(Map<String, String> settings);
@@ -66,8 +77,8 @@ public interface Agent {
     /** Those of the forgotten entries that were not idle. */
     long forgottenEarly();
 
-    /** The producers that it has forgotten since the last call, or found expired, by partition. */
-    Map<String, Set<Long>> takeRemoved();
+    /** Since the last call. */
+    Removed takeRemoved();
 
     long faults();
 }

@@ -14,17 +14,18 @@ import java.util.Random;
  * compares them.
  */
 final class Broker {
-    /**
-     * A hostile client can leave a log that Kafka itself cannot replay: a plain batch of a
-     * producer whose transaction is open there. Both twins have failed with the same error.
-     */
-    static final class NeitherStarts extends Exception {
+    /** Kafka itself fails on this log, with the same error on both twins. The life ends there. */
+    static final class BothFail extends Exception {
         private static final long serialVersionUID = 1L;
     }
 
     /** What one of the twins does. */
     interface Step {
         void on(Log log) throws Exception;
+    }
+
+    private interface Action {
+        void run() throws Exception;
     }
 
     private static final int OPEN_TRANSACTIONS_BYTES = 100 * 600;
@@ -49,12 +50,12 @@ final class Broker {
     /** Of the agent's latest run. */
     private Harm harm;
 
-    Broker(Twins twins, Random random, long heapBytes) throws Exception {
+    Broker(Twins twins, Random random, long heapBytes, boolean hasTransactions) throws Exception {
         this.twins = twins;
         this.secrets = new Random(random.nextLong());
         this.heapBytes = heapBytes;
         for (String name : List.of("orders-0", "events-0")) {
-            partitions.add(new Partition(name, new Clients(random, this::nowMs), twins.guardedDisk, twins.stockDisk));
+            partitions.add(new Partition(name, new Clients(random, this::nowMs, hasTransactions), twins));
         }
         losses = new Losses(twins, partitions);
         setClock(nowMs);
@@ -92,8 +93,19 @@ final class Broker {
     /** The JVM starts with the agent. */
     void startAgent() throws Exception {
         agent = twins.agents.start(heapBytes, this::nowMs, secrets::nextLong, twins.guardedDisk::freeBytes);
-        harm = new Harm(agent, this::nowMs, heapBytes);
+        harm = new Harm(agent, this::nowMs, heapBytes, twins.excuses);
         losses.agentStarts();
+        agent.setStarting(true);
+    }
+
+    /** The broker has its logs and its dynamic configs. The agent's thread has run before that. */
+    void endStartup() throws Exception {
+        if (harm.hasSmallShare()) {
+            twins.saw("startup with a small share", 1);
+            tick();
+        }
+        agent.setStarting(false);
+        harm.endStartup();
     }
 
     /** With ZooKeeper, the agent gets the settings before the logs load, and joins after that. */
@@ -134,8 +146,9 @@ final class Broker {
         for (Partition one : order) {
             if (agent == null && Disk.isInSwap(one.guardedFolder)) {
                 // Kafka deletes the files of the swapped segments, and no agent saves its own.
-                twins.guardedDisk.harmed.add(one.guardedFolder);
+                twins.guardedDisk.harmed.addAllIn(one.guardedFolder, Excuse.SWAP_WITHOUT_AGENT);
             }
+            one.histories.willReplay();
             one.guarded = open(kafka, one);
         }
         follow(crash);
@@ -155,17 +168,28 @@ final class Broker {
         try {
             return kafka.open(partition.guardedFolder, this::nowMs, wasClean, partition.checkpoint, expirationMs);
         } catch (InvocationTargetException ofGuarded) {
-            try {
-                partition.stock = twins.stockKafka.open(
-                        partition.stockFolder, this::nowMs, wasClean, partition.checkpoint, expirationMs);
-            } catch (InvocationTargetException ofStock) {
-                String why = ofStock.getCause().toString();
-                if (why.contains("Expected transactional write")
-                        && why.equals(ofGuarded.getCause().toString())) {
-                    throw new NeitherStarts();
-                }
-            }
+            endIfStockFailsAlike(
+                    ofGuarded,
+                    "Expected transactional write",
+                    Excuse.NEITHER_STARTS,
+                    () -> partition.stock = twins.stockKafka.open(
+                            partition.stockFolder, this::nowMs, wasClean, partition.checkpoint, expirationMs));
             throw ofGuarded;
+        }
+    }
+
+    private void endIfStockFailsAlike(
+            InvocationTargetException ofGuarded, String knownError, Excuse excuse, Action onStock) throws Exception {
+        try {
+            onStock.run();
+        } catch (InvocationTargetException ofStock) {
+            String why = ofStock.getCause()
+                    .toString()
+                    .replace(twins.stockDisk.root.toString(), twins.guardedDisk.root.toString());
+            if (why.contains(knownError) && why.equals(ofGuarded.getCause().toString())) {
+                twins.excuses.use(excuse);
+                throw new BothFail();
+            }
         }
     }
 
@@ -173,8 +197,13 @@ final class Broker {
     void step(Partition partition, Step step, Crash crash) throws Exception {
         long recoveryPoint = partition.guarded.checkpoint().recoveryPoint();
         plan(crash);
-        step.on(partition.guarded);
-        if (agent != null && !twins.guardedDisk.harmed.contains(partition.guardedFolder)) {
+        try {
+            step.on(partition.guarded);
+        } catch (InvocationTargetException ofGuarded) {
+            endIfStockFailsAlike(ofGuarded, "for log segment", Excuse.NEITHER_COMPACTS, () -> step.on(partition.stock));
+            throw ofGuarded;
+        }
+        if (agent != null) {
             // Retention moves it to the log's start, but Kafka loads no snapshot up to there.
             Log.Checkpoint after = partition.guarded.checkpoint();
             checkSynced(partition, Math.max(recoveryPoint, after.startOffset()), after.recoveryPoint());
@@ -192,7 +221,8 @@ final class Broker {
             // A whole snapshot may have a stale file beside it.
             boolean isSplit = SnapshotCopy.of(Partition.snapshot(partition.guardedFolder, offset))
                     .isSplit();
-            if (isSplit && !twins.guardedDisk.isSynced(file)) {
+            boolean hasFailed = twins.guardedDisk.harmed.has(file, Excuse.FAILED_SYNC);
+            if (isSplit && !twins.guardedDisk.isSynced(file) && !twins.excuses.useIf(hasFailed, Excuse.UNSYNCED_FILE)) {
                 throw new AssertionError("the recovery point has moved to " + after + " before the sync of " + file);
             }
         }
@@ -224,7 +254,7 @@ final class Broker {
         }
         twins.saw("request beyond the heap in mode pack", agent != null && harm.isSparing() ? 1 : 0);
         partition.willWrite(List.of(batch));
-        boolean isFetched = partition.differsFor(batch.producerId());
+        boolean isFetched = twins.excuses.useIf(partition.differsFor(batch.producerId()), Excuse.FETCHED_REQUEST);
         twins.saw("excused request", isFetched ? 1 : 0);
         List<String> answers = new ArrayList<>();
         for (Log log : List.of(partition.guarded, partition.stock)) {
@@ -259,6 +289,7 @@ final class Broker {
         if (agent != null) {
             harm.truncated(partition.name);
         }
+        partition.histories.willReplay();
         step(partition, log -> log.truncateTo(offset), crash);
         partition.loaded();
     }
@@ -367,9 +398,6 @@ final class Broker {
      */
     private void compare(List<Partition> changed) throws Exception {
         for (Partition one : changed) {
-            one.histories.sawOpen(one.stock.openTransactions());
-        }
-        for (Partition one : changed) {
             one.compareLogs();
         }
         findLosses();
@@ -395,6 +423,9 @@ final class Broker {
             losses.find(agent, lines, harm);
         } else if (!wasSafeToRemove) {
             losses.findWithoutAgent();
+        }
+        for (Partition one : partitions) {
+            one.histories.endStep(one.stock.openTransactions());
         }
         twins.guardedDisk.endStep();
         twins.stockDisk.endStep();

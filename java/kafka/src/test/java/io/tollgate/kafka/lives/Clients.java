@@ -41,19 +41,21 @@ final class Clients {
     /** Whether clients choose times and IDs that no clock and no broker would. */
     final boolean areOdd;
 
+    private final boolean haveTransactions;
     private final List<Producer> producers = new ArrayList<>();
     /** Some producers of the floods, which may come back. */
     private final List<Producer> flooders = new ArrayList<>();
 
     private long nextId = 1_000;
 
-    Clients(Random random, LongSupplier nowMs) {
+    Clients(Random random, LongSupplier nowMs, boolean haveTransactions) {
         this.random = random;
         this.nowMs = nowMs;
+        this.haveTransactions = haveTransactions;
         areOdd = random.nextInt(3) == 0;
         renew();
         for (int i = 0; areOdd && i < ODD_IDS.length; i++) {
-            producers.set(i, new Producer(ODD_IDS[i], i % 3 == 0));
+            producers.set(i, new Producer(ODD_IDS[i], haveTransactions && i % 3 == 0));
         }
     }
 
@@ -69,8 +71,8 @@ final class Clients {
         flooders.addAll(producers);
         producers.clear();
         for (int i = 0; i < PRODUCERS; i++) {
-            Producer producer =
-                    new Producer(areOdd && i % 4 == 0 ? random.nextLong(Long.MAX_VALUE) : nextId++, i % 3 == 0);
+            Producer producer = new Producer(
+                    areOdd && i % 4 == 0 ? random.nextLong(Long.MAX_VALUE) : nextId++, haveTransactions && i % 3 == 0);
             producer.epoch = (short) (i % 20 == 7 ? Short.MAX_VALUE - 2 : 0);
             producer.sequence = i % 10 == 1 ? Integer.MAX_VALUE - random.nextInt(8) : 0;
             producer.coordinatorEpoch = i % 30 == 0 ? Integer.MAX_VALUE - 1_000 : 0;
@@ -115,7 +117,7 @@ final class Clients {
 
     /** @param ageMs of its records, as when a new replica fetches an old log */
     List<RawBatch> flood(int count, long ageMs) {
-        boolean isTransactional = random.nextInt(6) == 0;
+        boolean isTransactional = haveTransactions && random.nextInt(6) == 0;
         List<RawBatch> batches = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             Producer producer = new Producer(nextId++, isTransactional);

@@ -52,8 +52,7 @@ public final class Disk {
     private static final Map<Path, Disk> BY_ROOT = new ConcurrentHashMap<>();
 
     final Path root;
-    /** The logs in which a file of the agent may be missing, damaged or unreadable. */
-    final Set<Path> harmed = new HashSet<>();
+    final HarmedFiles harmed = new HarmedFiles();
     /** A power failure came before their sync. */
     final Set<Path> torn = new HashSet<>();
     /** The snapshots that Kafka's own code has loaded in this step. */
@@ -69,6 +68,7 @@ public final class Disk {
     boolean isLoading;
     int failedCalls;
 
+    private final Excuses excuses;
     private final Map<Path, Long> syncedBytes = new HashMap<>();
     /** Null without a limit. */
     private Capacity capacity;
@@ -81,7 +81,8 @@ public final class Disk {
     private int kafkaCalls;
     private Image image;
 
-    Disk(Path root) throws IOException {
+    Disk(Path root, Excuses excuses) throws IOException {
+        this.excuses = excuses;
         this.root = Files.createDirectories(root);
         BY_ROOT.put(root, this);
     }
@@ -147,6 +148,7 @@ public final class Disk {
     void endStep() {
         loaded.clear();
         opened.clear();
+        harmed.endStep();
         isLoading = false;
     }
 
@@ -248,16 +250,13 @@ public final class Disk {
         if (isOfAgent && fault != null && fault.fails(call)) {
             failedCalls++;
             hasMetTrouble = true;
-            // An error that only keeps a file from being written must cost nothing.
-            if (call == Call.SYNC || call == Call.READ || call == Call.RENAME && isInSwap(file.getParent())) {
-                harmed.add(file.getParent());
-            }
+            noteFailure(call, file);
             throw new IOException("the test lets this " + call + " fail");
         }
         if (call == Call.CREATE && isSnapshot(file) && capacity != null) {
             hasMetTrouble = true;
             if (isNearlyFull) {
-                harmed.add(file.getParent());
+                harmed.add(file, Excuse.FULL_DISK);
             }
         }
         if (call == Call.CREATE && isPacked(file) && isLoading) {
@@ -265,7 +264,21 @@ public final class Disk {
         }
     }
 
-    private static boolean isPacked(Path file) {
+    /** An error that only keeps a file from being written must cost nothing. */
+    private void noteFailure(Call call, Path file) throws IOException {
+        // A sync opens its file for reading first.
+        if (call == Call.SYNC || call == Call.READ && !isSynced(file)) {
+            harmed.add(file, Excuse.FAILED_SYNC);
+        }
+        if (call == Call.READ) {
+            harmed.add(file, Excuse.FAILED_READ);
+        }
+        if ((call == Call.READ || call == Call.RENAME) && isInSwap(file.getParent())) {
+            harmed.addAllIn(file.getParent(), Excuse.ERROR_IN_SWAP);
+        }
+    }
+
+    static boolean isPacked(Path file) {
         return file.toString().endsWith(".tollgate");
     }
 
@@ -276,18 +289,19 @@ public final class Disk {
 
     /** With the file that a load now begins, the disk has a log's entries at most twice. */
     private void checkCopies(Path folder) throws IOException {
-        if (fault != null || isNearlyFull || harmed.contains(folder)) {
-            return;
-        }
         List<Path> whole = new ArrayList<>();
         for (Path file : Partition.files(folder, Disk::isPacked)) {
             ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
             if (bytes.limit() > HEADER_BYTES && bytes.getLong(BASE_AT) == -1 && !torn.contains(file)) {
-                whole.add(file.getFileName());
+                whole.add(file);
             }
         }
-        if (whole.size() > 1) {
-            throw new AssertionError("a load begins a further whole file beside " + whole + " in " + folder);
+        long intact = whole.stream()
+                .filter(file -> !harmed.has(file, Excuse.DAMAGED_FILE))
+                .count();
+        boolean couldNotShrink = fault != null || isNearlyFull || intact <= 1;
+        if (whole.size() > 1 && !excuses.useIf(couldNotShrink, Excuse.FURTHER_COPY)) {
+            throw new AssertionError("a load begins a further whole file beside " + whole);
         }
     }
 

@@ -27,6 +27,7 @@ final class Harm {
     private final Agent agent;
     private final LongSupplier wallMs;
     private final long heapBytes;
+    private final Excuses excuses;
     private final Set<Producer> refused = new HashSet<>();
     /** When each producer's latest records were stored. */
     private final Map<Producer, Write> writes = new HashMap<>();
@@ -37,14 +38,15 @@ final class Harm {
 
     private double leastShare = DEFAULT_SHARE;
     private long minIdleMs;
-    private long early;
+    private boolean hasStarted;
     private boolean hasSaidForgetting;
     private boolean hasSaidRefusing;
 
-    Harm(Agent agent, LongSupplier wallMs, long heapBytes) {
+    Harm(Agent agent, LongSupplier wallMs, long heapBytes, Excuses excuses) {
         this.agent = agent;
         this.wallMs = wallMs;
         this.heapBytes = heapBytes;
+        this.excuses = excuses;
     }
 
     void configure(Map<String, String> settings) {
@@ -59,6 +61,19 @@ final class Harm {
     /** The least that the agent has had in this run. */
     long leastBudgetBytes() {
         return (long) (leastShare * heapBytes);
+    }
+
+    void endStartup() {
+        hasStarted = true;
+    }
+
+    boolean hasSmallShare() {
+        return share > 0 && share < DEFAULT_SHARE;
+    }
+
+    /** For {@link Thresholds}. A larger share counts as the default, because its steps lie closer. */
+    long budgetBytes() {
+        return (long) ((hasStarted && hasSmallShare() ? share : DEFAULT_SHARE) * heapBytes);
     }
 
     private boolean enforces() {
@@ -114,22 +129,20 @@ final class Harm {
     }
 
     /** @param removed the producers that the heap has cost in one step, by partition */
-    void checkForgetting(Map<String, Set<Long>> removed, boolean isStart) {
+    void checkForgetting(Map<String, Set<Long>> removed, boolean isStart, boolean wereActive) {
         check(isStart || enforces(), "forgets entries");
         check(hasSaidForgetting, "forgets entries, and its log does not say so");
-        if (agent.forgottenEarly() == early) {
+        if (!wereActive) {
             check(agent.uptimeMs() >= minIdleMs, "takes the time before its start for idle time");
             removed.forEach((partition, ids) -> ids.forEach(id -> checkIdle(new Producer(partition, id))));
         }
-        early = agent.forgottenEarly();
     }
 
     private void checkIdle(Producer producer) {
         Write write = writes.getOrDefault(producer, Write.BEFORE_START);
         long idleMs = agent.uptimeMs() - write.uptimeMs;
-        if (write.isTransactional) {
-            // A marker may leave only its time. Minutes pass between steps, also without a tick.
-            idleMs = Math.max(idleMs, wallMs.getAsLong() - write.wallMs);
+        if (idleMs < minIdleMs && excuses.useIf(write.isTransactional, Excuse.IDLE_BY_WALL_CLOCK)) {
+            idleMs = wallMs.getAsLong() - write.wallMs;
         }
         check(idleMs >= minIdleMs, "takes " + producer + " for idle after " + idleMs + " ms");
     }

@@ -28,14 +28,18 @@ final class Histories {
     private static final int ENTRY_BYTES = 8;
     private static final int BATCH_BYTES = 8;
     private static final int ODD_BATCH_BYTES = 32;
-    /** The first block and its index. Later ones are shared by enough entries. */
-    private static final int LOG_BYTES = 256;
 
+    private final Excuses excuses;
     private final Map<Long, History> byId = new HashMap<>();
     private long expiredUpToMs;
     private long highestOffset;
-    private long open;
-    private long mostOpen;
+    private long mostOpenInStep;
+    private long mostOpenInLife;
+    private boolean replays;
+
+    Histories(Excuses excuses) {
+        this.excuses = excuses;
+    }
 
     /** The clock or the expiration has changed. */
     void setExpiredUpTo(long timeMs) {
@@ -61,18 +65,29 @@ final class Histories {
                 .mapToLong(RawBatch::producerId)
                 .distinct()
                 .count();
-        mostOpen = Math.max(mostOpen, open + begun);
+        mostOpenInStep += begun;
+        mostOpenInLife = Math.max(mostOpenInLife, mostOpenInStep);
     }
 
-    /** The stock twin has so many open transactions now. */
-    void sawOpen(int transactions) {
-        open = transactions;
-        mostOpen = Math.max(mostOpen, open);
+    /** This step loads or truncates the log. */
+    void willReplay() {
+        replays = true;
     }
 
-    /** A replay or a truncation may bring back any earlier number. */
-    long mostOpen() {
-        return mostOpen;
+    /** @param openTransactions those that the stock twin has now */
+    void endStep(int openTransactions) {
+        mostOpenInStep = openTransactions;
+        mostOpenInLife = Math.max(mostOpenInLife, openTransactions);
+        replays = false;
+    }
+
+    long mostOpenInStep() {
+        return mostOpenInStep;
+    }
+
+    /** A replay may bring back any earlier number. */
+    long mostOpenWithReplay() {
+        return replays ? mostOpenInLife : mostOpenInStep;
     }
 
     void forgotten(long producerId) {
@@ -88,20 +103,24 @@ final class Histories {
     /** One of the two entries may be null. */
     boolean excuses(long producerId, Entry ofStock, Entry ofGuarded) {
         if (ofStock != null && ofGuarded != null) {
-            return hasGap(producerId) && ofStock.endsLike(ofGuarded);
+            return excuses.useIf(hasGap(producerId) && ofStock.endsLike(ofGuarded), Excuse.SHORTER_HISTORY);
         }
         History one = byId.get(producerId);
         Entry only = ofStock != null ? ofStock : ofGuarded;
-        // Kafka's own check for expired entries may come at any time, and has the same effect.
-        boolean hasExpired = one.expiredUpToMs - only.timeMs() >= 0;
-        // It expired by a later batch with an older time, which a truncation has cut off since.
-        // A leader stores any negative time as -1, so here even the lowest one expires.
-        hasExpired |= ofGuarded == null
-                && !only.batches().isEmpty()
+        if (only.transactionOffset() >= 0) {
+            return false;
+        }
+        boolean isMissing = ofGuarded == null;
+        return excuses.useIf(isMissing && only.lastOffset() < one.forgottenBefore, Excuse.FORGOTTEN)
+                || excuses.useIf(one.expiredUpToMs - only.timeMs() >= 0, Excuse.EXPIRED)
+                || excuses.useIf(isMissing && hasExpiredLaterBatch(one, only), Excuse.EXPIRED_BY_TRUNCATED_BATCH);
+    }
+
+    /** A leader stores any negative time as -1, so here even the lowest one expires. */
+    private static boolean hasExpiredLaterBatch(History one, Entry entry) {
+        return !entry.batches().isEmpty()
                 && one.writes.stream()
-                        .anyMatch(write -> write.offset > only.lastOffset() && write.timeMs <= one.expiredUpToMs);
-        boolean isForgotten = ofGuarded == null && only.lastOffset() < one.forgottenBefore;
-        return only.transactionOffset() < 0 && (hasExpired || isForgotten);
+                        .anyMatch(write -> write.offset > entry.lastOffset() && write.timeMs <= one.expiredUpToMs);
     }
 
     /** Kafka's own cleaner fails on those. */
@@ -111,12 +130,11 @@ final class Histories {
 
     /** At most what the entries that have not expired take when they are packed. */
     long livingBytes(boolean areOdd) {
-        return LOG_BYTES
-                + byId.values().stream()
-                        .filter(one -> one.newestMs > expiredUpToMs)
-                        .mapToLong(one -> ENTRY_BYTES
-                                + Math.min(one.writes.size(), 5)
-                                        * (areOdd && one.writes.size() > 1 ? ODD_BATCH_BYTES : BATCH_BYTES))
-                        .sum();
+        return byId.values().stream()
+                .filter(one -> one.newestMs > expiredUpToMs)
+                .mapToLong(one -> ENTRY_BYTES
+                        + Math.min(one.writes.size(), 5)
+                                * (areOdd && one.writes.size() > 1 ? ODD_BATCH_BYTES : BATCH_BYTES))
+                .sum();
     }
 }

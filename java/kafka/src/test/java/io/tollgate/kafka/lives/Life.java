@@ -107,7 +107,10 @@ final class Life {
         twins.guardedDisk.clear();
         twins.stockDisk.clear();
         twins.takeLines();
-        broker = new Broker(twins, random, 4L * budgetEntries * ENTRY_BYTES);
+        // Without them, nothing excuses forgetting below one budget.
+        boolean hasTransactions = random.nextInt(3) > 0;
+        twins.saw("life without transactions", hasTransactions ? 0 : 1);
+        broker = new Broker(twins, random, 4L * budgetEntries * ENTRY_BYTES, hasTransactions);
     }
 
     List<String> story() {
@@ -162,8 +165,8 @@ final class Life {
             }
             twins.saw("failed call", twins.guardedDisk.failedCalls);
             end();
-        } catch (Broker.NeitherStarts e) {
-            twins.saw("log that no Kafka can load", 1);
+        } catch (Broker.BothFail e) {
+            twins.saw("log on which Kafka itself fails", 1);
         } finally {
             broker.abandon();
         }
@@ -252,6 +255,9 @@ final class Life {
             broker.join(isGuarded ? settings : null);
             broker.load(order, crash);
         }
+        if (broker.runs()) {
+            broker.endStartup();
+        }
     }
 
     private Map<String, String> usualSettings() {
@@ -298,7 +304,7 @@ final class Life {
             Path file = files.get(chance(50) ? files.size() - 1 : random.nextInt(files.size()));
             byte[] bytes = Files.readAllBytes(file);
             tell("damaged file", file);
-            twins.guardedDisk.harmed.add(partition.guardedFolder);
+            twins.guardedDisk.harmed.add(file, Excuse.DAMAGED_FILE);
             if (bytes.length == 0 || chance(30)) {
                 Files.delete(file);
             } else {
@@ -538,7 +544,7 @@ final class Life {
     private void truncate(Partition partition, long offset, Crash crash) throws Exception {
         broker.story.add("  to " + offset);
         if (!partition.canBeTruncated()) {
-            twins.saw("truncation left out", 1);
+            twins.excuses.use(Excuse.NO_TRUNCATION);
             return;
         }
         broker.truncate(partition, offset, crash);

@@ -9,13 +9,13 @@ import java.util.List;
 
 /**
  * Runs the lives of neighbouring seeds. It prints each failure with its seed and its story, and
- * at the end how often each thing has happened.
+ * at the end how often each thing has happened and each {@link Excuse} was needed.
  *
  * <p>Arguments: the class path of Kafka, the agent and these tests; a folder; the first seed; the
  * most seeds; the most seconds.
  */
 public final class LivesMain {
-    private static final int MOST_FAILURES = 3;
+    private static final int MOST_FAILURES = Integer.getInteger("lives.failures", 3);
 
     private LivesMain() {}
 
@@ -37,10 +37,18 @@ public final class LivesMain {
         int failures = 0;
         while (lives < most && failures < MOST_FAILURES && System.nanoTime() - endNs < 0) {
             failures += passes(twins, first + lives++) ? 0 : 1;
+            twins.excuses.endLife();
         }
         twins.seen.forEach((what, times) -> System.out.println("saw " + what + ": " + times));
+        for (Excuse excuse : Excuse.values()) {
+            System.out.println(twins.excuses.describe(excuse));
+        }
+        List<Excuse> tooCommon = twins.excuses.tooCommon();
+        if (!tooCommon.isEmpty()) {
+            System.out.println("Too many lives have needed " + tooCommon + ". Look for a fault behind that");
+        }
         System.out.println("lives from seed " + first + ": " + (lives - failures) + " passed, " + failures + " failed");
-        System.exit(failures == 0 ? 0 : 1);
+        System.exit(failures == 0 && tooCommon.isEmpty() ? 0 : 1);
     }
 
     private static boolean passes(Twins twins, long seed) throws Exception {

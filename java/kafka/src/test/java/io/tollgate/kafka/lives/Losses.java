@@ -18,20 +18,26 @@ final class Losses {
             Pattern.compile("Tollgate has lost packed producers of (\\S+): it cannot use (\\S+),"
                     + " .* (\\d+) other entries.* offset (\\d+)");
 
-    private static final int OPEN_TRANSACTION_BYTES = 600;
+    /** Each of these alone can cost a file. */
+    private static final List<Excuse> CAUSES = List.of(
+            Excuse.FAILED_READ, Excuse.DAMAGED_FILE, Excuse.FULL_DISK, Excuse.ERROR_IN_SWAP, Excuse.SWAP_WITHOUT_AGENT);
 
     private final Twins twins;
     private final List<Partition> partitions;
+    private final Thresholds thresholds;
     // Of the agent's current run:
     private long counted;
+    private long countedEarly;
 
     Losses(Twins twins, List<Partition> partitions) {
         this.twins = twins;
         this.partitions = partitions;
+        thresholds = new Thresholds(partitions, twins.excuses);
     }
 
     void agentStarts() {
         counted = 0;
+        countedEarly = 0;
     }
 
     /** Kafka alone loads only its own part of a split snapshot. */
@@ -39,7 +45,10 @@ final class Losses {
         for (Partition partition : partitions) {
             for (SnapshotCopy loaded : twins.guardedDisk.loaded) {
                 if (loaded.path().startsWith(partition.guardedFolder)) {
-                    leftOut(partition, Partition.offsetOf(loaded.path())).forEach(partition::forgotten);
+                    for (Set<Long> ids : leftOut(partition, Partition.offsetOf(loaded.path()))) {
+                        twins.excuses.use(Excuse.START_WITHOUT_AGENT);
+                        partition.forgotten(ids);
+                    }
                 }
             }
         }
@@ -53,11 +62,15 @@ final class Losses {
                 .sum();
         long forHeap = agent.forgotten() - counted - inFiles;
         counted = agent.forgotten();
+        boolean wereActive = agent.forgottenEarly() > countedEarly;
+        countedEarly = agent.forgottenEarly();
         // First, because a recovery may forget entries before it writes the snapshot that it loads.
-        Map<String, Set<Long>> removed = agent.takeRemoved();
+        Agent.Removed removed = agent.takeRemoved();
         if (forHeap != 0) {
-            harm.checkForgetting(removed, twins.guardedDisk.isLoading);
-            forgottenForHeap(removed, forHeap, harm.leastBudgetBytes());
+            harm.checkForgetting(removed.ids(), twins.guardedDisk.isLoading, wereActive);
+            thresholds.check(removed.mostPackedBytes(), harm.budgetBytes(), wereActive);
+            forgottenForHeap(removed.ids(), forHeap);
+            twins.excuses.useIf(!lostFiles.isEmpty(), Excuse.LOSS_AFTER_FORGETTING);
         }
         for (Matcher lost : lostFiles) {
             lostFile(
@@ -69,8 +82,7 @@ final class Losses {
     }
 
     private void lostFile(Partition partition, Path file, long offset, long count) throws IOException {
-        if (twins.guardedDisk.harmed.contains(partition.guardedFolder)
-                || wasOnlyUnsyncedCopy(partition, file, offset)) {
+        if (isExcused(partition, file, offset)) {
             List<Set<Long>> leftOut = leftOut(partition, offset);
             checkCount(
                     leftOut.stream()
@@ -79,11 +91,23 @@ final class Losses {
                             .orElseThrow(),
                     count);
             leftOut.forEach(partition::forgotten);
-        } else if (!twins.guardedDisk.torn.contains(file)) {
-            throw new AssertionError("the agent misses a file, although the disk has had no such error");
+        } else if (!twins.excuses.useIf(twins.guardedDisk.torn.contains(file), Excuse.TORN_FILE)) {
+            throw new AssertionError("the agent misses " + file + ", although no error has hit that file");
         }
         // Kafka may load a torn file to rebuild an index. That excuses nobody, because the recovery
         // then begins at an older snapshot.
+    }
+
+    private boolean isExcused(Partition partition, Path file, long offset) throws IOException {
+        Disk disk = twins.guardedDisk;
+        for (Excuse cause : CAUSES) {
+            if (twins.excuses.useIf(disk.harmed.has(file, cause), cause)) {
+                return true;
+            }
+        }
+        boolean isTornAfterError = disk.torn.contains(file) && disk.harmed.has(file, Excuse.FAILED_SYNC);
+        return twins.excuses.useIf(isTornAfterError, Excuse.FAILED_SYNC)
+                || twins.excuses.useIf(wasOnlyUnsyncedCopy(partition, file, offset), Excuse.ONLY_UNSYNCED_COPY);
     }
 
     /**
@@ -123,19 +147,7 @@ final class Losses {
                 .toList();
     }
 
-    private void forgottenForHeap(Map<String, Set<Long>> removed, long count, long budgetBytes) {
-        long livingBytes = partitions.stream()
-                .mapToLong(one -> one.histories.livingBytes(one.clients.areOdd))
-                .sum();
-        long openBytes = OPEN_TRANSACTION_BYTES
-                * partitions.stream().mapToLong(one -> one.histories.mostOpen()).sum();
-        // As heap.md says: one budget, or what fixed state leaves just below step 2, or an eighth.
-        long roomBytes = Math.max(budgetBytes / 8, Math.min(budgetBytes, budgetBytes * 31 / 16 - openBytes));
-        if (livingBytes <= roomBytes) {
-            throw new AssertionError(
-                    "the agent has forgotten entries, although those that have not expired take at most " + livingBytes
-                            + " bytes of a room of " + roomBytes);
-        }
+    private void forgottenForHeap(Map<String, Set<Long>> removed, long count) {
         checkCount(
                 removed.entrySet().stream()
                         .mapToLong(one -> withoutGap(named(one.getKey()), one.getValue()))

@@ -23,7 +23,7 @@ import java.util.zip.CRC32C;
 final class Partition {
     final String name;
     final Clients clients;
-    final Histories histories = new Histories();
+    final Histories histories;
     final Path guardedFolder;
     final Path stockFolder;
 
@@ -31,6 +31,8 @@ final class Partition {
     Log stock;
     /** What the broker has stored of the log. It may lag behind. */
     Checkpoint checkpoint = new Checkpoint(0, 0);
+
+    private final Excuses excuses;
 
     // As of the latest comparison:
     private final Set<Long> differing = new HashSet<>();
@@ -40,11 +42,13 @@ final class Partition {
 
     private boolean differedAtLoad;
 
-    Partition(String name, Clients clients, Disk guardedDisk, Disk stockDisk) throws IOException {
+    Partition(String name, Clients clients, Twins twins) throws IOException {
         this.name = name;
         this.clients = clients;
-        guardedFolder = Files.createDirectory(guardedDisk.root.resolve(name));
-        stockFolder = Files.createDirectory(stockDisk.root.resolve(name));
+        excuses = twins.excuses;
+        histories = new Histories(excuses);
+        guardedFolder = Files.createDirectory(twins.guardedDisk.root.resolve(name));
+        stockFolder = Files.createDirectory(twins.stockDisk.root.resolve(name));
     }
 
     void willWrite(List<RawBatch> batches) throws Exception {
@@ -57,7 +61,7 @@ final class Partition {
 
     /** The cleaner keeps an empty batch for each entry, so a missing entry would part the logs. */
     boolean canBeCompacted() {
-        return cleanersAgree && !histories.hasNegativeTimes();
+        return !histories.hasNegativeTimes() && !excuses.useIf(!cleanersAgree, Excuse.NO_COMPACTION);
     }
 
     /** Both twins have loaded a snapshot, and were compared. */

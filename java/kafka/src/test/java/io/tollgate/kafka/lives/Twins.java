@@ -24,13 +24,15 @@ final class Twins {
     /** How often each thing has happened in all lives. */
     final Map<String, Long> seen = new TreeMap<>();
 
+    final Excuses excuses = new Excuses();
+
     Twins(URL[] classPath, Path folder) throws ReflectiveOperationException, IOException {
         KafkaLoader guarded = new KafkaLoader(classPath, true);
         guardedKafka = guarded.make("AnyLog$Opener", Log.Opener.class);
         agents = guarded.make("AgentRun$Starter", Agent.Starter.class);
         stockKafka = new KafkaLoader(classPath, false).make("AnyLog$Opener", Log.Opener.class);
-        guardedDisk = new Disk(folder.resolve("guarded"));
-        stockDisk = new Disk(folder.resolve("stock"));
+        guardedDisk = new Disk(folder.resolve("guarded"), excuses);
+        stockDisk = new Disk(folder.resolve("stock"), excuses);
     }
 
     void saw(String what, long times) {

@@ -51,6 +51,7 @@ public final class AgentRun implements Agent, Jvm {
     private final Map<String, LongSupplier> threads = new TreeMap<>();
 
     private long nowMs;
+    private long mostPackedBytes;
 
     private AgentRun(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes)
             throws ReflectiveOperationException {
@@ -59,8 +60,10 @@ public final class AgentRun implements Agent, Jvm {
         this.secrets = secrets;
         this.freeBytes = freeBytes;
         probe = new BudgetProbe(Runtimes.start(this));
-        probe.watchForgetter((log, id) ->
-                removed.computeIfAbsent(log, same -> new HashSet<>()).add(id));
+        probe.watchForgetter((log, id) -> {
+            removed.computeIfAbsent(log, same -> new HashSet<>()).add(id);
+            mostPackedBytes = Math.max(mostPackedBytes, probe.packedBytes());
+        });
     }
 
     @Override
@@ -77,6 +80,11 @@ public final class AgentRun implements Agent, Jvm {
             leader.properties.putAll(settings);
             return leader;
         });
+    }
+
+    @Override
+    public void setStarting(boolean isStarting) {
+        leader.isStarting = isStarting;
     }
 
     @Override
@@ -168,9 +176,10 @@ public final class AgentRun implements Agent, Jvm {
     }
 
     @Override
-    public Map<String, Set<Long>> takeRemoved() {
-        Map<String, Set<Long>> taken = Map.copyOf(removed);
+    public Removed takeRemoved() {
+        Removed taken = new Removed(Map.copyOf(removed), mostPackedBytes);
         removed.clear();
+        mostPackedBytes = 0;
         return taken;
     }
 

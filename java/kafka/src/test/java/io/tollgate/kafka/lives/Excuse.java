@@ -1,0 +1,74 @@
+package io.tollgate.kafka.lives;
+
+/**
+ * Each reason for which the lives accept what would otherwise fail them. A fault can hide behind
+ * any of these, so {@link Excuses} fails a run in which one has become common.
+ */
+enum Excuse {
+    // Entries that differ:
+    /** Only one twin has an entry that has expired. Kafka's check may come at any time. */
+    EXPIRED(27),
+    /** An entry expired by a later batch with an older time, which a truncation has cut off. */
+    EXPIRED_BY_TRUNCATED_BATCH(1),
+    /** The agent has forgotten this very producer, for a cause that {@link Losses} accepts. */
+    FORGOTTEN(57),
+    /** A producer came back after one of those, so a twin knows fewer of its batches. */
+    SHORTER_HISTORY(32),
+
+    // Steps that change or are left out:
+    /** The twins may answer this producer differently, so both fetch its batch. */
+    FETCHED_REQUEST(24),
+    /** The two cleaners would keep different batches. */
+    NO_COMPACTION(5),
+    /** Only one twin has no entry, and would replay nothing. */
+    NO_TRUNCATION(3),
+    /** Kafka cannot replay a hostile client's plain batch within its own open transaction. */
+    NEITHER_STARTS(1),
+    /** The cleaner fails on a torn segment before the log's start, which Kafka never recovers. */
+    NEITHER_COMPACTS(1),
+
+    // Forgetting that seems early:
+    /** The state reaches the threshold only with the open transactions of this step. */
+    OPEN_TRANSACTIONS(12),
+    /** The same with those of any earlier step, which a replay may open again. */
+    REPLAYED_TRANSACTIONS(4),
+    /** The unexpired entries exceed their limit only with the first block of each log. */
+    FIRST_BLOCK(1),
+    /** A marker has left an entry only its time, which passes without a tick. */
+    IDLE_BY_WALL_CLOCK(1),
+
+    // Lost files:
+    /** Kafka alone loads only its own part of a split snapshot. */
+    START_WITHOUT_AGENT(12),
+    /** The life has changed or deleted this file. */
+    DAMAGED_FILE(15),
+    /** A read of this file has failed in this step. */
+    FAILED_READ(8),
+    /** A sync of this file has failed, and later the power. */
+    FAILED_SYNC(1),
+    /** The disk was nearly full when this file was due. */
+    FULL_DISK(23),
+    /** A disk error kept the agent from saving this file from the cleaner's unfinished swap. */
+    ERROR_IN_SWAP(1),
+    /** Kafka has finished such a swap without the agent. */
+    SWAP_WITHOUT_AGENT(1),
+    /** The power failed before the sync of this file, and no segment is left to replay. */
+    ONLY_UNSYNCED_COPY(1),
+    /** The same with segments left. It excuses the line in the log, but no entry. */
+    TORN_FILE(1),
+    /** A recovery has forgotten entries and lost a file, so that file counts for fewer. */
+    LOSS_AFTER_FORGETTING(1),
+
+    // Files on a bad disk:
+    /** The recovery point has passed a file whose sync has failed. */
+    UNSYNCED_FILE(7),
+    /** A load could not shrink a whole file before it began the next. */
+    FURTHER_COPY(5);
+
+    /** How many of a hundred lives need it, rounded up. {@code make test-lives} prints that. */
+    final int usualPercent;
+
+    Excuse(int usualPercent) {
+        this.usualPercent = usualPercent;
+    }
+}

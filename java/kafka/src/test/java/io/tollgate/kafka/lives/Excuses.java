@@ -1,0 +1,56 @@
+package io.tollgate.kafka.lives;
+
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Counts the lives of a run that have needed each {@link Excuse}. */
+final class Excuses {
+    /** The usual rates come from a sample, and differ a little between Kafka's versions. */
+    private static final double ODDS_FACTOR = 2;
+    /** Standard deviations on top of that, so that no run fails by chance. */
+    private static final double DEVIATIONS = 3;
+
+    private final Set<Excuse> ofThisLife = EnumSet.noneOf(Excuse.class);
+    private final Map<Excuse, Integer> needed = new EnumMap<>(Excuse.class);
+    private int lives;
+
+    void use(Excuse excuse) {
+        ofThisLife.add(excuse);
+    }
+
+    /** @return whether it applies */
+    boolean useIf(boolean applies, Excuse excuse) {
+        if (applies) {
+            use(excuse);
+        }
+        return applies;
+    }
+
+    void endLife() {
+        lives++;
+        ofThisLife.forEach(excuse -> needed.merge(excuse, 1, Integer::sum));
+        ofThisLife.clear();
+    }
+
+    List<Excuse> tooCommon() {
+        return Arrays.stream(Excuse.values())
+                .filter(excuse -> needed.getOrDefault(excuse, 0) > mostLives(excuse))
+                .toList();
+    }
+
+    String describe(Excuse excuse) {
+        return "excuse %s: %d of %d lives, usually %d %%, at most %d"
+                .formatted(excuse, needed.getOrDefault(excuse, 0), lives, excuse.usualPercent, mostLives(excuse));
+    }
+
+    private long mostLives(Excuse excuse) {
+        double odds = ODDS_FACTOR * excuse.usualPercent / (100 - excuse.usualPercent);
+        double rate = odds / (1 + odds);
+        double deviation = Math.sqrt(lives * rate * (1 - rate));
+        return Math.min(lives, (long) Math.ceil(lives * rate + DEVIATIONS * deviation));
+    }
+}
