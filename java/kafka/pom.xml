@@ -108,6 +108,7 @@
           <archive>
             <manifestEntries>
               <Premain-Class>io.tollgate.kafka.Launcher</Premain-Class>
+              <Main-Class>io.tollgate.kafka.Launcher</Main-Class>
               <!-- To hook classes that another agent has loaded, and to hear when a tool changes them. -->
               <Can-Retransform-Classes>true</Can-Retransform-Classes>
             </manifestEntries>

@@ -12,7 +12,7 @@ import java.util.zip.ZipInputStream;
 
 /**
  * The first class of the agent that the JVM loads. It starts {@link TollgateAgent}, or says in the
- * broker's log why it can't.
+ * broker's log why it can't. With {@code java -jar}, it starts the command {@code status}.
  *
  * <p>A JVM ends if this class cannot be loaded or throws. So it is compiled for Java 8, the oldest
  * that runs a supported Kafka version, and uses no other class of the agent by name.
@@ -20,8 +20,29 @@ import java.util.zip.ZipInputStream;
 public final class Launcher {
     private static final int OLDEST_JAVA = 17;
     private static final String AGENT = "io.tollgate.kafka.TollgateAgent";
+    private static final String STATUS = "io.tollgate.kafka.status.StatusCommand";
+    /** An uncaught error would end the JVM with 1, which a health check takes for a warning. */
+    private static final int EXIT_UNKNOWN = 3;
 
     private Launcher() {}
+
+    public static void main(String[] arguments) {
+        System.exit(status(arguments));
+    }
+
+    private static int status(String[] arguments) {
+        if (java(System.getProperty("java.specification.version")) < OLDEST_JAVA) {
+            System.err.println("status: this command needs Java " + OLDEST_JAVA + " or newer");
+            return EXIT_UNKNOWN;
+        }
+        try {
+            return (Integer)
+                    Class.forName(STATUS).getMethod("run", String[].class).invoke(null, (Object) arguments);
+        } catch (Throwable e) {
+            e.printStackTrace();
+            return EXIT_UNKNOWN;
+        }
+    }
 
     public static void premain(String arguments, Instrumentation instrumentation) {
         try {

@@ -17,6 +17,7 @@ class PackagesTest {
     private static final Path SOURCES = Path.of("src/main/java/io/tollgate/kafka");
     private static final List<String> ORDER = List.of(
             "kafka",
+            "status",
             "hooks",
             "guard",
             "heap",

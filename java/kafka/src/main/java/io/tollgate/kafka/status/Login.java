@@ -1,0 +1,61 @@
+package io.tollgate.kafka.status;
+
+import java.io.IOException;
+import java.io.Reader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Properties;
+import javax.management.remote.JMXConnector;
+
+/** The file of {@code --command-config}. No message quotes it, because it has passwords. */
+final class Login {
+    static final Login NONE = new Login(new Properties());
+
+    private static final String USERNAME = "username";
+    private static final String PASSWORD = "password";
+    private static final String TLS = "javax\\.(net|rmi)\\.ssl\\..+";
+
+    private final Properties settings;
+
+    private Login(Properties settings) {
+        this.settings = settings;
+    }
+
+    static Login read(Path file) {
+        Properties settings = new Properties();
+        try (Reader reader = Files.newBufferedReader(file)) {
+            settings.load(reader);
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "cannot read " + file + " (" + e.getClass().getSimpleName() + ")");
+        }
+        for (String key : settings.stringPropertyNames()) {
+            if (!key.equals(USERNAME) && !key.equals(PASSWORD) && !key.matches(TLS)) {
+                throw new IllegalArgumentException(
+                        file + " may set only username, password, javax.net.ssl.* and javax.rmi.ssl.*");
+            }
+        }
+        if (settings.containsKey(USERNAME) != settings.containsKey(PASSWORD)) {
+            throw new IllegalArgumentException(file + " must set both username and password, or neither");
+        }
+        return new Login(settings);
+    }
+
+    /** RMI takes its TLS settings only from system properties. */
+    void applyTlsSettings() {
+        for (String key : settings.stringPropertyNames()) {
+            if (key.matches(TLS)) {
+                System.setProperty(key, settings.getProperty(key));
+            }
+        }
+    }
+
+    Map<String, Object> environment() {
+        if (!settings.containsKey(USERNAME)) {
+            return Map.of();
+        }
+        String[] credentials = {settings.getProperty(USERNAME), settings.getProperty(PASSWORD)};
+        return Map.of(JMXConnector.CREDENTIALS, credentials);
+    }
+}

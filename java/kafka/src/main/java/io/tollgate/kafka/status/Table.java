@@ -1,0 +1,64 @@
+package io.tollgate.kafka.status;
+
+import java.util.List;
+
+/** The rows for a terminal. Long texts stand indented below their row. */
+final class Table {
+    private static final List<String> HEAD = List.of("BROKER", "HEALTH", "VERSION", "MODE", "LIMIT", "OFF", "NOW");
+    /** A longer text could push the other rows off the screen. */
+    private static final int MOST_CHARACTERS = 500;
+
+    private Table() {}
+
+    static String of(List<Row> rows) {
+        int[] widths = HEAD.stream().mapToInt(String::length).toArray();
+        for (Row row : rows) {
+            List<String> cells = cells(row);
+            for (int i = 0; i < widths.length; i++) {
+                widths[i] = Math.max(widths[i], cells.get(i).length());
+            }
+        }
+        StringBuilder table = new StringBuilder(line(HEAD, widths));
+        for (Row row : rows) {
+            table.append(line(cells(row), widths));
+            table.append(detail("error:", row.error()));
+            table.append(detail("topic:", row.reading().text("HeapTopTopic")));
+            table.append(detail("client:", row.reading().text("HeapTopClient")));
+            table.append(detail("next:", row.next() == null ? "Nothing to do." : row.next()));
+        }
+        return table.toString();
+    }
+
+    private static List<String> cells(Row row) {
+        Reading reading = row.reading();
+        return List.of(
+                cell(row.broker()),
+                row.health().toString(),
+                cell(reading.text("Version")),
+                cell(reading.text("Mode")),
+                reading.limitPercent() == null ? "-" : reading.limitPercent() + " %",
+                cell(reading.text("PartsOffNames")),
+                cell(row.now()));
+    }
+
+    private static String line(List<String> cells, int[] widths) {
+        StringBuilder line = new StringBuilder();
+        for (int i = 0; i < widths.length; i++) {
+            line.append(String.format("%-" + widths[i] + "s  ", cells.get(i)));
+        }
+        return line.toString().stripTrailing() + "\n";
+    }
+
+    private static String detail(String label, String text) {
+        return text == null ? "" : String.format("  %-7s %s\n", label, cell(text));
+    }
+
+    private static String cell(String text) {
+        if (text == null) {
+            return "-";
+        }
+        // With a run of spaces, a text that wraps could look like a row of its own.
+        String safe = Ascii.escape(text).replaceAll(" +", " ");
+        return safe.length() > MOST_CHARACTERS ? safe.substring(0, MOST_CHARACTERS) + "..." : safe;
+    }
+}

@@ -1,0 +1,47 @@
+package io.tollgate.kafka.status;
+
+import java.rmi.ConnectException;
+import java.rmi.UnknownHostException;
+import java.security.GeneralSecurityException;
+import javax.net.ssl.SSLException;
+
+/** Why a broker cannot be read, and what to do about it. */
+final class Unreachable extends Exception {
+    private static final long serialVersionUID = 1;
+    /** The server sends these exceptions, so their causes may form a cycle. */
+    private static final int MOST_CAUSES = 16;
+
+    final String advice;
+
+    Unreachable(String reason, String advice) {
+        super(reason);
+        this.advice = advice;
+    }
+
+    /** RMI wraps a failure several times. The innermost message is the one that helps. */
+    static Unreachable of(Throwable failure) {
+        String reason = failure.toString();
+        String advice = "Check that the broker runs, that this is its JMX port, and whether it needs --tls.";
+        Throwable cause = failure;
+        for (int depth = 0; cause != null && depth < MOST_CAUSES; depth++) {
+            if (cause instanceof Unreachable known) {
+                return known;
+            } else if (cause instanceof SecurityException) {
+                return new Unreachable(
+                        cause.getMessage(), "Check username and password in the file of --command-config.");
+            } else if (cause instanceof SSLException || cause instanceof GeneralSecurityException) {
+                advice = "Check the trust store and the key store in the file of --command-config.";
+            } else if (cause instanceof ConnectException || cause instanceof UnknownHostException) {
+                // Only this message has the host, which may be another than the one that was asked.
+                return new Unreachable(
+                        cause.getMessage().split(";", 2)[0],
+                        "Check the address, that the broker runs, and its JMX_PORT and java.rmi.server.hostname.");
+            }
+            if (cause.getMessage() != null) {
+                reason = cause.getMessage().split("; nested exception", 2)[0];
+            }
+            cause = cause.getCause();
+        }
+        return new Unreachable(reason, advice);
+    }
+}

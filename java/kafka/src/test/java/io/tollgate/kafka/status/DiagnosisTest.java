@@ -1,0 +1,47 @@
+package io.tollgate.kafka.status;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class DiagnosisTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            HeapLimitPercent=69                       | OK       | watches                        |
+            HeapLimitPercent=70                       | WARNING  | watches                        | Reuse the producer.
+            PackedEntries=9                           | OK       | keeps producers packed         | Reuse
+            HeapNextStepSeconds=259200                | OK       | watches                        |
+            HeapNextStepSeconds=10800                 | WARNING  | watches; limit in about 3 h    | Reuse
+            HeapNextStepSeconds=0                     | WARNING  | watches; limit in about 1 min  | Reuse
+            HeapStep=1 HeapLimitPercent=94            | WARNING  | forgets idle producers         | Reuse
+            HeapStep=2 HeapLimitPercent=100           | CRITICAL | refuses new producers          | Reuse
+            HeapStep=3 HeapLimitPercent=100           | CRITICAL | forgets active producers       | Reuse
+            HeapStep=2 HeapNextStepSeconds=0          | WARNING  | refused new producers lately   | Reuse
+            HeapStep=2 HeapLimitPercent=100 Mode=pack | WARNING  | would refuse new producers     | Mode pack does not
+            Mode=observe                              | OK       | watches                        |
+            Mode=observe HeapUsedBytes=1001           | WARNING  | would pack producers           | Mode observe does
+            Mode=off                                  | WARNING  | does not bound the heap        | quota.mode
+            HeapBudgetBytes=0                         | WARNING  | does not bound the heap        | heap.share
+            PartsOffNames=engine                      | WARNING  | watches                        | ERROR Tollgate
+            Faults=1                                  | OK       | watches                        | internal error
+            HeapLimitPercent=                         | WARNING  | watches; older agent           | Upgrade
+            HeapLimitPercent= HeapFix= HeapStep=2     | CRITICAL | refuses new producers; older agent | WARN Tollgate
+            """)
+    void each_state_has_its_health_and_action(String changes, Health health, String now, String next) {
+        Row row = Diagnosis.of("b", new Reading(FakeBean.attributes(changes), 0));
+        assertEquals(health, row.health());
+        assertEquals(now, row.now());
+        assertTrue(next == null ? row.next() == null : row.next().contains(next), row.next());
+    }
+
+    @Test
+    void a_broker_without_a_budget_shows_no_gauge() {
+        Row row = Diagnosis.of("b", new Reading(FakeBean.attributes("HeapBudgetBytes=0 HeapLimitPercent=0"), 0));
+        assertFalse(Table.of(List.of(row)).contains("%"));
+    }
+}
