@@ -13,6 +13,7 @@ tests:
       - { series: 'up{job="kafka", instance="down"}', values: '0x180' }
       - { series: 'up{job="other", instance="another"}', values: '1x180' }
       - { series: 'tollgate_mode{job="kafka", instance="good", mode="enforce"}', values: '1x180' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="good"}', values: '0+1x69 69x110' }
       - { series: 'tollgate_parts_off{job="kafka", instance="good"}', values: '0x180' }
       - { series: 'tollgate_faults_total{job="kafka", instance="good"}', values: '0x180' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="good"}', values: '250000000x180' }
@@ -190,7 +191,7 @@ tests:
         eval_time: 1h
         exp_samples:
           - { labels: '{alertname="TollgateForgetsIdleProducers", instance="absorbs", severity="warning"}', value: 1 }
-          - { labels: '{alertname="TollgateRefusesNewProducers", instance="refuses", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgateRefusesNewProducers", instance="refuses", severity="critical"}', value: 1 }
           - { labels: '{alertname="TollgateForgetsActiveProducers", instance="started", severity="critical"}', value: 1 }
           - { labels: '{alertname="TollgateForgetsActiveProducers", instance="follower", severity="critical"}', value: 1 }
           - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="transactions", severity="critical"}', value: 1 }
@@ -207,7 +208,7 @@ tests:
           - exp_labels: { severity: warning, job: kafka, instance: absorbs }
             exp_annotations:
               summary: "Tollgate forgets producers that were idle for 22m 0s on absorbs"
-              description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be stored twice. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let them keep their producers open, or give the broker more heap (docs/heap.md)."
+              description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be stored twice. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
 
   - name: mode pack in a heap of 1 GB
     interval: 1m
@@ -344,3 +345,53 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="TollgateExpectsHarm", alertstate="firing", job="kafka", instance="grows", severity="warning"}'
             value: 1
+
+  - name: the gauge
+    interval: 1m
+    input_series:
+      # A job pauses at 96 %, and its forecast ends. After 100 minutes, its state is gone.
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="pauses"}', values: '56+2x20 96x78 5x50' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="pauses"}', values: '1320-60x20 -1x130' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="pauses"}', values: '0x150' }
+      # It restarts, and then stays a little lower. It never has a forecast.
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="restarts"}', values: '60x9 75x9 stale _x10 0 60x120' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="restarts"}', values: '-1x150' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="restarts"}', values: '0x150' }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 6m, exp_samples: [] }
+      - expr: 'count by (alertname, instance, severity) (ALERTS{alertstate="firing"})'
+        eval_time: 7m
+        exp_samples:
+          - { labels: '{alertname="TollgateNearLimit", instance="pauses", severity="warning"}', value: 1 }
+      # Each fires in all of these 90 minutes.
+      - expr: 'sum by (alertname, instance) (count_over_time(ALERTS{alertstate="firing"}[89m30s]))'
+        eval_time: 100m
+        exp_samples:
+          - { labels: '{alertname="TollgateNearLimit", instance="pauses"}', value: 90 }
+          - { labels: '{alertname="TollgateExpectsHarm", instance="pauses"}', value: 90 }
+          - { labels: '{alertname="TollgateNearLimit", instance="restarts"}', value: 90 }
+      - { expr: 'ALERTS{instance="pauses"}', eval_time: 135m, exp_samples: [] }
+    alert_rule_test:
+      - eval_time: 1h
+        alertname: TollgateExpectsHarm
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kafka, instance: pauses }
+            exp_annotations:
+              summary: "Producer state on pauses reaches Tollgate's next step if it grows again"
+              description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search the broker's log for 'Tollgate expects': it names the step, the application and the fix (docs/troubleshooting.md)."
+
+  - name: state that stays at 60 % of the limit
+    interval: 5m
+    input_series:
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="was-near"}', values: '75 60x880' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="grew"}', values: '60x880' }
+      - { series: 'tollgate_heap_next_step{job="kafka", instance="grew"}', values: '1x3 0x880' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="grew"}', values: '90000x3 -1x880' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="grew"}', values: '0x880' }
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 71h
+        exp_samples:
+          - { labels: '{alertname="TollgateNearLimit", instance="was-near"}', value: 1 }
+          - { labels: '{alertname="TollgateExpectsHarm", instance="grew"}', value: 1 }
+      - { expr: 'ALERTS', eval_time: 73h, exp_samples: [] }

@@ -4,7 +4,18 @@
 groups:
   - name: tollgate
     rules:
-      # The first two alerts need only the exporter, and no agent. An entry takes up to 440 bytes,
+      # The main alert. It begins at 70 %, and ends below 40 % or after three days below 70 %. So
+      # no restart, pause or weekend raises it anew. It has no `for`, because a flood can be fast.
+      - alert: TollgateNearLimit
+        expr: >-
+          max_over_time(tollgate_heap_limit_percent[30m]) >= 40
+          and max_over_time(tollgate_heap_limit_percent[3d]) >= 70
+        labels: { severity: warning }
+        annotations:
+          summary: "Producer state on {{ $labels.instance }} has reached {{ $value }} % of its limit"
+          description: "At 100 %, Tollgate in mode enforce forgets idle producers or refuses new ones. A late retry can then write a duplicate, and refused messages can fail. Run 'java -jar tollgate-kafka-agent.jar status': it names the topic, the client and the fix (docs/status.md)."
+
+      # The next two alerts need only the exporter, and no agent. An entry takes up to 440 bytes,
       # less what packing saves. They leave out brokers whose heap the agent bounds: it limits the
       # packed state itself, and keeps the rest below 2.5 budgets. In mode pack, the second is
       # silent while the packed entries fit into the budget.
@@ -52,18 +63,24 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate keeps {{ $value | humanize }} entries of producers packed on {{ $labels.instance }}"
-          description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search the broker's log for 'Tollgate packs producers': it names the topics and clients. Let them keep their producers open. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md)."
+          description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search the broker's log for 'Tollgate packs producers': it names the topics and clients. Let each create one producer and reuse it. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md)."
 
       - alert: TollgateExpectsHarm
-        # From step 2 on, the time is 0, and other alerts fire.
+        # From step 2 on, the time is 0, and other alerts fire. From 40 % of the limit, the alert
+        # outlasts its forecast, because a job that pauses there is no all-clear.
         expr: >-
-          tollgate_heap_next_step_seconds >= 0 < 3 * 86400
+          (tollgate_heap_next_step_seconds >= 0 < 3 * 86400
+            or (tollgate_heap_next_step_seconds
+              and on (job, instance) ALERTS{alertname="TollgateExpectsHarm", alertstate="firing"}
+              and on (job, instance) max_over_time(tollgate_heap_limit_percent[30m]) >= 40
+              and on (job, instance) (
+                ALERTS{alertname="TollgateNearLimit"} or max_over_time(tollgate_heap_next_step[3d]) > 0)))
           and on (job, instance) tollgate_heap_step < 2
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "Producer state on {{ $labels.instance }} reaches Tollgate's next step in {{ $value | humanizeDuration }}"
-          description: "It grows steadily. In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search the broker's log for 'Tollgate expects': it names the step, the application and its cure (docs/troubleshooting.md)."
+          summary: "Producer state on {{ $labels.instance }} reaches Tollgate's next step {{ if lt $value 0.0 }}if it grows again{{ else }}in {{ $value | humanizeDuration }}{{ end }}"
+          description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search the broker's log for 'Tollgate expects': it names the step, the application and the fix (docs/troubleshooting.md)."
 
       - alert: TollgateForgetsIdleProducers
         expr: >-
@@ -73,14 +90,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate forgets producers that were idle for {{ $value | humanizeDuration }} on {{ $labels.instance }}"
-          description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be stored twice. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let them keep their producers open, or give the broker more heap (docs/heap.md)."
+          description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be stored twice. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
 
       - alert: TollgateRefusesNewProducers
         expr: increase(tollgate_heap_refused_requests_total[5m]) > 0 and on (job, instance) tollgate_mode{mode="enforce"}
-        labels: { severity: warning }
+        labels: { severity: critical }
         annotations:
           summary: "Tollgate refuses new producers to protect the heap of {{ $labels.instance }}"
-          description: "Producer state grows too fast for the heap, although Tollgate packs what it can. Messages of the refused ones fail after delivery.timeout.ms. Search the broker's log for 'Tollgate refuses new producers': it names the clients. Let them keep their producers open, end their transactions and reuse their transactional IDs. Or give the broker more heap (docs/heap.md)."
+          description: "Producer state grows too fast for the heap, although Tollgate packs what it can. Messages of the refused ones fail after delivery.timeout.ms. Search the broker's log for 'Tollgate refuses new producers': it names the client and the fix for its kind of state. Or give the broker more heap (docs/heap.md)."
 
       - alert: TollgateForgetsActiveProducers
         # The step also shows what a start forgot before the first scrape. The counter also shows a

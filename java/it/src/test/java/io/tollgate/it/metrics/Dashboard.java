@@ -4,29 +4,57 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.StreamSupport;
 
 /** The Grafana dashboard of examples/prometheus. */
 final class Dashboard {
     /** Its panel is empty until the agent forgets an entry. */
     static final String IDLE_TIME = "tollgate_forgotten_idle_seconds";
 
+    /** Its panel is empty while there is no forecast. */
+    static final String FORECAST = "tollgate_heap_next_step_seconds";
+
     private Dashboard() {}
 
     /** @return its queries, with values in place of Grafana's variables */
     static Set<String> queries() throws IOException {
-        JsonNode dashboard = new ObjectMapper()
-                .readTree(Exporter.EXAMPLES.resolve("grafana-dashboard.json").toFile());
-        Set<String> queries = new LinkedHashSet<>();
-        for (JsonNode expression : dashboard.findValues("expr")) {
-            queries.add(expression
-                    .asText()
-                    .replace("$job", "kafka")
-                    .replaceAll("\\$(instance|user)", ".*")
-                    .replace("$__rate_interval", "10s")
-                    .replace("$__range", "1h"));
+        return new LinkedHashSet<>(queriesIn(panels()));
+    }
+
+    /** @return the queries of the panel with this title */
+    static List<String> queriesOf(String title) throws IOException {
+        for (JsonNode panel : panels()) {
+            if (panel.get("title").asText().equals(title)) {
+                return queriesIn(panel);
+            }
         }
-        return queries;
+        throw new IllegalArgumentException("no panel has the title " + title);
+    }
+
+    /** @return the titles of the tiles in the first row, in their order */
+    static List<String> firstRow() throws IOException {
+        return StreamSupport.stream(panels().spliterator(), false)
+                .skip(1)
+                .takeWhile(panel -> !panel.get("type").asText().equals("row"))
+                .map(panel -> panel.get("title").asText())
+                .toList();
+    }
+
+    private static JsonNode panels() throws IOException {
+        return new ObjectMapper()
+                .readTree(Exporter.EXAMPLES.resolve("grafana-dashboard.json").toFile())
+                .get("panels");
+    }
+
+    private static List<String> queriesIn(JsonNode part) {
+        return part.findValuesAsText("expr").stream()
+                .map(query -> query.replace("$job", "kafka")
+                        .replaceAll("\\$(instance|user)", ".*")
+                        .replace("$__rate_interval", "10s")
+                        .replace("$__range", "1h"))
+                .toList();
     }
 
     /** @return the one query that begins with this metric */

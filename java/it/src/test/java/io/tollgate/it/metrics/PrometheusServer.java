@@ -80,6 +80,14 @@ final class PrometheusServer implements AutoCloseable {
         return data == null ? null : data.get("result");
     }
 
+    /** @return the value of the query's first series; NaN if it has none */
+    double value(String promql) throws IOException, InterruptedException {
+        JsonNode series = query(promql);
+        return series == null || series.isEmpty()
+                ? Double.NaN
+                : series.at("/0/value/1").asDouble();
+    }
+
     /** @return all alerting rules with their state; null while the server is not up */
     private JsonNode rules() throws IOException, InterruptedException {
         JsonNode data = get("rules?type=alert");

@@ -12,6 +12,7 @@ import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaConfigs;
 import io.tollgate.it.agent.QuotaAdmin;
+import io.tollgate.it.agent.Status;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.Jmx;
@@ -224,7 +225,8 @@ class WatchIT {
     @NeedsTools
     void dashboard_and_alerts_work_in_a_real_prometheus(@TempDir Path temp) throws Exception {
         Set<String> queries = Dashboard.queries();
-        // HeapAlertsIT checks this one.
+        // HeapAlertsIT checks these two.
+        queries.remove(Dashboard.query(Dashboard.FORECAST));
         queries.remove(Dashboard.query(Dashboard.IDLE_TIME));
         assertTrue(queries.size() >= 20, queries.toString());
         long pid = 4_000_000;
@@ -252,6 +254,10 @@ class WatchIT {
             } finally {
                 quotas.remove(QuotaAdmin.user("bob"));
             }
+            String overQuota = Dashboard.queriesOf("Requests refused").get(1);
+            Eventually.assertAbove(0, () -> prometheus.value(overQuota));
+            Eventually.assertContains(
+                    " by quota", () -> Status.byAttaching(broker).output());
             JsonNode fullest = prometheus
                     .query("topk(1, tollgate_user_throttled_requests_total)")
                     .get(0);
@@ -265,7 +271,7 @@ class WatchIT {
                             .get("user")
                             .asText());
             Map<String, String> states = prometheus.states();
-            assertEquals(18, states.size(), states.toString());
+            assertEquals(19, states.size(), states.toString());
             // alice and eve have used up their quotas, and alice is throttled. Nothing else is
             // wrong.
             assertEquals("pending", states.remove("TollgateUserThrottled"));
