@@ -87,7 +87,8 @@ pub use filter::FilterSize;
 pub use quota::{Limiter, Quota, SourceCount};
 pub use rate::DispatchEstimator;
 pub use simple::{
-    AsKey, Key, KeyLimiter, KeyLimiterBuilder, LayeredBloomFilter, LayeredBloomFilterBuilder, Reason, Refused,
+    AsKey, Key, KeyLimiter, KeyLimiterBuilder, LayeredBloomFilter, LayeredBloomFilterBuilder, Reason,
+    Refused, ToKey,
 };
 pub use snapshot::{Restored, SnapshotError};
 pub use stats::{Stats, Swept, Totals};

@@ -1,6 +1,6 @@
 //! An expiring Bloom filter: an engine with one principal and no limits.
 
-use super::{clock::Clock, config_builder, sweeper::Sweeper, AsKey, Key};
+use super::{clock::Clock, config_builder, sweeper::Sweeper, Key, ToKey};
 use crate::config::MAX_MEMORY_BYTES;
 use crate::error::within;
 use crate::sync::Arc;
@@ -69,8 +69,8 @@ impl LayeredBloomFilter {
     /// If several threads bring a new key at once, only one gets `true`. A false positive gets
     /// `false`, and stays for a window like any other key.
     #[inline]
-    pub fn insert(&self, key: impl AsKey) -> bool {
-        self.insert_at(key.as_key(), self.clock.now_ms())
+    pub fn insert(&self, key: impl ToKey) -> bool {
+        key.with_key(|key| self.insert_at(key, self.clock.now_ms()))
     }
 
     #[inline]
@@ -83,8 +83,8 @@ impl LayeredBloomFilter {
     /// key's window again.
     #[must_use]
     #[inline]
-    pub fn contains(&self, key: impl AsKey) -> bool {
-        self.contains_at(key.as_key(), self.clock.now_ms())
+    pub fn contains(&self, key: impl ToKey) -> bool {
+        key.with_key(|key| self.contains_at(key, self.clock.now_ms()))
     }
 
     #[inline]

@@ -1,7 +1,7 @@
 //! A limiter with one call: an engine with a principal for each tenant.
 
 use super::{clock::Clock, sweeper::Sweeper, tenant::NameBuffer};
-use super::{AsKey, Key, KeyLimiterBuilder, Reason, Refused};
+use super::{Key, KeyLimiterBuilder, Reason, Refused, ToKey};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 use crate::{snapshot, Decision, Engine, PrincipalId, Refusal, Restored};
 use std::path::Path;
@@ -59,8 +59,8 @@ impl KeyLimiter {
     /// # Errors
     /// Returns why a new key is refused, and when to try again.
     #[inline]
-    pub fn check(&self, tenant: impl AsKey, key: impl AsKey) -> Result<(), Refused> {
-        self.check_at(tenant.as_key(), key.as_key(), self.clock.now_ms())
+    pub fn check(&self, tenant: impl ToKey, key: impl ToKey) -> Result<(), Refused> {
+        tenant.with_key(|tenant| key.with_key(|key| self.check_at(tenant, key, self.clock.now_ms())))
     }
 
     #[inline]
@@ -115,8 +115,8 @@ impl KeyLimiter {
     /// Ends a key, such as a session at its logout. Returns `false` if it was not active.
     ///
     /// Its place under the key limit is free at once. The quota gets nothing back.
-    pub fn forget(&self, tenant: impl AsKey, key: impl AsKey) -> bool {
-        self.forget_at(tenant.as_key(), key.as_key(), self.clock.now_ms())
+    pub fn forget(&self, tenant: impl ToKey, key: impl ToKey) -> bool {
+        tenant.with_key(|tenant| key.with_key(|key| self.forget_at(tenant, key, self.clock.now_ms())))
     }
 
     pub(crate) fn forget_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> bool {

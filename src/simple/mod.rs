@@ -12,7 +12,7 @@ mod tenant;
 mod tests;
 
 pub use bloom_filter::{LayeredBloomFilter, LayeredBloomFilterBuilder};
-pub use key::{AsKey, Key};
+pub use key::{AsKey, Key, ToKey};
 pub use limiter::KeyLimiter;
 pub use limiter_builder::KeyLimiterBuilder;
 pub use refused::{Reason, Refused};
