@@ -144,6 +144,17 @@ impl Engine {
         (limit != NO_KEY_LIMIT).then_some(limit)
     }
 
+    /// The quota and the key limit that a new principal of this name would get.
+    pub(super) fn limits_of(&self, name: &str) -> (Option<Quota>, u64) {
+        self.or_defaults(self.quotas.own.get(name, |entry| entry.limits).unwrap_or_default())
+    }
+
+    fn or_defaults(&self, own: OwnLimits) -> (Option<Quota>, u64) {
+        let quota = own.quota.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());
+        let key_limit = own.key_limit.or_else(|| self.quotas.default_key_limit.load().as_deref().copied());
+        (quota, key_limit.unwrap_or(NO_KEY_LIMIT))
+    }
+
     pub(super) fn has_own_key_limit(&self, name: &str) -> bool {
         self.quotas.own.get(name, |entry| entry.limits.key_limit.is_some()) == Some(true)
     }
@@ -221,12 +232,11 @@ impl Engine {
             _ => self.quotas.own.get(&old.name, |entry| entry.limits),
         };
         let own = own.unwrap_or_default();
-        let quota = own.quota.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());
-        let key_limit = own.key_limit.or_else(|| self.quotas.default_key_limit.load().as_deref().copied());
+        let (quota, key_limit) = self.or_defaults(own);
         let config = self.config.limiter_config();
         let now_ms = self.time.latest_ms();
         let mut next = old.successor();
-        next.key_limit = key_limit.unwrap_or(NO_KEY_LIMIT);
+        next.key_limit = key_limit;
         next.gate = next.gate.changed(quota, own.quota.is_some(), config, now_ms);
         if let Some(sources) = &mut next.sources {
             let times = next.gate.period_ms(config.window_ms) / old.gate.period_ms(config.window_ms);

@@ -29,8 +29,8 @@ const MOST_STEPS_FOR_ROOM: u32 = 32;
 /// ```
 pub struct KeyLimiter {
     /// Boxed, because a restore has several copies of a limiter on a stack that may be small.
-    engine: Box<Engine>,
-    clock: Clock,
+    pub(super) engine: Box<Engine>,
+    pub(super) clock: Clock,
     sweeper: Sweeper,
     restored: Restored,
     /// Relaxed, because it is only a count.

@@ -16,7 +16,7 @@ const DEFAULT_MEMORY_BYTES: u64 = 512 << 20;
 const BYTES_PER_TENANT: u64 = 4096;
 /// No memory holds so many keys. Without any key limit the engine would use Bloom filters, which
 /// cannot end a key, and which forget active keys when the memory is full.
-const UNREACHABLE_KEY_LIMIT: u64 = MAX_MEMORY_BYTES;
+pub(super) const UNREACHABLE_KEY_LIMIT: u64 = MAX_MEMORY_BYTES;
 
 /// Builds a [`KeyLimiter`].
 #[derive(Clone, Debug, Default)]

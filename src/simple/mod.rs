@@ -8,6 +8,7 @@ mod limiter_builder;
 mod refused;
 mod sweeper;
 mod tenant;
+pub(crate) mod tenant_limits;
 #[cfg(all(test, not(tollgate_loom)))]
 mod tests;
 

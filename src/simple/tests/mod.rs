@@ -6,6 +6,7 @@ mod limiter;
 #[path = "../../../tests/shared/random.rs"]
 mod random;
 mod saved;
+mod tenant_limits;
 
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
