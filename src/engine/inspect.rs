@@ -1,7 +1,8 @@
 //! What the types in src/simple read from their engine, beside its public calls.
 
-use super::{Engine, Principal, PrincipalId};
+use super::{decide::PREFETCHED_KEYS, Engine, Principal, PrincipalId};
 use crate::decision::Refusal;
+use crate::filter::Found;
 
 /// Where a name stands against its limits.
 pub(crate) struct Usage {
@@ -21,6 +22,20 @@ impl Engine {
     /// Like [`intern`](Self::intern), but creates no principal.
     pub(crate) fn find(&self, name: &str) -> Option<PrincipalId> {
         self.registry.find(name)
+    }
+
+    /// Like one [`contains`](Self::contains) for each key, but their cache misses overlap.
+    pub(crate) fn contains_many(&self, id: PrincipalId, keys: &[u64], now_ms: u64, answers: &mut [bool]) {
+        let window = self.window(self.time.at(now_ms));
+        answers.fill(false);
+        self.registry.peek(id, |principal| {
+            for (index, (&key, answer)) in keys.iter().zip(answers).enumerate() {
+                if let Some(&later) = keys.get(index + PREFETCHED_KEYS) {
+                    principal.keys.prefetch(self.hashed(later).hash);
+                }
+                *answer = principal.keys.find(self.hashed(key), window) != Found::Absent;
+            }
+        });
     }
 
     /// The limit that would refuse a new key, and the whole wait in milliseconds.

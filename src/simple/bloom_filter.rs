@@ -9,7 +9,7 @@ use std::fmt;
 use std::time::Duration;
 
 /// This principal needs no name, and is never dropped for being idle.
-const OWNER: PrincipalId = PrincipalId::OVERFLOW;
+pub(super) const OWNER: PrincipalId = PrincipalId::OVERFLOW;
 const MAX_EXPECTED_KEYS: u64 = 10_000_000_000;
 /// The default memory limit is so many times what the expected keys take, and at least 64 MiB.
 const DEFAULT_MEMORY_TIMES: u64 = 16;
@@ -33,9 +33,9 @@ const LEAST_DEFAULT_MEMORY_BYTES: u64 = 64 << 20;
 /// # Ok::<(), tollgate::ConfigError>(())
 /// ```
 pub struct LayeredBloomFilter {
-    engine: Engine,
-    clock: Clock,
-    sweeper: Sweeper,
+    pub(super) engine: Engine,
+    pub(super) clock: Clock,
+    pub(super) sweeper: Sweeper,
 }
 
 impl LayeredBloomFilter {

@@ -5,6 +5,7 @@ mod clock;
 mod key;
 mod limiter;
 mod limiter_builder;
+pub(crate) mod many;
 mod refused;
 mod sweeper;
 mod tenant;

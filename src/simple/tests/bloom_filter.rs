@@ -3,7 +3,7 @@ use crate::{Config, Engine, LayeredBloomFilter, LayeredBloomFilterBuilder};
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
-fn builder(expected_keys: u64, clock: &TestClock) -> LayeredBloomFilterBuilder {
+pub(super) fn builder(expected_keys: u64, clock: &TestClock) -> LayeredBloomFilterBuilder {
     LayeredBloomFilter::builder(expected_keys, WINDOW, 0.001).clock(clock.reader())
 }
 
