@@ -10,11 +10,10 @@ use crate::filter::{Layer, Sizing};
 const ANNOUNCED_LAYER_DIVISOR: u64 = 1024;
 
 impl Engine {
-    /// An engine for one principal that brings `keys` different keys in all periods but one.
-    pub(crate) fn expecting(config: Config, keys: u64) -> Self {
-        let mut engine = Self::new(config);
-        engine.sizing.expect(keys, engine.config.layers());
-        engine
+    /// Prepares a new or restored engine for one principal that brings `keys` different keys in all
+    /// periods but one.
+    pub(crate) fn expect_keys(&mut self, keys: u64) {
+        self.sizing.expect(keys, self.config.layers());
     }
 
     /// The memory that such an engine needs, if its keys come evenly and once each.

@@ -85,8 +85,8 @@ pub(super) struct SavedLayer<'a> {
     pub(super) start_ms: u64,
     pub(super) shape: Shape,
     salt: u64,
-    recorded: u64,
-    moved: u64,
+    pub(super) recorded: u64,
+    pub(super) moved: u64,
     words: &'a [[u8; 8]],
 }
 

@@ -86,6 +86,10 @@ impl<'a> SavedKeys<'a> {
             |saved: &SavedLayer<'_>| Some(saved.restore(budget.reserve(Layer::bytes_for(saved.shape))?));
         let layers: Vec<_> =
             self.layers[..parts - slices].iter().map(restore_layer).collect::<Option<_>>()?;
+        for left_out in self.layers[parts - slices..].iter().filter(|layer| window.is_live(layer.start_ms)) {
+            // A false positive is in no count, so even a layer that seems empty may hold a key.
+            budget.count_lost(left_out.recorded.saturating_sub(left_out.moved).max(1));
+        }
         let mut small = SmallSet::new();
         for &[key, recorded_ms] in &self.entries {
             let hash = KeyHash::new(key, seed);

@@ -1,12 +1,13 @@
 //! An expiring Bloom filter: an engine with one principal and no limits.
 
-use super::{clock::Clock, config_builder, sweeper::Sweeper, Key, ToKey};
+use super::{clock::Clock, config_builder, filter_file, invalid_input, sweeper::Sweeper, Key, ToKey};
 use crate::config::MAX_MEMORY_BYTES;
 use crate::error::within;
 use crate::sync::Arc;
-use crate::{ConfigError, Decision, Engine, PrincipalId};
-use std::fmt;
+use crate::{snapshot, Config, ConfigError, Decision, Engine, PrincipalId};
+use std::path::Path;
 use std::time::Duration;
+use std::{fmt, io};
 
 /// This principal needs no name, and is never dropped for being idle.
 pub(super) const OWNER: PrincipalId = PrincipalId::OVERFLOW;
@@ -33,9 +34,11 @@ const LEAST_DEFAULT_MEMORY_BYTES: u64 = 64 << 20;
 /// # Ok::<(), tollgate::ConfigError>(())
 /// ```
 pub struct LayeredBloomFilter {
-    pub(super) engine: Engine,
+    /// Boxed, because a restore has several copies of a filter on a stack that may be small.
+    pub(super) engine: Box<Engine>,
     pub(super) clock: Clock,
     pub(super) sweeper: Sweeper,
+    lost_before_restore: u64,
 }
 
 impl LayeredBloomFilter {
@@ -48,7 +51,7 @@ impl LayeredBloomFilter {
         Self::builder(expected_keys, window, false_positive_rate).build()
     }
 
-    /// Like [`new`](Self::new), but lets you set the memory limit and the clock.
+    /// Like [`new`](Self::new), but lets you set the memory limit and the clock, or restore a file.
     #[must_use]
     pub fn builder(
         expected_keys: u64,
@@ -93,6 +96,50 @@ impl LayeredBloomFilter {
         self.engine.contains(OWNER, key.number(&self.engine), now_ms)
     }
 
+    /// Returns the filter as bytes, for [`LayeredBloomFilterBuilder::restore`] in any language.
+    ///
+    /// Calls may go on, and a key that comes meanwhile may be missing. The bytes take about as much
+    /// memory as the filter. Keep them secret, because they hold the seed of the hash.
+    ///
+    /// # Errors
+    /// Returns `OutOfMemory` if the system has no memory for the bytes.
+    pub fn snapshot(&self) -> io::Result<Vec<u8>> {
+        self.snapshot_at(self.clock.now_ms())
+    }
+
+    pub(crate) fn snapshot_at(&self, now_ms: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = self.engine.try_snapshot(now_ms)?;
+        snapshot::add_to_lead(&mut bytes, self.clock.drift_ms());
+        filter_file::add_header(&mut bytes, self.lost_keys())?;
+        Ok(bytes)
+    }
+
+    /// Writes a snapshot to a file, for [`LayeredBloomFilterBuilder::restore_file`]. After a crash,
+    /// the file holds either the old snapshot or the new one.
+    ///
+    /// # Errors
+    /// Returns the error of the file system, or `OutOfMemory`.
+    pub fn save(&self, path: impl AsRef<Path>) -> io::Result<()> {
+        self.save_at(path.as_ref(), self.clock.now_ms())
+    }
+
+    pub(crate) fn save_at(&self, path: &Path, now_ms: u64) -> io::Result<()> {
+        snapshot::write_file(path, &self.snapshot_at(now_ms)?)
+    }
+
+    /// Returns about how many different keys the filter holds now.
+    ///
+    /// A key counts once until it expires, however often it comes. False positives make the count
+    /// too low, by up to their rate.
+    #[must_use]
+    pub fn estimated_keys(&self) -> u64 {
+        self.estimated_keys_at(self.clock.now_ms())
+    }
+
+    pub(crate) fn estimated_keys_at(&self, now_ms: u64) -> u64 {
+        self.engine.stats(OWNER, now_ms).map_or(0, |stats| stats.live_pids)
+    }
+
     /// Returns the bytes that the filter holds now.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
@@ -100,10 +147,10 @@ impl LayeredBloomFilter {
     }
 
     /// Returns about how many keys were forgotten early to stay within the memory limit. While this
-    /// is 0, the filter has had no false negative.
+    /// is 0, the filter has had no false negative. The count goes on after a restore.
     #[must_use]
     pub fn lost_keys(&self) -> u64 {
-        self.engine.lost_keys()
+        self.lost_before_restore.saturating_add(self.engine.lost_keys())
     }
 }
 
@@ -152,6 +199,49 @@ impl LayeredBloomFilterBuilder {
     /// Returns an error that names the setting that is out of its range. It is also an error if the
     /// expected keys do not fit into the memory limit, or into the system's memory.
     pub fn build(self) -> Result<LayeredBloomFilter, ConfigError> {
+        let engine = Box::new(Engine::new(self.config()?));
+        Ok(self.finish(engine, 0))
+    }
+
+    /// Creates a filter with these settings that knows what a [`LayeredBloomFilter::snapshot`]
+    /// holds.
+    ///
+    /// The time since the snapshot counts, by the system's date or else by the replaced clock. If
+    /// that has gone back, no time has passed. The settings may differ from the old ones. Saved
+    /// keys keep their old false-positive rate, and those that no longer fit count in
+    /// [`lost_keys`](LayeredBloomFilter::lost_keys).
+    ///
+    /// # Errors
+    /// Returns `InvalidInput` with a [`ConfigError`] inside, `OutOfMemory`, or `InvalidData` if the
+    /// bytes are damaged, too new, or no snapshot of a filter.
+    pub fn restore(mut self, snapshot: &[u8]) -> io::Result<LayeredBloomFilter> {
+        let config = self.config().map_err(invalid_input)?;
+        let (lost_keys, snapshot) = filter_file::split(snapshot)?;
+        let now_ms = self.clock.get_or_insert_with(Clock::system).now_ms();
+        let (engine, _) = Engine::try_restore(config, snapshot, now_ms)?;
+        Ok(self.finish(Box::new(engine), lost_keys))
+    }
+
+    /// Like [`restore`](Self::restore), from a file that [`LayeredBloomFilter::save`] wrote. If
+    /// there is no such file, the filter is empty.
+    ///
+    /// # Errors
+    /// Returns the errors of `restore` and of the file system. The file stays as it is.
+    pub fn restore_file(self, path: impl AsRef<Path>) -> io::Result<LayeredBloomFilter> {
+        match snapshot::read_file(path.as_ref()) {
+            Ok(bytes) => self.restore(&bytes),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => self.build().map_err(invalid_input),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn finish(self, mut engine: Box<Engine>, lost_before_restore: u64) -> LayeredBloomFilter {
+        engine.expect_keys(self.expected_keys);
+        let clock = self.clock.unwrap_or_else(Clock::system);
+        LayeredBloomFilter { engine, clock, sweeper: Sweeper::default(), lost_before_restore }
+    }
+
+    fn config(&self) -> Result<Config, ConfigError> {
         let keys = self.expected_keys;
         within("expected_keys", keys, 1, MAX_EXPECTED_KEYS, "")?;
         let settings =
@@ -166,12 +256,7 @@ impl LayeredBloomFilterBuilder {
             let range = format!("few enough for the system's memory (these need {needed_bytes} bytes)");
             return Err(ConfigError { field: "expected_keys", value: keys.to_string(), range });
         }
-        let config = settings.max_memory_bytes(max_bytes).build()?.with_extra_period();
-        Ok(LayeredBloomFilter {
-            engine: Engine::expecting(config, keys),
-            clock: self.clock.unwrap_or_else(Clock::system),
-            sweeper: Sweeper::default(),
-        })
+        Ok(settings.max_memory_bytes(max_bytes).build()?.with_extra_period())
     }
 }
 

@@ -1,6 +1,6 @@
 //! The settings of a limiter, and the three ways to create one.
 
-use super::{clock::Clock, config_builder, KeyLimiter};
+use super::{clock::Clock, config_builder, filter_file, invalid_input, KeyLimiter};
 use crate::config::{MAX_MEMORY_BYTES, MAX_PRINCIPALS, MIN_MEMORY_BYTES};
 use crate::error::within;
 use crate::sync::Arc;
@@ -95,9 +95,11 @@ impl KeyLimiterBuilder {
     ///
     /// # Errors
     /// Returns `InvalidInput` with a [`ConfigError`] inside, `InvalidData` with a
-    /// [`SnapshotError`](crate::SnapshotError) inside, or `OutOfMemory`.
+    /// [`SnapshotError`](crate::SnapshotError) inside, or `OutOfMemory`. A filter's snapshot is
+    /// `InvalidData`, too.
     pub fn restore(self, snapshot: &[u8]) -> io::Result<KeyLimiter> {
         let config = self.config().map_err(invalid_input)?;
+        filter_file::refuse_for_limiter(snapshot)?;
         let clock = self.clock.unwrap_or_else(Clock::system);
         let (engine, restored) = Engine::try_restore(config, snapshot, clock.now_ms())?;
         Ok(KeyLimiter::new(engine, clock, restored))
@@ -143,8 +145,4 @@ impl KeyLimiterBuilder {
         }
         Ok((wanted.min(affordable) as u32, bytes))
     }
-}
-
-fn invalid_input(error: ConfigError) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidInput, error)
 }

@@ -1,7 +1,10 @@
 //! Two types that hide the engine's handles, seed, clock and sweep. They decide nothing themselves.
 
+#![allow(clippy::needless_pass_by_value, reason = "a key may be a number or a reference")]
+
 mod bloom_filter;
 mod clock;
+mod filter_file;
 mod key;
 mod limiter;
 mod limiter_builder;
@@ -22,6 +25,7 @@ pub use refused::{Reason, Refused};
 use crate::config::{MAX_WINDOW_MS, MIN_WINDOW_MS};
 use crate::{Config, ConfigBuilder, ConfigError};
 use std::hash::{BuildHasher, RandomState};
+use std::io;
 use std::time::Duration;
 
 /// The settings that both types share.
@@ -34,4 +38,8 @@ fn config_builder(window: Duration) -> Result<ConfigBuilder, ConfigError> {
     // The operating system seeds RandomState, so nobody outside can know this number.
     let seed = if cfg!(test) { 0x5eed } else { RandomState::new().hash_one(0_u64) };
     Ok(Config::builder().seed(seed).monotonic_clock(true).window_ms(window_ms))
+}
+
+fn invalid_input(error: ConfigError) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidInput, error)
 }

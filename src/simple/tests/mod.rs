@@ -7,6 +7,7 @@ mod many;
 #[path = "../../../tests/shared/random.rs"]
 mod random;
 mod saved;
+mod saved_filter;
 mod tenant_limits;
 
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
