@@ -45,6 +45,7 @@ class LivesIT {
             "start without a guard",
             "request beyond the heap in mode pack",
             "life without transactions",
+            "startup with a small share",
             "unpacked",
             "loaded packed",
             "compaction beside packed entries",

@@ -53,8 +53,6 @@ public final class Disk {
 
     final Path root;
     final HarmedFiles harmed = new HarmedFiles();
-    /** A power failure came before their sync. */
-    final Set<Path> torn = new HashSet<>();
     /** The snapshots that Kafka's own code has loaded in this step. */
     final List<SnapshotCopy> loaded = new ArrayList<>();
     /** Those, and the ones that anybody has opened. */
@@ -70,6 +68,8 @@ public final class Disk {
 
     private final Excuses excuses;
     private final Map<Path, Long> syncedBytes = new HashMap<>();
+    /** Snapshots and packed files whose sync a power failure has preceded. */
+    private final Set<Path> torn = new HashSet<>();
     /** Null without a limit. */
     private Capacity capacity;
 
@@ -152,6 +152,15 @@ public final class Disk {
         isLoading = false;
     }
 
+    boolean wasTorn(Path file) {
+        return torn.contains(usualName(file));
+    }
+
+    /** The agent adds a number to a file's name if it has to move the file aside. */
+    private static Path usualName(Path file) {
+        return isPacked(file) ? file.resolveSibling("%020d.tollgate".formatted(Partition.offsetOf(file))) : file;
+    }
+
     boolean isSynced(Path file) {
         return !syncedBytes.containsKey(file);
     }
@@ -174,7 +183,9 @@ public final class Disk {
         if (seed == null) {
             syncedBytes.putAll(image.syncedBytes);
         } else {
-            torn.addAll(image.syncedBytes.keySet());
+            image.syncedBytes.keySet().stream()
+                    .filter(file -> isSnapshot(file) || isPacked(file))
+                    .forEach(file -> torn.add(usualName(file)));
         }
         image = null;
     }
@@ -292,14 +303,14 @@ public final class Disk {
         List<Path> whole = new ArrayList<>();
         for (Path file : Partition.files(folder, Disk::isPacked)) {
             ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-            if (bytes.limit() > HEADER_BYTES && bytes.getLong(BASE_AT) == -1 && !torn.contains(file)) {
+            if (bytes.limit() > HEADER_BYTES && bytes.getLong(BASE_AT) == -1 && !wasTorn(file)) {
                 whole.add(file);
             }
         }
-        long intact = whole.stream()
-                .filter(file -> !harmed.has(file, Excuse.DAMAGED_FILE))
-                .count();
-        boolean couldNotShrink = fault != null || isNearlyFull || intact <= 1;
+        // A damaged file stays as it is, and so does its base.
+        boolean hasDamage = Partition.files(folder, Disk::isPacked).stream()
+                .anyMatch(file -> harmed.has(file, Excuse.DAMAGED_FILE));
+        boolean couldNotShrink = fault != null || isNearlyFull || hasDamage;
         if (whole.size() > 1 && !excuses.useIf(couldNotShrink, Excuse.FURTHER_COPY)) {
             throw new AssertionError("a load begins a further whole file beside " + whole);
         }
@@ -378,9 +389,6 @@ public final class Disk {
         if (disk != null) {
             Long synced = disk.syncedBytes.remove(from);
             disk.syncedBytes.remove(to);
-            if (disk.torn.contains(from) && isPacked(from)) {
-                disk.torn.add(to);
-            }
             if (synced != null) {
                 disk.syncedBytes.put(to, synced);
             }

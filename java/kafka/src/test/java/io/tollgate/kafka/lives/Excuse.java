@@ -7,21 +7,21 @@ package io.tollgate.kafka.lives;
 enum Excuse {
     // Entries that differ:
     /** Only one twin has an entry that has expired. Kafka's check may come at any time. */
-    EXPIRED(27),
+    EXPIRED(26),
     /** An entry expired by a later batch with an older time, which a truncation has cut off. */
     EXPIRED_BY_TRUNCATED_BATCH(1),
     /** The agent has forgotten this very producer, for a cause that {@link Losses} accepts. */
-    FORGOTTEN(57),
+    FORGOTTEN(60),
     /** A producer came back after one of those, so a twin knows fewer of its batches. */
-    SHORTER_HISTORY(32),
+    SHORTER_HISTORY(31),
 
     // Steps that change or are left out:
     /** The twins may answer this producer differently, so both fetch its batch. */
-    FETCHED_REQUEST(24),
+    FETCHED_REQUEST(25),
     /** The two cleaners would keep different batches. */
-    NO_COMPACTION(5),
+    NO_COMPACTION(7),
     /** Only one twin has no entry, and would replay nothing. */
-    NO_TRUNCATION(3),
+    NO_TRUNCATION(4),
     /** Kafka cannot replay a hostile client's plain batch within its own open transaction. */
     NEITHER_STARTS(1),
     /** The cleaner fails on a torn segment before the log's start, which Kafka never recovers. */
@@ -29,25 +29,27 @@ enum Excuse {
 
     // Forgetting that seems early:
     /** The state reaches the threshold only with the open transactions of this step. */
-    OPEN_TRANSACTIONS(12),
-    /** The same with those of any earlier step, which a replay may open again. */
-    REPLAYED_TRANSACTIONS(4),
+    OPEN_TRANSACTIONS(11),
+    /** The same with those of earlier steps, which a replay opens again. */
+    REPLAYED_TRANSACTIONS(2),
     /** The unexpired entries exceed their limit only with the first block of each log. */
     FIRST_BLOCK(1),
+    /** An agent that cannot read the settings leaves room for the cleaner's default buffer. */
+    CLEANER_BUFFER(1),
     /** A marker has left an entry only its time, which passes without a tick. */
     IDLE_BY_WALL_CLOCK(1),
 
     // Lost files:
     /** Kafka alone loads only its own part of a split snapshot. */
-    START_WITHOUT_AGENT(12),
+    START_WITHOUT_AGENT(14),
     /** The life has changed or deleted this file. */
-    DAMAGED_FILE(15),
+    DAMAGED_FILE(14),
     /** A read of this file has failed in this step. */
     FAILED_READ(8),
     /** A sync of this file has failed, and later the power. */
     FAILED_SYNC(1),
     /** The disk was nearly full when this file was due. */
-    FULL_DISK(23),
+    FULL_DISK(27),
     /** A disk error kept the agent from saving this file from the cleaner's unfinished swap. */
     ERROR_IN_SWAP(1),
     /** Kafka has finished such a swap without the agent. */
@@ -57,13 +59,13 @@ enum Excuse {
     /** The same with segments left. It excuses the line in the log, but no entry. */
     TORN_FILE(1),
     /** A recovery has forgotten entries and lost a file, so that file counts for fewer. */
-    LOSS_AFTER_FORGETTING(1),
+    LOSS_AFTER_FORGETTING(2),
 
     // Files on a bad disk:
     /** The recovery point has passed a file whose sync has failed. */
-    UNSYNCED_FILE(7),
+    UNSYNCED_FILE(4),
     /** A load could not shrink a whole file before it began the next. */
-    FURTHER_COPY(5);
+    FURTHER_COPY(4);
 
     /** How many of a hundred lives need it, rounded up. {@code make test-lives} prints that. */
     final int usualPercent;

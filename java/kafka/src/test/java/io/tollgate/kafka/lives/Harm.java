@@ -38,6 +38,7 @@ final class Harm {
 
     private double leastShare = DEFAULT_SHARE;
     private long minIdleMs;
+    private boolean expectsCleaner;
     private boolean hasStarted;
     private boolean hasSaidForgetting;
     private boolean hasSaidRefusing;
@@ -55,6 +56,7 @@ final class Harm {
         String givenShare = settings.getOrDefault(PREFIX + "heap.share", "" + DEFAULT_SHARE);
         share = givenShare.matches("[\\d.]+") ? Double.parseDouble(givenShare) : share;
         leastShare = share > 0 ? Math.min(leastShare, share) : leastShare;
+        expectsCleaner = !"false".equals(settings.get("log.cleaner.enable"));
         minIdleMs = Long.parseLong(settings.getOrDefault(PREFIX + "min.idle.ms", "900000"));
     }
 
@@ -71,8 +73,12 @@ final class Harm {
         return share > 0 && share < DEFAULT_SHARE;
     }
 
-    /** For {@link Thresholds}. A larger share counts as the default, because its steps lie closer. */
+    /** For {@link Thresholds}. A larger share counts as the default: its steps lie closer. */
     long budgetBytes() {
+        if (excuses.useIf(expectsCleaner, Excuse.CLEANER_BUFFER)) {
+            // That buffer exceeds a life's heap, which halves the limits of steps 2 and 3.
+            return (long) (DEFAULT_SHARE * heapBytes) / 2;
+        }
         return (long) ((hasStarted && hasSmallShare() ? share : DEFAULT_SHARE) * heapBytes);
     }
 

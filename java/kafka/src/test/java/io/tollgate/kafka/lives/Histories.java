@@ -34,7 +34,7 @@ final class Histories {
     private long expiredUpToMs;
     private long highestOffset;
     private long mostOpenInStep;
-    private long mostOpenInLife;
+    private long begunInLife;
     private boolean replays;
 
     Histories(Excuses excuses) {
@@ -59,14 +59,12 @@ final class Histories {
             next += batch.records();
         }
         highestOffset = Math.max(highestOffset, next);
-        // Kafka begins all transactions of one append before it ends any.
+        // Kafka begins all transactions of one append before it ends any. Each batch may be one.
         long begun = batches.stream()
                 .filter(batch -> batch.kind() == RawBatch.Kind.TRANSACTIONAL)
-                .mapToLong(RawBatch::producerId)
-                .distinct()
                 .count();
         mostOpenInStep += begun;
-        mostOpenInLife = Math.max(mostOpenInLife, mostOpenInStep);
+        begunInLife += begun;
     }
 
     /** This step loads or truncates the log. */
@@ -77,7 +75,6 @@ final class Histories {
     /** @param openTransactions those that the stock twin has now */
     void endStep(int openTransactions) {
         mostOpenInStep = openTransactions;
-        mostOpenInLife = Math.max(mostOpenInLife, openTransactions);
         replays = false;
     }
 
@@ -85,9 +82,9 @@ final class Histories {
         return mostOpenInStep;
     }
 
-    /** A replay may bring back any earlier number. */
+    /** A replay takes many earlier appends as one. */
     long mostOpenWithReplay() {
-        return replays ? mostOpenInLife : mostOpenInStep;
+        return replays ? begunInLife : mostOpenInStep;
     }
 
     void forgotten(long producerId) {

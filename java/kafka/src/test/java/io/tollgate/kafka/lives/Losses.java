@@ -91,7 +91,7 @@ final class Losses {
                             .orElseThrow(),
                     count);
             leftOut.forEach(partition::forgotten);
-        } else if (!twins.excuses.useIf(twins.guardedDisk.torn.contains(file), Excuse.TORN_FILE)) {
+        } else if (!twins.excuses.useIf(twins.guardedDisk.wasTorn(file), Excuse.TORN_FILE)) {
             throw new AssertionError("the agent misses " + file + ", although no error has hit that file");
         }
         // Kafka may load a torn file to rebuild an index. That excuses nobody, because the recovery
@@ -105,7 +105,7 @@ final class Losses {
                 return true;
             }
         }
-        boolean isTornAfterError = disk.torn.contains(file) && disk.harmed.has(file, Excuse.FAILED_SYNC);
+        boolean isTornAfterError = disk.wasTorn(file) && disk.harmed.has(file, Excuse.FAILED_SYNC);
         return twins.excuses.useIf(isTornAfterError, Excuse.FAILED_SYNC)
                 || twins.excuses.useIf(wasOnlyUnsyncedCopy(partition, file, offset), Excuse.ONLY_UNSYNCED_COPY);
     }
@@ -115,8 +115,8 @@ final class Losses {
      * That can cost the stock twin the same entries, because its snapshot had no sync either.
      */
     private boolean wasOnlyUnsyncedCopy(Partition partition, Path file, long offset) throws IOException {
-        return twins.guardedDisk.torn.contains(file)
-                && twins.stockDisk.torn.contains(Partition.snapshot(partition.stockFolder, offset))
+        return twins.guardedDisk.wasTorn(file)
+                && twins.stockDisk.wasTorn(Partition.snapshot(partition.stockFolder, offset))
                 && Partition.files(partition.guardedFolder, Disk::isSegment).stream()
                         .allMatch(segment -> Partition.offsetOf(segment) >= offset);
     }
