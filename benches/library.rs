@@ -1,4 +1,4 @@
-//! Measures the single calls that docs/library.md makes: by name, and under a key limit. Each key
+//! Measures the single calls that docs/engine.md makes: by name, and under a key limit. Each key
 //! is a call of its own, so papaya is pinned for each. common/turns.rs has the method.
 
 mod common;

@@ -30,7 +30,8 @@ impl Engine {
 
     /// Decides about one key. Remembers an admitted key, and records a known one again when due.
     ///
-    /// Wait-free for most known keys, and otherwise lock-free: see [Progress](crate#progress).
+    /// Wait-free for most known keys, and otherwise lock-free: see
+    /// [Progress](crate::engine_guide#progress).
     #[inline]
     pub fn track(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
         self.ask(id, key, Ask::Charge { source: None }, now_ms, Outcome::decision)
@@ -188,7 +189,8 @@ impl Engine {
     }
 
     /// Returns `true` if [`track`](Self::track) would answer Known, and `false` for a stale handle.
-    /// Changes nothing. Wait-free on most processors: see [Progress](crate#progress).
+    /// Changes nothing. Wait-free on most processors: see
+    /// [Progress](crate::engine_guide#progress).
     #[must_use]
     pub fn contains(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
         let window = self.window(self.time.at(now_ms));
@@ -202,7 +204,7 @@ impl Engine {
     /// 0 means at once, and `None` a stale handle. The result assumes that `ahead` other new keys
     /// are admitted first, and that no more come. Under a key limit, it also assumes that the
     /// live keys do not come again, and that there is memory. Nothing is charged or counted.
-    /// Wait-free on most processors: see [Progress](crate#progress).
+    /// Wait-free on most processors: see [Progress](crate::engine_guide#progress).
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
         let window = self.window(self.time.at(now_ms));

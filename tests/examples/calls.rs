@@ -1,4 +1,4 @@
-//! The table of calls in docs/library.md has each call of the engine in each language, and no
+//! The table of calls in docs/engine.md has each call of the engine in each language, and no
 //! other. So a call that one language lacks shows as a gap there.
 
 use super::docs::read;
@@ -10,7 +10,7 @@ type Names = BTreeSet<String>;
 
 /// The rows of the table, each with its title and a cell for each language.
 fn rows() -> Vec<Vec<String>> {
-    let page = read("docs/library.md");
+    let page = read("docs/engine.md");
     let table = page.split_once("| | Rust | C | C++ | Java |\n").expect("the table").1;
     let rows = table.lines().skip(1).take_while(|line| line.starts_with('|'));
     rows.map(|row| row.trim_matches('|').split('|').map(str::to_owned).collect()).collect()
@@ -27,7 +27,7 @@ fn assert_column(column: usize, mut declared: Names, plumbing: &[&str]) {
     }
     let listed: Names = rows().iter().flat_map(|row| names_in(&row[column])).collect();
     let differing: Vec<_> = listed.symmetric_difference(&declared).collect();
-    assert!(differing.is_empty(), "only in docs/library.md or only in the code: {differing:?}");
+    assert!(differing.is_empty(), "only in docs/engine.md or only in the code: {differing:?}");
 }
 
 /// The word before the first parenthesis of a line.

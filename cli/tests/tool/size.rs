@@ -79,7 +79,7 @@ fn a_refused_option_is_named_with_value_and_range() {
 fn tenants_of_a_key_limit_get_the_settings_that_the_manual_shows() {
     let printed = stdout(run(&["--tenants", "6000", "--keys", "1000"]));
     let shown = format!("$ tollgate size --tenants 6000 --keys 1000\n{printed}```");
-    assert!(include_str!("../../../docs/library.md").contains(&shown), "{printed}");
+    assert!(include_str!("../../../docs/engine.md").contains(&shown), "{printed}");
     assert!(stdout(run(&["--keys", "5", "--json"])).contains("\"max_memory_bytes\": 1048576"));
     for arguments in [["--keys", "5", "--heap", "1G"], ["--tenants", "5", "--rate", "1"]] {
         assert_eq!(run(&arguments).status.code(), Some(1), "{arguments:?}");
