@@ -85,8 +85,8 @@ public final class DemoMain {
         RunResult stock = run(RunMain.STOCK, scenario.rawS(), scenario.stockGoal());
         RunResult guarded = run(RunMain.GUARDED, PATIENCE * scenario.rawS(), scenario.guardedGoal(stock));
         Report.write(directory, BrokerBuilder.NEWEST, scenario, network, stock, guarded);
-        System.out.println(
-                "\n" + Report.table(stock, guarded) + Report.survival(scenario, stock) + Report.warning(guarded));
+        System.out.println("\n" + Report.table(stock, guarded) + Report.survival(scenario, stock)
+                + Report.warning(guarded) + Report.status(guarded));
         List<String> failures = Expectations.failures(scenario, network, stock, guarded);
         failures.forEach(failure -> System.err.println("demo: " + failure));
         return failures.isEmpty() ? 0 : 1;

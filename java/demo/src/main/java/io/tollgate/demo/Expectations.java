@@ -27,6 +27,7 @@ final class Expectations {
         }
         checkHeap(scenario, guarded, failures);
         checkWarning(network, guarded, failures);
+        checkStatus(guarded.afterFlood().status(), failures);
         checkFlood(scenario, stock, guarded, failures);
         checkClients(guarded, failures);
         checkRestart(guarded, failures);
@@ -56,6 +57,12 @@ final class Expectations {
         }
         if (Stream.of(BrokerRun.WELL_BEHAVED, Restarts.CLIENT_ID_PREFIX).anyMatch(guarded.warning()::contains)) {
             failures.add("the guarded broker's log blames a well-behaved client: " + guarded.warning());
+        }
+    }
+
+    private static void checkStatus(String status, List<String> failures) {
+        if (!Stream.of("keeps producers packed", BrokerRun.EVENTS, Pods.PATTERN).allMatch(status::contains)) {
+            failures.add("the command status does not show the packing, and the flood's topic and pods: " + status);
         }
     }
 

@@ -155,6 +155,15 @@ final class Report {
                 : String.format("%nThe log of the broker with Tollgate says:%n  %s%n", guarded.warning());
     }
 
+    /** @return what the command status said after the flood; an empty text if the broker had failed */
+    static String status(RunResult guarded) {
+        String status = guarded.afterFlood().status();
+        return status.isEmpty()
+                ? ""
+                : String.format(
+                        "%nAfter the flood, `java -jar tollgate-kafka-agent.jar status` says:%n%s", status.indent(2));
+    }
+
     static String table(RunResult stock, RunResult guarded) {
         StringBuilder table = new StringBuilder();
         row(table, "", "stock", "with Tollgate");

@@ -35,6 +35,7 @@ class ExpectationsTest {
         long retriesOfService;
         String warning = "Tollgate packs producers: topic events. user a (99 %; 98 % from 100 addresses"
                 + " (such as 127.1.0.7) client.id \"checkout-*\".";
+        String status = "keeps producers packed, topic: events, client: \"checkout-*\"";
         BrokerRestart afterRestart = new BrokerRestart(900_000, 9_070, true);
 
         RunResult result() {
@@ -44,7 +45,7 @@ class ExpectationsTest {
                     producerIds,
                     heapMb,
                     36,
-                    new AfterFlood(refused, forgotten, packed, 5 * packed, recognised),
+                    new AfterFlood(refused, forgotten, packed, 5 * packed, recognised, status),
                     100,
                     outcome == Outcome.RUNNING ? null : 90.0,
                     50,
@@ -82,6 +83,11 @@ class ExpectationsTest {
     @Test
     void aFailedStockBrokerAndABoundedGuardedOneMeetAllExpectations() {
         assertEquals(List.of(), Expectations.failures(FULL, MANY, FAILED, new Run().result()));
+    }
+
+    @Test
+    void theStatusMustNameTheFlood() {
+        assertGuardedFails("the command status", run -> run.status = run.status.replace("checkout", "billing"));
     }
 
     @Test
