@@ -5,13 +5,16 @@ use std::fs;
 use std::path::PathBuf;
 
 /// In the order of the header: what a reader needs first comes first.
-const SOURCES: [&str; 19] = [
+const SOURCES: [&str; 22] = [
     "status.rs",
     "key.rs",
     "clock.rs",
     "bloom_filter.rs",
+    "bloom_filter_many.rs",
+    "bloom_filter_snapshot.rs",
     "limiter_config.rs",
     "limiter.rs",
+    "tenant_limits.rs",
     "limiter_snapshot.rs",
     "config.rs",
     "size.rs",

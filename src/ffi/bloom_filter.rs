@@ -4,7 +4,7 @@ use super::boundary::{ask, guard, take};
 use super::clock::{reader, tollgate_clock};
 use super::key::tollgate_key;
 use super::status::tollgate_status;
-use crate::LayeredBloomFilter;
+use crate::{LayeredBloomFilter, LayeredBloomFilterBuilder};
 use std::os::raw::{c_char, c_void};
 use std::ptr;
 use std::time::Duration;
@@ -13,7 +13,31 @@ use std::time::Duration;
 ///
 /// A key stays for at least the window after its last insert, and at most a third longer. If more
 /// keys come than expected, the filter grows. At its memory limit it forgets its oldest keys early.
-pub struct tollgate_bloom_filter(LayeredBloomFilter);
+pub struct tollgate_bloom_filter(pub(super) LayeredBloomFilter);
+
+/// The settings of tollgate_bloom_filter_new_with.
+///
+/// # Safety
+/// `read_clock` is NULL, or callable with `context` while the filter lives.
+pub(super) unsafe fn builder(
+    expected_keys: u64,
+    window_ms: u64,
+    false_positive_rate: f64,
+    max_memory_bytes: u64,
+    read_clock: tollgate_clock,
+    context: *mut c_void,
+) -> LayeredBloomFilterBuilder {
+    let window = Duration::from_millis(window_ms);
+    let mut builder = LayeredBloomFilter::builder(expected_keys, window, false_positive_rate);
+    if max_memory_bytes != 0 {
+        builder = builder.max_memory_bytes(max_memory_bytes);
+    }
+    // SAFETY: this function's own contract.
+    if let Some(clock) = unsafe { reader(read_clock, context) } {
+        builder = builder.clock(clock);
+    }
+    builder
+}
 
 /// Creates a filter for `expected_keys` different keys in each window.
 ///
@@ -63,15 +87,10 @@ pub unsafe extern "C" fn tollgate_bloom_filter_new_with(
     error_capacity: usize,
 ) -> tollgate_status {
     guard(tollgate_status::Fault, || {
-        let window = Duration::from_millis(window_ms);
-        let mut builder = LayeredBloomFilter::builder(expected_keys, window, false_positive_rate);
-        if max_memory_bytes != 0 {
-            builder = builder.max_memory_bytes(max_memory_bytes);
-        }
         // SAFETY: NULL, or callable while the filter lives, by the caller's promise.
-        if let Some(clock) = unsafe { reader(read_clock, context) } {
-            builder = builder.clock(clock);
-        }
+        let builder = unsafe {
+            builder(expected_keys, window_ms, false_positive_rate, max_memory_bytes, read_clock, context)
+        };
         let make = || builder.build().map(tollgate_bloom_filter);
         // SAFETY: NULL or writable, by the caller's promise.
         unsafe { tollgate_status::from_making(make, filter, error, error_capacity) }
@@ -81,7 +100,7 @@ pub unsafe extern "C" fn tollgate_bloom_filter_new_with(
 /// Frees a filter. No other call on it may be under way or come later. NULL does nothing.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_bloom_filter_free(filter: *mut tollgate_bloom_filter) {
-    // SAFETY: the caller hands over what tollgate_bloom_filter_new or _new_with gave.
+    // SAFETY: the caller hands over what a _new or _restore function gave.
     guard((), || unsafe { take(filter) });
 }
 
@@ -114,6 +133,14 @@ pub unsafe extern "C" fn tollgate_bloom_filter_contains(
     unsafe { ask(filter, false, |filter| key.read().is_some_and(|key| filter.0.contains(key))) }
 }
 
+/// Returns about how many different keys the filter holds now, or 0 for NULL. False positives make
+/// the count too low, by up to their rate.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_bloom_filter_estimated_keys(filter: *const tollgate_bloom_filter) -> u64 {
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { ask(filter, 0, |filter| filter.0.estimated_keys()) }
+}
+
 /// Returns the bytes that the filter holds now, or 0 for NULL.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_bloom_filter_memory_bytes(filter: *const tollgate_bloom_filter) -> u64 {
@@ -122,7 +149,7 @@ pub unsafe extern "C" fn tollgate_bloom_filter_memory_bytes(filter: *const tollg
 }
 
 /// Returns about how many keys were forgotten early to stay within the memory limit, or 0 for NULL.
-/// While this is 0, the filter has had no false negative.
+/// While this is 0, the filter has had no false negative. The count goes on after a restore.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_bloom_filter_lost_keys(filter: *const tollgate_bloom_filter) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.

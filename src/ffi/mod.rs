@@ -16,6 +16,8 @@
 )]
 
 mod bloom_filter;
+mod bloom_filter_many;
+mod bloom_filter_snapshot;
 pub(crate) mod boundary;
 mod clock;
 mod config;
@@ -31,10 +33,12 @@ mod limiter_snapshot;
 mod many;
 mod principals;
 mod quota;
+mod saved;
 mod size;
 mod snapshot;
 mod stats;
 mod status;
+mod tenant_limits;
 mod token_bucket;
 mod windowed;
 
@@ -42,8 +46,9 @@ mod windowed;
 #[doc(hidden)]
 pub mod exported {
     pub use super::{
-        bloom_filter::*, clock::*, config::*, dispatch::*, engine::*, gcra::*, key::*, limiter::*,
-        limiter_config::*, limiter_snapshot::*, many::*, principals::*, quota::*, size::*, snapshot::*,
-        stats::*, status::*, token_bucket::*, windowed::*,
+        bloom_filter::*, bloom_filter_many::*, bloom_filter_snapshot::*, clock::*, config::*, dispatch::*,
+        engine::*, gcra::*, key::*, limiter::*, limiter_config::*, limiter_snapshot::*, many::*,
+        principals::*, quota::*, size::*, snapshot::*, stats::*, status::*, tenant_limits::*,
+        token_bucket::*, windowed::*,
     };
 }

@@ -12,8 +12,8 @@ use std::os::raw::c_char;
 use std::path::Path;
 use std::ptr;
 
-/// What an engine or a limiter remembered at one moment, as bytes. It never changes, so any number
-/// of threads may read it.
+/// What an engine, a filter or a limiter remembered at one moment, as bytes. It never changes, so
+/// any number of threads may read it.
 pub struct tollgate_snapshot(pub(super) Vec<u8>);
 
 /// What a restore kept, and what it left out.

@@ -205,6 +205,45 @@ static uint64_t read_clock(void *now) {
     return *(uint64_t *)now;
 }
 
+/* These calls make layers, and evict others for them. */
+static void filter_takes_many(const tollgate_bloom_filter *filter) {
+    static tollgate_key many[KEYS];
+    static bool answers[KEYS];
+    for (uint64_t first = 0; tollgate_bloom_filter_lost_keys(filter) == 0; first += KEYS) {
+        for (size_t n = 0; n < KEYS; n++) {
+            many[n] = tollgate_integer(first + n);
+        }
+        SUCCEEDS(tollgate_bloom_filter_insert_many(filter, many, KEYS, answers));
+    }
+    SUCCEEDS(tollgate_bloom_filter_contains_many(filter, many, KEYS, answers));
+    CHECK(answers[KEYS - 1]);
+}
+
+static void filter_restarts(void) {
+    const char *path = getenv("TOLLGATE_SMOKE_FILE");
+    tollgate_bloom_filter *filter = NULL, *again = NULL;
+    uint64_t now = 0;
+    size_t length;
+    CHECK(path != NULL);
+    SUCCEEDS(tollgate_bloom_filter_restore_file(1000, MINUTE, 1e-6, 1 << 20, read_clock, &now, path, strlen(path),
+                                                &filter, text, sizeof text));
+    filter_takes_many(filter);
+    tollgate_snapshot *snapshot = tollgate_bloom_filter_snapshot_new(filter);
+    const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
+    SUCCEEDS(tollgate_bloom_filter_restore(1000, MINUTE, 1e-6, 0, read_clock, &now, bytes, length, &again, text,
+                                           sizeof text));
+    tollgate_snapshot_free(snapshot);
+    SUCCEEDS(tollgate_bloom_filter_save(again, path, strlen(path), text, sizeof text));
+    tollgate_bloom_filter_free(again);
+    SUCCEEDS(tollgate_bloom_filter_restore_file(1000, MINUTE, 1e-6, 0, read_clock, &now, path, strlen(path), &again,
+                                                text, sizeof text));
+    CHECK(tollgate_bloom_filter_estimated_keys(filter) > KEYS);
+    CHECK(tollgate_bloom_filter_estimated_keys(again) == tollgate_bloom_filter_estimated_keys(filter));
+    CHECK(remove(path) == 0);
+    tollgate_bloom_filter_free(again);
+    tollgate_bloom_filter_free(filter);
+}
+
 /* The filter grows until it loses keys, and then a call cleans up. */
 static void a_bloom_filter(void) {
     tollgate_bloom_filter *filter = NULL;
@@ -246,6 +285,16 @@ static void limiter_restarts(const tollgate_key_limiter_config *config, const to
     tollgate_key_limiter_free(again);
 }
 
+static void own_limits(const tollgate_key_limiter *limiter, tollgate_key tenant_with_one_key) {
+    SUCCEEDS(tollgate_key_limiter_set_key_limit(limiter, tenant_with_one_key, 10, text, sizeof text));
+    SUCCEEDS(tollgate_key_limiter_set_quota(limiter, tenant_with_one_key, 1.0, 0.0, text, sizeof text));
+    CHECK(tollgate_key_limiter_remaining(limiter, tenant_with_one_key) == 1);
+    SUCCEEDS(tollgate_key_limiter_set_unlimited(limiter, tenant_with_one_key, text, sizeof text));
+    CHECK(tollgate_key_limiter_remaining(limiter, tenant_with_one_key) == 9);
+    SUCCEEDS(tollgate_key_limiter_clear_key_limit(limiter, tenant_with_one_key));
+    SUCCEEDS(tollgate_key_limiter_clear_quota(limiter, tenant_with_one_key));
+}
+
 /* One tenant fills the memory. Later, another tenant's call cleans up. */
 static void a_key_limiter(void) {
     const tollgate_key tenant = tollgate_bytes(keys, 100);
@@ -270,6 +319,7 @@ static void a_key_limiter(void) {
     now = 3 * MINUTE;
     CHECK(tollgate_key_limiter_check(limiter, tollgate_text("bob"), tollgate_text("phone")).allowed);
     CHECK(tollgate_key_limiter_tenants(limiter) == 1 && tollgate_key_limiter_memory_bytes(limiter) < 1 << 19);
+    own_limits(limiter, tollgate_text("bob"));
     tollgate_key_limiter_free(limiter);
     tollgate_key_limiter_config_free(config);
 }
@@ -321,6 +371,7 @@ static void *call_everything(void *unused) {
     an_engine(TOLLGATE_LIMITER_TOKEN_BUCKET);
     an_engine(TOLLGATE_LIMITER_WINDOWED);
     a_bloom_filter();
+    filter_restarts();
     a_key_limiter();
     a_rate(TOLLGATE_POLICY_GRID);
     a_rate(TOLLGATE_POLICY_OVERLAP);

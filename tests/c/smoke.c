@@ -738,6 +738,49 @@ static int a_bloom_filter(void) {
     return 0;
 }
 
+static int many_keys_of_a_filter(void) {
+    const tollgate_status null = TOLLGATE_STATUS_NULL_POINTER, range = TOLLGATE_STATUS_OUT_OF_RANGE;
+    tollgate_key keys[300];
+    bool answers[301] = {false};
+    tollgate_bloom_filter *filter = NULL;
+    CHECK(tollgate_bloom_filter_new(100000, HOUR, 1e-6, &filter, NULL, 0) == TOLLGATE_STATUS_OK);
+    for (size_t n = 0; n < 300; n++) {
+        keys[n] = n % 3 == 0 ? tollgate_text("again") : tollgate_integer(n);
+    }
+    CHECK(tollgate_bloom_filter_insert_many(filter, keys, 300, answers) == TOLLGATE_STATUS_OK);
+    for (size_t n = 0; n <= 300; n++) {
+        CHECK(answers[n] == (n == 0 || n % 3 != 0));
+    }
+    CHECK(tollgate_bloom_filter_insert_many(filter, NULL, 0, NULL) == TOLLGATE_STATUS_OK);
+
+    keys[0] = tollgate_text("never inserted");
+    CHECK(tollgate_bloom_filter_insert_many(filter, keys, 1, NULL) == null);
+    CHECK(tollgate_bloom_filter_insert_many(filter, keys, SIZE_MAX / 4, answers) == range);
+    CHECK(tollgate_bloom_filter_insert_many(filter, keys, 2, (bool *)&keys[1]) == range);
+    CHECK(tollgate_bloom_filter_contains_many(filter, NULL, 1, answers) == null && !answers[0]);
+    CHECK(tollgate_bloom_filter_insert_many(NULL, keys, 1, answers) == null && answers[0]);
+    keys[299] = tollgate_bytes(NULL, 1);
+    CHECK(tollgate_bloom_filter_insert_many(filter, keys, 300, answers) == null && answers[3]);
+    CHECK(tollgate_bloom_filter_contains_many(filter, keys, 2, answers) == TOLLGATE_STATUS_OK);
+    CHECK(!answers[0] && answers[1] && tollgate_bloom_filter_estimated_keys(filter) == 201);
+    tollgate_bloom_filter_free(filter);
+    return 0;
+}
+
+/* tests/c/small_stack.c has restores that succeed. */
+static int failed_restores_of_a_filter(void) {
+    const tollgate_status null = TOLLGATE_STATUS_NULL_POINTER;
+    tollgate_bloom_filter *filter = NULL;
+    CHECK(tollgate_bloom_filter_restore(1, HOUR, 0.1, 0, NULL, NULL, NULL, 1, &filter, NULL, 0) == null);
+    CHECK(tollgate_bloom_filter_restore(1, HOUR, 0.1, 0, NULL, NULL, NULL, 0, NULL, NULL, 0) == null);
+    CHECK(tollgate_bloom_filter_restore(1, HOUR, 0.1, 0, NULL, NULL, NULL, 0, &filter, NULL, 0) ==
+          TOLLGATE_STATUS_DAMAGED);
+    CHECK(tollgate_bloom_filter_restore_file(1, HOUR, 0.1, 0, NULL, NULL, NULL, 1, &filter, NULL, 0) == null);
+    CHECK(filter == NULL && tollgate_bloom_filter_save(NULL, NULL, 0, NULL, 0) == null);
+    CHECK(tollgate_bloom_filter_snapshot_new(NULL) == NULL && tollgate_bloom_filter_estimated_keys(NULL) == 0);
+    return 0;
+}
+
 /* tests/cpp/simple.cpp has the limits, the clock and the files. */
 static int a_key_limiter(void) {
     const tollgate_key alice = tollgate_text("alice"), invalid = tollgate_bytes(NULL, 1);
@@ -766,6 +809,12 @@ static int a_key_limiter(void) {
     CHECK(tollgate_key_limiter_check(limiter, alice, invalid).reason == TOLLGATE_VERDICT_REASON_FAULT);
     CHECK(tollgate_key_limiter_check(limiter, invalid, alice).reason == TOLLGATE_VERDICT_REASON_FAULT);
     CHECK(!tollgate_key_limiter_forget(limiter, alice, invalid));
+    CHECK(tollgate_key_limiter_set_key_limit(limiter, invalid, 1, NULL, 0) == null);
+    CHECK(tollgate_key_limiter_clear_quota(NULL, alice) == null);
+    CHECK(tollgate_key_limiter_set_quota(limiter, alice, NAN, 1, NULL, 0) == TOLLGATE_STATUS_OUT_OF_RANGE);
+    CHECK(tollgate_key_limiter_remaining(limiter, alice) == 0);
+    CHECK(tollgate_key_limiter_remaining(limiter, invalid) == TOLLGATE_NO_KEY_LIMIT);
+    CHECK(tollgate_key_limiter_remaining(NULL, alice) == TOLLGATE_NO_KEY_LIMIT);
     CHECK(tollgate_key_limiter_save(limiter, NULL, 1, NULL, 0) == null);
     CHECK(tollgate_key_limiter_read_restored(limiter, NULL) == null);
     tollgate_key_limiter_free(limiter);
@@ -784,7 +833,7 @@ int main(void) {
                  snapshots() || nulls(engine) || limiters() || wrong_times() || a_late_clock() ||
                  a_monotonic_clock(true) || a_monotonic_clock(false) || many_keys() || key_limits() ||
                  keys_of_bytes() || waits() || rates() || buckets() || estimators() || a_bloom_filter() ||
-                 a_key_limiter();
+                 many_keys_of_a_filter() || failed_restores_of_a_filter() || a_key_limiter();
     tollgate_engine_free(engine);
     tollgate_engine_free(other);
     if (failed) {

@@ -1,4 +1,5 @@
 // LayeredBloomFilter and KeyLimiter. Compiled with exceptions and without.
+#include <arpa/inet.h>
 #include <array>
 #include <string>
 #include <unistd.h>
@@ -121,10 +122,78 @@ void a_file_may_be_missing_but_not_damaged(const std::string& path) {
     CHECK(std::remove(path.c_str()) == 0);
 }
 
+void many_keys_of_each_type() {
+    using Answers = std::vector<bool>;
+    auto filter = must(LayeredBloomFilter::try_make(100, 1h, 1e-6));
+    CHECK(filter.insert_many(std::vector<std::string>{"a", "b", "a"}) == Answers{true, true, false});
+    CHECK(filter.insert_many(std::array{7, 7}) == Answers{true, false});
+    const KeyView mixed[] = {"b", 7, "7"};
+    CHECK(filter.contains_many(mixed) == Answers{true, true, false});
+    CHECK(filter.insert_many(std::vector<int>()).empty() && filter.estimated_keys() == 3);
+    const auto moved = std::move(filter);
+    CHECK(filter.insert_many(mixed) == Answers(3, true) && filter.contains_many(mixed) == Answers(3, false));
+    CHECK(filter.try_snapshot().status() == Status::NullPointer);
+}
+
+void a_tenant_has_its_own_limits() {
+    const auto limiter = must(KeyLimiter::try_make(one_key().quota({4.0, 1.0}).clock([] { return 0ms; })));
+    CHECK(limiter.try_set_key_limit("alice", 3) && limiter.check("alice", 1));
+    CHECK(limiter.remaining("alice") == 2 && limiter.remaining("bob") == 1);
+    CHECK(limiter.try_set_key_limit(7, tollgate::no_key_limit) && limiter.remaining(7) == 4);
+    CHECK(limiter.try_set_quota(7, {100.0, 0.5}) && limiter.remaining(7) == 50);
+    CHECK(limiter.try_set_unlimited(7) && limiter.remaining(7) == tollgate::no_key_limit);
+    CHECK(fails(limiter.try_set_quota(7, {1.0, 2.0}), Status::OutOfRange, "burst = 2:"));
+    CHECK(fails(limiter.try_set_key_limit("bob", 2), Status::Full, "tenants with their own limits"));
+    limiter.clear_quota(7);
+    limiter.clear_key_limit("alice");
+    CHECK(limiter.remaining(7) == 4 && limiter.check("alice", 2).reason() == Reason::KeyLimit);
+}
+
+void a_filter_opens_only_a_filters_file(const std::string& path) {
+    const auto restore = [&] { return LayeredBloomFilter::try_restore_file(100, 1h, 0.01, path); };
+    const auto filter = must(restore());
+    CHECK(filter.insert("order") && filter.try_save(path));
+    CHECK(fails(KeyLimiter::try_restore_file(one_key(), path), Status::Damaged,
+                path + ": this is a snapshot of a LayeredBloomFilter"));
+    CHECK(!must(restore()).insert("order"));
+    CHECK(fails(LayeredBloomFilter::try_restore_file(0, 1h, 0.01, path), Status::OutOfRange, "expected_keys"));
+    CHECK(fails(filter.try_save(path + "/below"), Status::Io, path + "/below: "));
+    CHECK(truncate(path.c_str(), 50) == 0);
+    CHECK(fails(restore(), Status::Damaged, path + ": the snapshot is cut"));
+    CHECK(must(KeyLimiter::try_make(one_key())).try_save(path));
+    CHECK(fails(restore(), Status::Damaged, path + ": this is a snapshot of a KeyLimiter"));
+    CHECK(std::remove(path.c_str()) == 0);
+}
+
+// tests/compat/FORMATS.md lists the sample's keys.
+void a_filter_from_rust_has_the_same_keys() {
+    const std::string source = __FILE__;
+    const std::string path = source.substr(0, source.rfind('/')) + "/../../src/simple/tests/filter-1.snapshot";
+    auto now = 0ms;
+    const auto config = BloomFilterConfig().clock([&] { return now; });
+    const auto filter = must(LayeredBloomFilter::try_restore_file(1000, 1h, 0.001, path, config));
+    CHECK(filter.contains(199) && !filter.contains(200) && filter.contains(-1) && filter.contains("zo\xc3\xab"));
+    std::array<std::uint8_t, 4> v4{};
+    std::array<std::uint8_t, 16> v6{};
+    CHECK(inet_pton(AF_INET, "192.0.2.1", v4.data()) == 1 && filter.contains(v4));
+    CHECK(inet_pton(AF_INET6, "2001:db8::1", v6.data()) == 1 && filter.contains(v6));
+    now = 1h;
+    CHECK(filter.estimated_keys() == 5);
+}
+
 #if TOLLGATE_HAS_EXCEPTIONS
 void throwing_forms_do_the_same(const std::string& path) {
-    CHECK(LayeredBloomFilter(100, 1h, 0.01).insert(1));
+    const LayeredBloomFilter filter(100, 1h, 0.01);
+    CHECK(filter.insert(1));
+    filter.save(path);
+    CHECK(LayeredBloomFilter::restore_file(100, 1h, 0.01, path).contains(1));
+    CHECK(LayeredBloomFilter::restore(100, 1h, 0.01, filter.snapshot().bytes()).contains(1));
     const KeyLimiter limiter(one_key());
+    limiter.set_key_limit("bob", 9);
+    limiter.set_quota("bob", {5.0, 1.0});
+    CHECK(limiter.remaining("bob") == 5);
+    limiter.set_unlimited("bob");
+    CHECK(limiter.remaining("bob") == 9);
     CHECK(limiter.check("alice", 1));
     limiter.save(path);
     CHECK(!KeyLimiter::restore_file(one_key(), path).check("alice", 2));
@@ -151,6 +220,10 @@ void filter_and_limiter() {
     a_clock_lives_as_long_as_its_owner();
     settings_are_refused_with_their_names();
     a_file_may_be_missing_but_not_damaged(path);
+    many_keys_of_each_type();
+    a_tenant_has_its_own_limits();
+    a_filter_opens_only_a_filters_file(path);
+    a_filter_from_rust_has_the_same_keys();
 #if TOLLGATE_HAS_EXCEPTIONS
     throwing_forms_do_the_same(path);
 #endif

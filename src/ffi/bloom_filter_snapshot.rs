@@ -1,0 +1,111 @@
+//! Saves a filter to memory or a file, and restores it.
+
+use super::bloom_filter::{builder, tollgate_bloom_filter};
+use super::boundary::{ask, give, guard, readable, text};
+use super::clock::tollgate_clock;
+use super::saved::{give_restored, save_to};
+use super::snapshot::tollgate_snapshot;
+use super::status::{attempt, tollgate_status};
+use std::os::raw::{c_char, c_void};
+use std::ptr;
+
+/// Takes a snapshot of a filter, which is about as large. Free it with tollgate_snapshot_free.
+///
+/// Calls may go on, and a key that comes meanwhile may be missing. The snapshot holds the hash
+/// seed, so keep it secret. Returns NULL for NULL, if the system has no memory for it, or after an
+/// internal error.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_bloom_filter_snapshot_new(
+    filter: *const tollgate_bloom_filter,
+) -> *mut tollgate_snapshot {
+    let snapshot = |filter: &tollgate_bloom_filter| {
+        filter.0.snapshot().map_or(ptr::null_mut(), |bytes| give(tollgate_snapshot(bytes)))
+    };
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { ask(filter, ptr::null_mut(), snapshot) }
+}
+
+/// Takes a snapshot and writes it into a file, like tollgate_snapshot_write. Returns
+/// TOLLGATE_STATUS_FULL if the system has no memory for it.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_bloom_filter_save(
+    filter: *const tollgate_bloom_filter,
+    path: *const c_char,
+    path_length: usize,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
+    // SAFETY: NULL, live, readable or writable, by the caller's promise.
+    unsafe {
+        attempt(filter, |filter| {
+            save_to(|path| filter.0.save(path), path, path_length, error, error_capacity)
+        })
+    }
+}
+
+/// Does the same as tollgate_bloom_filter_new_with, but the filter knows what a snapshot holds.
+///
+/// The time since the snapshot counts, by the system's date or else by the replaced clock. Keys
+/// that no longer fit count as lost. Returns TOLLGATE_STATUS_DAMAGED for damaged bytes or a
+/// limiter's, and TOLLGATE_STATUS_FULL if the system has no memory.
+#[allow(clippy::too_many_arguments, reason = "C has no closures, no slices and no results")]
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_bloom_filter_restore(
+    expected_keys: u64,
+    window_ms: u64,
+    false_positive_rate: f64,
+    max_memory_bytes: u64,
+    read_clock: tollgate_clock,
+    context: *mut c_void,
+    snapshot: *const u8,
+    length: usize,
+    filter: *mut *mut tollgate_bloom_filter,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
+    // SAFETY: NULL, callable, readable or writable, by the caller's promise.
+    guard(tollgate_status::Fault, || unsafe {
+        let builder =
+            builder(expected_keys, window_ms, false_positive_rate, max_memory_bytes, read_clock, context);
+        match readable(snapshot, length) {
+            Ok(bytes) => {
+                let restore = || builder.restore(bytes).map(tollgate_bloom_filter);
+                give_restored(restore, None, filter, error, error_capacity)
+            }
+            Err(problem) => problem.into(),
+        }
+    })
+}
+
+/// Does the same as tollgate_bloom_filter_restore with a file of tollgate_bloom_filter_save.
+///
+/// If there is no such file, the filter is empty. Returns TOLLGATE_STATUS_IO if the file can't be
+/// read. The file stays as it is.
+#[allow(clippy::too_many_arguments, reason = "C has no closures, no slices and no results")]
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_bloom_filter_restore_file(
+    expected_keys: u64,
+    window_ms: u64,
+    false_positive_rate: f64,
+    max_memory_bytes: u64,
+    read_clock: tollgate_clock,
+    context: *mut c_void,
+    path: *const c_char,
+    path_length: usize,
+    filter: *mut *mut tollgate_bloom_filter,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
+    // SAFETY: NULL, callable, readable or writable, by the caller's promise.
+    guard(tollgate_status::Fault, || unsafe {
+        let builder =
+            builder(expected_keys, window_ms, false_positive_rate, max_memory_bytes, read_clock, context);
+        match text(path, path_length) {
+            Ok(path) => {
+                let restore = || builder.restore_file(path).map(tollgate_bloom_filter);
+                give_restored(restore, Some(path), filter, error, error_capacity)
+            }
+            Err(problem) => problem.into(),
+        }
+    })
+}
