@@ -1,20 +1,22 @@
 //! The native methods of `io.tollgate.LayeredBloomFilter`.
 
-use super::{key::KeyBuffer, replaced_time, window};
-use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Untouched};
+use super::{key::KeyBuffer, not_restored, replaced_time, window};
+use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Refused, Untouched};
 use crate::jni::closable::{open_as, Closable};
+use crate::jni::snapshot::{copy_of, to_array};
 use crate::LayeredBloomFilter;
-use jni::objects::{JByteArray, JClass};
+use jni::objects::{JByteArray, JClass, JString};
 use jni::sys::{jboolean, jdouble, jint, jlong};
 use jni::EnvUnowned;
+use std::path::Path;
 use std::time::Duration;
 
-const CLASS: &str = "LayeredBloomFilter";
+pub(super) const CLASS: &str = "LayeredBloomFilter";
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_LayeredBloomFilter_make<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
+    env: EnvUnowned<'frame>,
+    class: JClass<'frame>,
     expected_keys: jlong,
     window_seconds: jlong,
     window_nanos: jint,
@@ -23,7 +25,37 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_make<'frame>(
     max_memory_bytes: jlong,
     now_ms: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    Java_io_tollgate_LayeredBloomFilter_restore(
+        env,
+        class,
+        expected_keys,
+        window_seconds,
+        window_nanos,
+        false_positive_rate,
+        has_max_memory,
+        max_memory_bytes,
+        JByteArray::default(),
+        JString::default(),
+        now_ms,
+    )
+}
+
+/// Restores from `snapshot` or from `path`. If both are null, the filter is empty.
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_restore<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    expected_keys: jlong,
+    window_seconds: jlong,
+    window_nanos: jint,
+    false_positive_rate: jdouble,
+    has_max_memory: jboolean,
+    max_memory_bytes: jlong,
+    snapshot: JByteArray<'frame>,
+    path: JString<'frame>,
+    now_ms: jlong,
+) -> jlong {
+    cold(&mut env, |env| {
         let window = window(window_seconds, window_nanos);
         let mut builder = LayeredBloomFilter::builder(amount(expected_keys), window, false_positive_rate);
         if has_max_memory {
@@ -37,14 +69,23 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_make<'frame>(
             ("window", window_seconds),
             ("max_memory_bytes", max_memory_bytes),
         ];
-        let filter = builder.build().map_err(|error| as_given(error, &numbers))?;
+        let filter = if !snapshot.is_null() {
+            builder
+                .restore(&copy_of(env, &snapshot)?)
+                .map_err(|failed| not_restored(failed, None, &numbers))?
+        } else if !path.is_null() {
+            let path = path.try_to_string(env)?;
+            builder.restore_file(&path).map_err(|failed| not_restored(failed, Some(&path), &numbers))?
+        } else {
+            builder.build().map_err(|error| as_given(error, &numbers))?
+        };
         Ok(give(Closable::new(Some(filter))))
     })
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_LayeredBloomFilter_free(_: Untouched, _: Untouched, handle: jlong) {
-    // SAFETY: 0, or from `make`, and the Cleaner that calls this runs once, when no call can be
+    // SAFETY: 0, or from `restore`, and the Cleaner that calls this runs once, when no call can be
     // under way.
     unsafe { free::<Closable<LayeredBloomFilter>>(handle) };
 }
@@ -120,5 +161,60 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_lostKeys<'frame>(
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         Ok(count(filter.lost_keys()))
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_snapshot<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    now_ms: jlong,
+) -> JByteArray<'frame> {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
+        let snapshot = match replaced_time(now_ms) {
+            Some(now_ms) => filter.snapshot_at(now_ms),
+            None => filter.snapshot(),
+        };
+        to_array(env, snapshot, "save")
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_save<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    path: JString<'frame>,
+    now_ms: jlong,
+) {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
+        let path = path.try_to_string(env)?;
+        let saved = match replaced_time(now_ms) {
+            Some(now_ms) => filter.save_at(Path::new(&path), now_ms),
+            None => filter.save(Path::new(&path)),
+        };
+        saved.map_err(|failed| Refused::Io(format!("{path}: {failed}")))
+    });
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_estimatedKeys<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    now_ms: jlong,
+) -> jlong {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
+        Ok(count(match replaced_time(now_ms) {
+            Some(now_ms) => filter.estimated_keys_at(now_ms),
+            None => filter.estimated_keys(),
+        }))
     })
 }

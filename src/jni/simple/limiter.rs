@@ -1,19 +1,18 @@
 //! The native methods of `io.tollgate.KeyLimiter`.
 
-use super::{key::KeyBuffer, replaced_time, window};
+use super::{key::KeyBuffer, not_restored, replaced_time, window};
 use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Refused, Untouched};
 use crate::jni::closable::{open_as, Closable};
 use crate::jni::quota::key_limit;
 use crate::jni::snapshot::{copy_of, to_array};
-use crate::{ConfigError, KeyLimiter, Quota};
+use crate::{KeyLimiter, Quota};
 use jni::objects::{JByteArray, JClass, JString};
 use jni::sys::{jboolean, jdouble, jint, jlong};
 use jni::EnvUnowned;
-use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-const CLASS: &str = "KeyLimiter";
+pub(super) const CLASS: &str = "KeyLimiter";
 /// `KeyLimiter.Result.REASON_BITS`.
 const REASON_BITS: u32 = 8;
 
@@ -77,18 +76,15 @@ extern "system" fn Java_io_tollgate_KeyLimiter_make<'frame>(
             ("max_tenants", max_tenants.into()),
             ("max_memory_bytes", max_memory_bytes),
         ];
-        let bad_setting = |error| Refused::from(as_given(error, &numbers));
-        let not_restored = |prefix: &str, failed: io::Error| match failed.downcast::<ConfigError>() {
-            Ok(error) => bad_setting(error),
-            Err(failed) => Refused::Io(format!("{prefix}{failed}")),
-        };
         let limiter = if !snapshot.is_null() {
-            builder.restore(&copy_of(env, &snapshot)?).map_err(|failed| not_restored("", failed))?
+            builder
+                .restore(&copy_of(env, &snapshot)?)
+                .map_err(|failed| not_restored(failed, None, &numbers))?
         } else if !path.is_null() {
             let path = path.try_to_string(env)?;
-            builder.restore_file(&path).map_err(|failed| not_restored(&format!("{path}: "), failed))?
+            builder.restore_file(&path).map_err(|failed| not_restored(failed, Some(&path), &numbers))?
         } else {
-            builder.build().map_err(bad_setting)?
+            builder.build().map_err(|error| as_given(error, &numbers))?
         };
         Ok(give(Closable::new(Some(limiter))))
     })

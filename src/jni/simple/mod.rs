@@ -5,8 +5,13 @@
 mod bloom_filter;
 mod key;
 mod limiter;
+mod many;
+mod tenant_limits;
 
+use super::boundary::{as_given, Refused};
+use crate::ConfigError;
 use jni::sys::{jint, jlong};
+use std::io;
 use std::time::Duration;
 
 /// The reading of a clock that Java has replaced. `None` for `ClockReading.SYSTEM`.
@@ -18,4 +23,13 @@ fn replaced_time(now_ms: jlong) -> Option<u64> {
 /// A negative duration becomes 0, which is out of range for a window.
 fn window(seconds: jlong, nanos: jint) -> Duration {
     u64::try_from(seconds).map_or(Duration::ZERO, |seconds| Duration::new(seconds, nanos as u32))
+}
+
+/// The exception for a restore that failed. `numbers` are those of [`as_given`].
+fn not_restored(failed: io::Error, path: Option<&str>, numbers: &[(&str, jlong)]) -> Refused {
+    match (failed.downcast::<ConfigError>(), path) {
+        (Ok(error), _) => as_given(error, numbers).into(),
+        (Err(failed), Some(path)) => Refused::Io(format!("{path}: {failed}")),
+        (Err(failed), None) => Refused::Io(failed.to_string()),
+    }
 }

@@ -2,6 +2,7 @@ package io.tollgate;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 
 /** Turns a string into bytes, so that no two strings have the same. Not API. */
 final class KeyBytes {
@@ -22,6 +23,26 @@ final class KeyBytes {
         bytes.put(NOT_UTF8);
         bytes.asCharBuffer().put(text);
         return bytes.array();
+    }
+
+    static byte[][] of(List<String> texts) {
+        return texts.stream().map(KeyBytes::of).toArray(byte[][]::new);
+    }
+
+    /** Puts keys one after the other, because native code pays for each array that it reads. */
+    static byte[] join(byte[][] keys) {
+        long length = 0;
+        for (byte[] key : keys) {
+            length += key.length;
+        }
+        if (length > Integer.MAX_VALUE) {
+            throw new IllegalArgumentException("the keys have " + length + " bytes: must be below 2 GiB in one call");
+        }
+        ByteBuffer joined = ByteBuffer.allocate((int) length);
+        for (byte[] key : keys) {
+            joined.put(key);
+        }
+        return joined.array();
     }
 
     private static boolean hasUnpairedSurrogate(String text) {

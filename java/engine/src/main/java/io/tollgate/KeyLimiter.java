@@ -159,6 +159,136 @@ public final class KeyLimiter extends NativeObject {
     }
 
     /**
+     * Returns how many new keys a tenant may bring now, under both its key limit and its quota, or
+     * {@link Long#MAX_VALUE} if it has neither. This charges and reserves nothing. A limiter that
+     * is full can refuse a key although the tenant has some left.
+     */
+    public long remaining(String tenant) {
+        return remaining(KeyBytes.of(tenant));
+    }
+
+    /** See {@link #remaining(String)}. */
+    public long remaining(byte[] tenant) {
+        return remaining(tenant, tenant.length);
+    }
+
+    /** See {@link #remaining(String)}. */
+    public long remaining(long tenant) {
+        return remaining(null, tenant);
+    }
+
+    private long remaining(byte[] tenantBytes, long tenant) {
+        ensureOpen();
+        try {
+            return remaining(handle, tenantBytes, tenant, ClockReading.of(clock));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Gives a tenant its own key limit, in place of the builder's.
+     *
+     * <p>It holds from the next call until it is cleared. A lower limit ends no active key. A
+     * snapshot holds no limits, so set them again after a restore.
+     *
+     * @param keys 0 or more. {@link Long#MAX_VALUE} means no limit
+     * @throws IllegalArgumentException if a value is out of its range
+     * @throws IllegalStateException if {@link Builder#maxTenants} tenants have limits of their own
+     *     already, or if the memory is full
+     */
+    public void setKeyLimit(String tenant, long keys) {
+        setKeyLimit(KeyBytes.of(tenant), keys);
+    }
+
+    /** See {@link #setKeyLimit(String, long)}. */
+    public void setKeyLimit(byte[] tenant, long keys) {
+        change(tenant, tenant.length, TenantChange.keyLimit(keys));
+    }
+
+    /** See {@link #setKeyLimit(String, long)}. */
+    public void setKeyLimit(long tenant, long keys) {
+        change(null, tenant, TenantChange.keyLimit(keys));
+    }
+
+    /** Puts a tenant back under the builder's key limit. */
+    public void clearKeyLimit(String tenant) {
+        clearKeyLimit(KeyBytes.of(tenant));
+    }
+
+    /** See {@link #clearKeyLimit(String)}. */
+    public void clearKeyLimit(byte[] tenant) {
+        change(tenant, tenant.length, TenantChange.CLEAR_KEY_LIMIT);
+    }
+
+    /** See {@link #clearKeyLimit(String)}. */
+    public void clearKeyLimit(long tenant) {
+        change(null, tenant, TenantChange.CLEAR_KEY_LIMIT);
+    }
+
+    /**
+     * Gives a tenant its own quota, with the values of {@link Builder#quota}. It lasts and fails
+     * like {@link #setKeyLimit(String, long)}. An active tenant keeps what it had left, up to the
+     * new burst, and refills at the new rate.
+     */
+    public void setQuota(String tenant, double perHour, double burst) {
+        setQuota(KeyBytes.of(tenant), perHour, burst);
+    }
+
+    /** See {@link #setQuota(String, double, double)}. */
+    public void setQuota(byte[] tenant, double perHour, double burst) {
+        change(tenant, tenant.length, TenantChange.quota(perHour, burst));
+    }
+
+    /** See {@link #setQuota(String, double, double)}. */
+    public void setQuota(long tenant, double perHour, double burst) {
+        change(null, tenant, TenantChange.quota(perHour, burst));
+    }
+
+    /**
+     * Like {@link #setQuota(String, double, double)}, but the tenant has no quota. Its key limit
+     * still holds.
+     */
+    public void setUnlimited(String tenant) {
+        setUnlimited(KeyBytes.of(tenant));
+    }
+
+    /** See {@link #setUnlimited(String)}. */
+    public void setUnlimited(byte[] tenant) {
+        change(tenant, tenant.length, TenantChange.UNLIMITED);
+    }
+
+    /** See {@link #setUnlimited(String)}. */
+    public void setUnlimited(long tenant) {
+        change(null, tenant, TenantChange.UNLIMITED);
+    }
+
+    /** Puts a tenant back under the builder's quota. */
+    public void clearQuota(String tenant) {
+        clearQuota(KeyBytes.of(tenant));
+    }
+
+    /** See {@link #clearQuota(String)}. */
+    public void clearQuota(byte[] tenant) {
+        change(tenant, tenant.length, TenantChange.CLEAR_QUOTA);
+    }
+
+    /** See {@link #clearQuota(String)}. */
+    public void clearQuota(long tenant) {
+        change(null, tenant, TenantChange.CLEAR_QUOTA);
+    }
+
+    private void change(byte[] tenantBytes, long tenant, TenantChange to) {
+        ensureOpen();
+        try {
+            long nowMs = ClockReading.of(clock);
+            change(handle, tenantBytes, tenant, to.kind(), to.keys(), to.perHour(), to.burst(), nowMs);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
      * Returns the active keys and what is left of each quota, for {@link Builder#restore} in any
      * language. Calls may go on meanwhile. The bytes hold the hash seed, so keep them secret.
      *
@@ -383,8 +513,8 @@ public final class KeyLimiter extends NativeObject {
          * <p>The time since the snapshot counts, so keys expire and quotas refill while a program
          * is down. That time is measured by the system's date, or else by the replaced clock.
          *
-         * @throws IOException if the bytes are cut, damaged or no snapshot, or if the system has no
-         *     memory for the limiter
+         * @throws IOException if the bytes are cut, damaged or no snapshot of a limiter, or if the
+         *     system has no memory for the limiter
          */
         public KeyLimiter restore(byte[] snapshot) throws IOException {
             return create(Objects.requireNonNull(snapshot, "snapshot"), null);
@@ -444,6 +574,18 @@ public final class KeyLimiter extends NativeObject {
 
     private static native boolean forget(
             long handle, byte[] tenantBytes, long tenant, byte[] keyBytes, long key, long nowMs);
+
+    private static native long remaining(long handle, byte[] tenantBytes, long tenant, long nowMs);
+
+    private static native void change(
+            long handle,
+            byte[] tenantBytes,
+            long tenant,
+            int kind,
+            long keys,
+            double perHour,
+            double burst,
+            long nowMs);
 
     private static native byte[] snapshot(long handle, long nowMs);
 

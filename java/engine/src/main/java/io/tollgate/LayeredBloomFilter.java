@@ -1,8 +1,12 @@
 package io.tollgate;
 
+import java.io.IOException;
 import java.lang.ref.Reference;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -48,7 +52,7 @@ public final class LayeredBloomFilter extends NativeObject {
         return builder(expectedKeys, window, falsePositiveRate).build();
     }
 
-    /** Takes the arguments of {@link #create}, and lets you set the memory limit and the clock. */
+    /** Takes the arguments of {@link #create}, for a memory limit, a clock or a restore. */
     public static Builder builder(long expectedKeys, Duration window, double falsePositiveRate) {
         return new Builder(expectedKeys, window, falsePositiveRate);
     }
@@ -111,6 +115,107 @@ public final class LayeredBloomFilter extends NativeObject {
         }
     }
 
+    /**
+     * Does one {@link #insert(String)} for each key, in their order, and returns which were new.
+     * The keys share the work of a call. Calls of other threads may come in between.
+     *
+     * @throws NullPointerException if a key is null. Nothing is inserted then
+     * @throws IllegalArgumentException if the keys have 2 GiB or more together
+     */
+    public boolean[] insertMany(List<String> keys) {
+        return many(Operation.INSERT, KeyBytes.of(keys));
+    }
+
+    /** Does the same as {@link #insertMany(List)} for bytes. */
+    public boolean[] insertMany(byte[][] keys) {
+        return many(Operation.INSERT, keys);
+    }
+
+    /** Does the same as {@link #insertMany(List)} for integers. */
+    public boolean[] insertMany(long[] keys) {
+        return many(Operation.INSERT, keys);
+    }
+
+    /** Returns the answer of {@link #contains(String)} for each key, in their order. */
+    public boolean[] containsMany(List<String> keys) {
+        return many(Operation.CONTAINS, KeyBytes.of(keys));
+    }
+
+    /** Does the same as {@link #containsMany(List)} for bytes. */
+    public boolean[] containsMany(byte[][] keys) {
+        return many(Operation.CONTAINS, keys);
+    }
+
+    /** Does the same as {@link #containsMany(List)} for integers. */
+    public boolean[] containsMany(long[] keys) {
+        return many(Operation.CONTAINS, keys);
+    }
+
+    private boolean[] many(Operation operation, long[] keys) {
+        return many(operation, null, keys);
+    }
+
+    private boolean[] many(Operation operation, byte[][] keys) {
+        long[] lengths = new long[keys.length];
+        Arrays.setAll(lengths, index -> keys[index].length);
+        return many(operation, KeyBytes.join(keys), lengths);
+    }
+
+    private boolean[] many(Operation operation, byte[] keyBytes, long[] numbers) {
+        ensureOpen();
+        try {
+            boolean[] answers = new boolean[numbers.length];
+            many(handle, operation == Operation.INSERT, keyBytes, numbers, ClockReading.of(clock), answers);
+            return answers;
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns the filter as bytes, for {@link Builder#restore} in any language. Calls may go on,
+     * and their keys may be missing. The bytes hold the hash seed, so keep them secret.
+     *
+     * @throws OutOfMemoryError if the system or the heap has no room for the bytes. The filter
+     *     stays usable
+     */
+    public byte[] snapshot() {
+        ensureOpen();
+        try {
+            return snapshot(handle, ClockReading.of(clock));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Writes a {@link #snapshot} for {@link Builder#restoreFile}, into a file that only its owner
+     * can read. After a crash, the file holds either the old snapshot or the new one.
+     *
+     * @throws IOException names the file and says why
+     */
+    public void save(Path file) throws IOException {
+        ensureOpen();
+        try {
+            save(handle, file.toFile().getPath(), ClockReading.of(clock));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns about how many different keys the filter holds now. False positives make the count
+     * too low, by up to their rate.
+     */
+    public long estimatedKeys() {
+        ensureOpen();
+        try {
+            return estimatedKeys(handle, ClockReading.of(clock));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
     /** Returns the bytes that the filter holds now, outside the heap. */
     public long memoryBytes() {
         ensureOpen();
@@ -123,7 +228,7 @@ public final class LayeredBloomFilter extends NativeObject {
 
     /**
      * Returns about how many keys were forgotten early to stay within the memory limit. While this
-     * is 0, the filter has had no false negative.
+     * is 0, the filter has had no false negative. The count goes on after a restore.
      */
     public long lostKeys() {
         ensureOpen();
@@ -143,6 +248,11 @@ public final class LayeredBloomFilter extends NativeObject {
         } finally {
             Reference.reachabilityFence(this);
         }
+    }
+
+    private enum Operation {
+        INSERT,
+        CONTAINS
     }
 
     /** The settings of a filter. Not thread-safe. */
@@ -198,6 +308,45 @@ public final class LayeredBloomFilter extends NativeObject {
                     ClockReading.of(clock));
             return new LayeredBloomFilter(handle, clock);
         }
+
+        /**
+         * Like {@link #build}, but the filter knows what a {@link LayeredBloomFilter#snapshot}
+         * holds.
+         *
+         * <p>The time since the snapshot counts, by the system's date or else by the replaced
+         * clock. Keys that no longer fit count in {@link LayeredBloomFilter#lostKeys}.
+         *
+         * @throws IOException if the bytes are cut, damaged or no snapshot of a filter, or if the
+         *     system has no memory for the filter
+         */
+        public LayeredBloomFilter restore(byte[] snapshot) throws IOException {
+            return restoreFrom(Objects.requireNonNull(snapshot, "snapshot"), null);
+        }
+
+        /**
+         * Like {@link #restore}, from a file that {@link LayeredBloomFilter#save} wrote. If there
+         * is no such file, the filter is empty.
+         *
+         * @throws IOException names the file and says why. The file stays as it is
+         */
+        public LayeredBloomFilter restoreFile(Path file) throws IOException {
+            return restoreFrom(null, file.toFile().getPath());
+        }
+
+        private LayeredBloomFilter restoreFrom(byte[] snapshot, String path) throws IOException {
+            NativeLibrary.load(null);
+            long handle = LayeredBloomFilter.restore(
+                    expectedKeys,
+                    window.getSeconds(),
+                    window.getNano(),
+                    falsePositiveRate,
+                    hasMaxMemory,
+                    maxMemoryBytes,
+                    snapshot,
+                    path,
+                    ClockReading.of(clock));
+            return new LayeredBloomFilter(handle, clock);
+        }
     }
 
     // Implemented in src/jni/simple. A key is null and an integer, or an array and its length.
@@ -211,6 +360,18 @@ public final class LayeredBloomFilter extends NativeObject {
             long maxMemoryBytes,
             long nowMs);
 
+    private static native long restore(
+            long expectedKeys,
+            long windowSeconds,
+            int windowNanos,
+            double falsePositiveRate,
+            boolean hasMaxMemory,
+            long maxMemoryBytes,
+            byte[] snapshot,
+            String path,
+            long nowMs)
+            throws IOException;
+
     private static native void free(long handle);
 
     private static native void close(long handle);
@@ -218,6 +379,15 @@ public final class LayeredBloomFilter extends NativeObject {
     private static native boolean insert(long handle, byte[] keyBytes, long key, long nowMs);
 
     private static native boolean contains(long handle, byte[] keyBytes, long key, long nowMs);
+
+    private static native void many(
+            long handle, boolean inserts, byte[] keyBytes, long[] numbers, long nowMs, boolean[] answers);
+
+    private static native byte[] snapshot(long handle, long nowMs);
+
+    private static native void save(long handle, String path, long nowMs) throws IOException;
+
+    private static native long estimatedKeys(long handle, long nowMs);
 
     private static native long memoryBytes(long handle);
 

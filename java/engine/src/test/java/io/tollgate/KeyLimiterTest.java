@@ -40,6 +40,47 @@ class KeyLimiterTest {
     }
 
     @Test
+    void own_limits_are_set_and_cleared_by_name_and_by_number() {
+        try (var limiter = builder().keyLimit(1).quota(4, 1).build()) {
+            limiter.setKeyLimit("acme", Long.MAX_VALUE);
+            limiter.setQuota("acme", 100, 0.5);
+            assertEquals(50, limiter.remaining("acme"));
+            limiter.setUnlimited("acme");
+            assertEquals(Long.MAX_VALUE, limiter.remaining("acme"));
+            limiter.clearQuota("acme");
+            assertEquals(4, limiter.remaining("acme"));
+            limiter.clearKeyLimit("acme");
+            assertEquals(1, limiter.remaining("acme"));
+
+            limiter.setKeyLimit(7, Long.MAX_VALUE);
+            limiter.setQuota(7, 100, 0.5);
+            assertEquals(50, limiter.remaining(7));
+            limiter.setUnlimited(7);
+            assertEquals(Long.MAX_VALUE, limiter.remaining(7));
+            limiter.clearQuota(7);
+            assertEquals(4, limiter.remaining(7));
+            limiter.clearKeyLimit(7);
+            assertEquals(1, limiter.remaining(7));
+            assertEquals(0, limiter.tenants());
+        }
+    }
+
+    @Test
+    void a_limit_changes_while_its_tenant_is_active() {
+        try (var limiter = builder().keyLimit(1).maxTenants(1).build()) {
+            assertEquals(ALLOWED, limiter.check("acme", 1));
+            limiter.setKeyLimit("acme", 2);
+            assertEquals(ALLOWED, limiter.check("acme", 2));
+            assertEquals(0, limiter.remaining("acme"));
+            now = now.plus(Duration.ofHours(2));
+            assertEquals(2, limiter.remaining("acme"));
+            assertThrows(IllegalArgumentException.class, () -> limiter.setKeyLimit("acme", -1));
+            assertThrows(IllegalArgumentException.class, () -> limiter.setQuota("acme", Double.NaN, 1));
+            assertThrows(IllegalStateException.class, () -> limiter.setKeyLimit("globex", 2));
+        }
+    }
+
+    @Test
     void all_overloads_agree_on_tenants_and_keys() {
         byte[] tenant = "zo\u00eb".getBytes(UTF_8);
         byte[] key = "key".getBytes(UTF_8);

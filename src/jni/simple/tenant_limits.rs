@@ -1,0 +1,67 @@
+//! The native methods of `io.tollgate.KeyLimiter` for the limits of single tenants.
+
+use super::{key::KeyBuffer, limiter::CLASS, replaced_time};
+use crate::jni::boundary::{count, warm, Refused};
+use crate::jni::closable::open_as;
+use crate::jni::quota::key_limit;
+use crate::simple::tenant_limits::Change;
+use crate::{KeyLimiter, Quota};
+use jni::objects::{JByteArray, JClass};
+use jni::sys::{jdouble, jint, jlong};
+use jni::EnvUnowned;
+
+/// `kind` to `burst` are the fields of `TenantChange.java`.
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_change<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    tenant_bytes: JByteArray<'frame>,
+    tenant: jlong,
+    kind: jint,
+    keys: jlong,
+    per_hour: jdouble,
+    burst: jdouble,
+    now_ms: jlong,
+) {
+    warm(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let mut tenant_buffer = KeyBuffer::new();
+        let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
+        let change = match kind {
+            0 => Change::SetKeyLimit(key_limit(keys)?),
+            1 => Change::ClearKeyLimit,
+            2 => Change::SetQuota(Some(Quota::per_hour(per_hour, burst)?)),
+            3 => Change::SetQuota(None),
+            4 => Change::ClearQuota,
+            _ => return Err(Refused::Defect(format!("unknown change of a tenant: {kind}"))),
+        };
+        let result = match replaced_time(now_ms) {
+            Some(now_ms) => limiter.change_at(tenant, change, now_ms),
+            None => limiter.change(tenant, change),
+        };
+        result.map_err(|full| Refused::Full(full.to_string()))
+    });
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_remaining<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    tenant_bytes: JByteArray<'frame>,
+    tenant: jlong,
+    now_ms: jlong,
+) -> jlong {
+    warm(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let mut tenant_buffer = KeyBuffer::new();
+        let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
+        Ok(count(match replaced_time(now_ms) {
+            Some(now_ms) => limiter.remaining_at(tenant, now_ms),
+            None => limiter.remaining(tenant),
+        }))
+    })
+}
