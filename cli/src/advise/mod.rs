@@ -1,51 +1,24 @@
 //! `tollgate advise`: finds leaks in what a broker has written to its log directories, says what
 //! they do to its heap, and recommends a quota.
 //!
-//! It has five steps:
+//! Each step has a folder:
 //!
-//! 1. [`scan`] reads the files of the [`broker`] into [`producers`], and [`coordinator`] counts its
-//!    transactional IDs.
-//! 2. [`census`] counts them: in all, and for each of the [`principals`].
-//! 3. [`recommend`] chooses the quota from what the [`clients`] need.
-//! 4. [`impact`] tries it: the engine runs over the same producers.
-//! 5. The [`answer`] is printed, in JSON or as a report. With it, [`restart`] says what the broker
-//!    would load, [`activity`] what the agent's heap budget would meet, and [`forecast`] when.
+//! 1. [`input`] finds the broker's directories and settings.
+//! 2. [`scan`] reads its producers and transactional IDs from the files.
+//! 3. [`census`] counts them: in all, and for each principal.
+//! 4. [`forecast`] says when the heap is full, and what the agent would do.
+//! 5. [`quota`] chooses a quota, and runs the engine over the same producers to try it.
+//! 6. [`restart`] says what the broker would load.
+//! 7. [`answer`] prints all that, in JSON or as a report.
 
-mod activity;
 mod answer;
-mod arguments;
-mod arrival;
-mod batches;
-mod broker;
 mod census;
-mod charts;
-mod clients;
-mod coordinator;
-mod counts;
-mod entry;
-mod findings;
 mod forecast;
-mod growth;
-mod habits;
-mod hours;
-mod id_room;
-mod id_table;
-mod impact;
-mod inflow;
-mod need;
-mod on_disk;
-mod period;
-mod principals;
-mod producers;
-mod reading;
-mod reasons;
-mod recommend;
-mod removal;
+mod input;
+mod quota;
 mod restart;
 mod scan;
-mod server_properties;
 mod times;
-mod transactional_ids;
 
 use std::path::Path;
 use std::thread;
@@ -54,14 +27,14 @@ use std::time::Instant;
 use jiff::Timestamp;
 
 use answer::{Advice, Answer};
-pub use arguments::Arguments;
-use broker::Broker;
 use census::Census;
-use coordinator::Coordinator;
 use forecast::Forecast;
-use reading::Options;
-use recommend::Recommendation;
-use restart::Restart;
+pub use input::arguments::Arguments;
+use input::broker::Broker;
+use quota::{impact, Recommendation};
+use restart::{id_room, Restart};
+use scan::coordinator::{self, Coordinator};
+use scan::reading::Options;
 use scan::Scan;
 
 use crate::budget::Budget;

@@ -1,5 +1,6 @@
 //! What `tollgate advise` says: the fields of its JSON output. [`report`] shows them to people.
 
+mod charts;
 mod report;
 mod summary;
 
@@ -9,16 +10,16 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-use super::batches::Batches;
-use super::census::Census;
-use super::charts::charts;
-use super::counts::Counts;
-use super::forecast::Forecast;
-use super::impact::Impact;
-use super::recommend::Recommendation;
-use super::restart::Restart;
-use super::scan::Scan;
-use super::times::{OddTimes, HOUR_S};
+use self::charts::charts;
+use crate::advise::census::counts::Counts;
+use crate::advise::census::Census;
+use crate::advise::forecast::Forecast;
+use crate::advise::quota::impact::Impact;
+use crate::advise::quota::Recommendation;
+use crate::advise::restart::Restart;
+use crate::advise::scan::batches::Batches;
+use crate::advise::scan::Scan;
+use crate::advise::times::{OddTimes, HOUR_S};
 use crate::budget::Outlook;
 use crate::chart::Chart;
 use crate::kafka_log::{Finding, FindingKind, LogDirectory};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Answer, Found, Measured, PartitionRow, PrincipalRow, Read};
-use crate::advise::recommend::Recommendation;
+use crate::advise::quota::Recommendation;
 use crate::advise::times::HOUR_MS;
 use crate::report::{Report, Table};
 use crate::text::{bytes, count, duration, heap_size, number, share, thousands, time};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::Answer;
 use crate::advise::forecast::Forecast;
-use crate::advise::recommend::Leak;
+use crate::advise::quota::Leak;
 use crate::advise::times::HOUR_MS;
 use crate::budget::{cleaner_fits, switched_off, Outlook, Step, ONLY_PACKS};
 use crate::report::Report;

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use hashbrown::HashMap;
 
 use super::entry::Entry;
-use super::times::seconds;
+use crate::advise::times::seconds;
 use crate::kafka_log::BatchHeader;
 use crate::trace::Event;
 
@@ -248,7 +248,7 @@ pub mod tests {
     /// Times and sequence numbers of the batches of a producer, in a topic.
     pub fn producer(topic: u32, batches: &[(u32, i32)]) -> Producer {
         let mut producer = Producer { topic, ..Producer::default() };
-        let marker = include_bytes!("../../tests/fixtures/kafka-4.4.0/orders-0/00000000000000000000.log");
+        let marker = include_bytes!("../../../tests/fixtures/kafka-4.4.0/orders-0/00000000000000000000.log");
         let header = BatchHeader::parse(marker.first_chunk().unwrap()).unwrap();
         for &(at_s, base_sequence) in batches {
             producer.batch(&BatchHeader { base_sequence, ..header }, at_s, true);

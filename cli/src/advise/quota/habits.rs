@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use super::counts::Counts;
 use super::need::Need;
-use super::producers::Producer;
+use crate::advise::census::counts::Counts;
+use crate::advise::scan::producers::Producer;
 
 /// Fewer new IDs in an hour are no leak.
 const LEAK_PER_HOUR: u64 = 100;

@@ -1,19 +1,30 @@
 //! Reads all segments and snapshots, several partitions at once.
 
+pub mod activity;
+mod arrival;
+pub mod batches;
+pub mod coordinator;
+mod entry;
+mod findings;
+pub mod id_table;
+pub mod on_disk;
+pub mod producers;
+pub mod reading;
+
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::Mutex;
 use std::thread;
 
 use jiff::Timestamp;
 
-use super::activity::Activity;
-use super::batches::Batches;
-use super::findings::Findings;
-use super::inflow::Inflow;
-use super::on_disk::OnDisk;
-use super::producers::{Memory, Producers};
-use super::reading::{Options, Partition, Reading};
-use super::times::OddTimes;
+use self::activity::Activity;
+use self::batches::Batches;
+use self::findings::Findings;
+use self::on_disk::OnDisk;
+use self::producers::{Memory, Producers};
+use self::reading::{Options, Partition, Reading};
+use crate::advise::forecast::inflow::Inflow;
+use crate::advise::times::OddTimes;
 use crate::kafka_log::{LogDirectory, PartitionFiles};
 
 pub struct Scan {

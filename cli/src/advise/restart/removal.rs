@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 
-use super::on_disk::OnDisk;
+use crate::advise::scan::on_disk::OnDisk;
 use crate::report::Report;
 use crate::text::duration;
 

@@ -4,11 +4,11 @@ use std::cmp::Reverse;
 
 use jiff::Timestamp;
 
-use super::census::Census;
-use super::counts::Counts;
 use super::habits::{is_leak, is_leaked, is_steady};
 use super::need::Need;
-use super::producers::Producer;
+use crate::advise::census::counts::Counts;
+use crate::advise::census::Census;
+use crate::advise::scan::producers::Producer;
 
 /// Some of the producers of a topic.
 pub struct Application {

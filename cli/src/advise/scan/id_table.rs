@@ -7,7 +7,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use hashbrown::HashMap;
 
-use super::times::seconds;
+use crate::advise::times::seconds;
 use crate::kafka_log::transaction_log::Transaction;
 
 // What Kafka keeps, with compressed pointers. These are upper figures, and the agent counts the

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::producers::Producer;
-use super::times::seconds;
+use crate::advise::times::seconds;
 
 const MINUTE_MS: u64 = 60_000;
 /// Only the newest minutes with entries are kept: at least a week.

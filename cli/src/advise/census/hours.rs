@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::times::HOUR_S;
+use crate::advise::times::HOUR_S;
 
 /// The longest series: more than a year.
 const MOST_HOURS: u32 = 10_000;

@@ -8,13 +8,13 @@ use std::path::Path;
 
 use serde::Serialize;
 
-use super::broker::Broker;
 use super::findings::Findings;
-use super::growth::Growth;
 use super::id_table::{Id, IdTable};
-use super::inflow::Inflow;
 use super::reading::Options;
-use super::times::{seconds, HOUR_MS, HOUR_S};
+use crate::advise::forecast::growth::Growth;
+use crate::advise::forecast::inflow::Inflow;
+use crate::advise::input::broker::Broker;
+use crate::advise::times::{seconds, HOUR_MS, HOUR_S};
 use crate::kafka_log::records::{self, Fault, Record};
 use crate::kafka_log::transaction_log::{self, Change, Transaction};
 use crate::kafka_log::{BatchHeader, Finding, FindingKind, Item, LogDirectory, PartitionFiles, Segment};

@@ -5,14 +5,18 @@
 //! without the agent, except for [`WithAgent`] and the packed entries. Both starts then load the
 //! [`TransactionalIds`], which must fit beside the entries.
 
+pub mod id_room;
+mod removal;
+mod transactional_ids;
+
 use serde::Serialize;
 
-use super::broker::Broker;
-use super::coordinator::Coordinator;
-use super::id_room::{least_heap, IdRoom};
-use super::on_disk::{heap_bytes, OnDisk};
-use super::removal::Removal;
-use super::transactional_ids::TransactionalIds;
+use self::id_room::{least_heap, IdRoom};
+use self::removal::Removal;
+use self::transactional_ids::TransactionalIds;
+use crate::advise::input::broker::Broker;
+use crate::advise::scan::coordinator::Coordinator;
+use crate::advise::scan::on_disk::{heap_bytes, OnDisk};
 use crate::budget::{cleaner_fits, switched_off, Budget};
 use crate::report::{Report, Table};
 use crate::text::{count, duration, heap_size, thousands, time};

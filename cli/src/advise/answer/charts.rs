@@ -1,7 +1,7 @@
 //! The charts of the report.
 
-use super::census::Census;
-use super::times::HOUR_S;
+use crate::advise::census::Census;
+use crate::advise::times::HOUR_S;
 use crate::chart::{Chart, Line};
 
 /// Points of a chart.

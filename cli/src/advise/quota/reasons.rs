@@ -1,8 +1,8 @@
 //! Says why a quota is recommended, and what was assumed for it.
 
-use super::census::Census;
 use super::clients::{Application, Clients};
-use super::period::Period;
+use crate::advise::census::period::Period;
+use crate::advise::census::Census;
 use crate::budget::{switched_off, ONLY_PACKS};
 use crate::text::{count, duration, number, share, thousands};
 

@@ -1,10 +1,16 @@
 //! Which quota to set.
 
+mod clients;
+mod habits;
+pub mod impact;
+mod need;
+mod reasons;
+
 use serde::Serialize;
 
-use super::census::Census;
-use super::clients::{Application, Clients};
-use super::reasons::reasons;
+use self::clients::{Application, Clients};
+use self::reasons::reasons;
+use crate::advise::census::Census;
 use crate::text::duration;
 
 const LEAST_RATE: f64 = 10.0;

@@ -1,17 +1,20 @@
 //! When the heap is full without the agent, and when the agent takes which step, if new entries and
 //! new transactional IDs keep their pace. Each verdict of the report comes from here.
 
+pub mod growth;
+pub mod inflow;
+
 use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::activity::InUse;
-use super::census::Census;
-use super::coordinator::Coordinator;
-use super::growth::{first_time, Growth};
-use super::id_room::size_in;
-use super::id_table::ID_BYTES;
-use super::times::{seconds, HOUR_MS, HOUR_S};
+use self::growth::{first_time, Growth};
+use crate::advise::census::Census;
+use crate::advise::restart::id_room::size_in;
+use crate::advise::scan::activity::InUse;
+use crate::advise::scan::coordinator::Coordinator;
+use crate::advise::scan::id_table::ID_BYTES;
+use crate::advise::times::{seconds, HOUR_MS, HOUR_S};
 use crate::budget::{Budget, Demand, Outlook, Step};
 use crate::size::entry_bytes;
 

@@ -4,8 +4,8 @@
 //! and the newest batch say little. Each of the users' topics has one vote, and the median counts.
 
 use super::hours::GAP_HOURS;
-use super::producers::Producer;
-use super::times::HOUR_S;
+use crate::advise::scan::producers::Producer;
+use crate::advise::times::HOUR_S;
 
 /// A shorter log does not show what is usual.
 const SHORT_S: u32 = 20 * HOUR_S;

@@ -2,9 +2,9 @@
 
 use std::ops::Add;
 
-use super::hours::Hours;
-use super::producers::Producer;
-use super::times::{interpret, seconds, HOUR_S};
+use crate::advise::census::hours::Hours;
+use crate::advise::scan::producers::Producer;
+use crate::advise::times::{interpret, seconds, HOUR_S};
 
 #[derive(Clone, Copy, Default)]
 pub struct Need {

@@ -3,8 +3,8 @@
 use serde::Serialize;
 use tollgate::Quota;
 
-use super::census::Census;
-use super::recommend::Recommendation;
+use super::Recommendation;
+use crate::advise::census::Census;
 use crate::options::refused;
 use crate::output;
 use crate::simulation::{Outcome, Setting, Simulation};

@@ -2,8 +2,8 @@
 //!
 //! The agent can neither pack nor forget them. It only changes how much room the entries leave.
 
-use super::coordinator::Coordinator;
-use super::on_disk::heap_bytes;
+use crate::advise::scan::coordinator::Coordinator;
+use crate::advise::scan::on_disk::heap_bytes;
 use crate::budget::{spare_bytes, Budget, Settings, WIDE_POINTERS_FROM};
 
 pub const MIB: u64 = 1 << 20;

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::times::seconds;
+use crate::advise::times::seconds;
 use crate::kafka_log::BatchHeader;
 
 #[derive(Clone, Debug, Default, Serialize)]

@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 
-use super::coordinator::{Amount, Coordinator};
 use super::id_room::{peak_bytes, size_in, Fit, MIB};
+use crate::advise::scan::coordinator::{Amount, Coordinator};
 use crate::report::Report;
 use crate::text::{count, duration, heap_size, thousands};
 

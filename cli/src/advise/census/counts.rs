@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use serde::Serialize;
 
 use super::hours::{Hours, PerHour};
-use super::producers::{Producer, PAUSE_S};
+use crate::advise::scan::producers::{Producer, PAUSE_S};
 use crate::size::entry_bytes;
 
 const MOST_STEPS: usize = 256;
@@ -151,7 +151,7 @@ impl LastUses {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::advise::producers::tests::producer;
+    use crate::advise::scan::producers::tests::producer;
     use crate::advise::times::HOUR_S;
 
     const DAY: (u32, u32) = (0, 86_400);

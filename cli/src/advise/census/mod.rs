@@ -1,13 +1,17 @@
 //! Counts what a scan has found: for the whole broker, and for each principal.
 
+pub mod counts;
+pub mod hours;
+pub mod period;
+
 use jiff::Timestamp;
 
-use super::broker::Broker;
-use super::counts::{Counts, Summary};
-use super::period::Period;
-use super::principals::Principals;
-use super::producers::Producer;
-use super::scan::Scan;
+use self::counts::{Counts, Summary};
+use self::period::Period;
+use crate::advise::input::broker::Broker;
+use crate::advise::input::principals::Principals;
+use crate::advise::scan::producers::Producer;
+use crate::advise::scan::Scan;
 use crate::text::time;
 
 pub struct Census<'a> {

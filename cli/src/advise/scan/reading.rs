@@ -8,12 +8,12 @@ use jiff::Timestamp;
 
 use super::arrival::Arrivals;
 use super::batches::Batches;
-use super::counts::{Counts, LastUses, Summary};
 use super::entry::Entry;
 use super::findings::Findings;
-use super::period::Span;
 use super::producers::{Memory, Producers};
-use super::times::{interpret, seconds, OddTime, HOUR_MS};
+use crate::advise::census::counts::{Counts, LastUses, Summary};
+use crate::advise::census::period::Span;
+use crate::advise::times::{interpret, seconds, OddTime, HOUR_MS};
 use crate::kafka_log::producer_snapshot::{self, Marker, ProducerEntry};
 use crate::kafka_log::{packed, BatchHeader, File, Finding, FindingKind, Item, PartitionFiles, Segment};
 

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::iter::successors;
 
-use super::producers::Producer;
-use super::times::{HOUR_MS, HOUR_S};
+use crate::advise::scan::producers::Producer;
+use crate::advise::times::{HOUR_MS, HOUR_S};
 use crate::text::EARLIEST_PLAUSIBLE_MS;
 
 const DAY_S: u32 = 24 * HOUR_S;
