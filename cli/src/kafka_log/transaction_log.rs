@@ -14,8 +14,6 @@ const EMPTY: u8 = 0;
 const COMPLETE_COMMIT: u8 = 4;
 const COMPLETE_ABORT: u8 = 5;
 const LAST_STATE: u8 = 7;
-/// The producer's ID, epoch and transaction timeout.
-const PRODUCER_BYTES: usize = 8 + 2 + 4;
 
 /// What a record does to the coordinator's table.
 #[derive(Debug, PartialEq, Eq)]
@@ -32,6 +30,9 @@ pub enum Change<'a> {
 pub struct Transaction {
     /// It has begun, and is not complete. Kafka does not expire such an ID.
     pub is_open: bool,
+    /// The producer was initialized, and has not begun a transaction since.
+    pub is_empty: bool,
+    pub epoch: i16,
     pub updated_ms: i64,
     pub topics: u64,
     /// The lengths of their names, added up.
@@ -57,7 +58,9 @@ pub fn change<'a>(record: &Record<'a>) -> Result<Change<'a>, &'static str> {
 }
 
 fn transaction(value: &mut Cursor<'_>, is_flexible: bool) -> Option<Transaction> {
-    value.bytes(PRODUCER_BYTES)?;
+    let _producer_id = value.i64()?;
+    let epoch = value.i16()?;
+    let _timeout_ms = value.i32()?;
     let [state] = value.array().filter(|[state]| *state <= LAST_STATE)?;
     let mut transaction = Transaction::default();
     for _ in 0..array_length(value, is_flexible)? {
@@ -75,6 +78,8 @@ fn transaction(value: &mut Cursor<'_>, is_flexible: bool) -> Option<Transaction>
         transaction = Transaction::default();
     }
     transaction.is_open = ![EMPTY, COMPLETE_COMMIT, COMPLETE_ABORT].contains(&state);
+    transaction.is_empty = state == EMPTY;
+    transaction.epoch = epoch;
     transaction.updated_ms = value.i64()?;
     let _started_ms = value.i64()?;
     Some(transaction)

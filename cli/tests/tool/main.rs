@@ -12,6 +12,7 @@ mod advise_period;
 mod advise_quota;
 mod advise_restart;
 mod advise_settings;
+mod advise_streams;
 mod advise_summary;
 mod advise_times;
 mod advise_transactional_ids;

@@ -15,8 +15,9 @@ type Written = (String, Option<State>);
 
 fn written() -> impl Strategy<Value = Vec<Written>> {
     let topics = prop::collection::vec(("[a-z]{1,200}", 0..200u32), 0..3);
-    let state = (0..=1i16, 0..=7u8, any::<i64>(), topics)
-        .prop_map(|(version, status, updated_ms, topics)| State { version, status, updated_ms, topics });
+    let state = (0..=1i16, any::<i16>(), 0..=7u8, any::<i64>(), topics).prop_map(
+        |(version, epoch, status, updated_ms, topics)| State { version, epoch, status, updated_ms, topics },
+    );
     let id = prop::collection::vec(any::<char>(), 0..50).prop_map(String::from_iter);
     prop::collection::vec((id, prop::option::of(state)), 1..6)
 }
@@ -36,6 +37,8 @@ fn meant((id, state): &Written) -> Change<'_> {
     let topics = if state.status == EMPTY { &[][..] } else { &state.topics };
     let transaction = Transaction {
         is_open: matches!(state.status, 1..=3 | 6..),
+        is_empty: state.status == EMPTY,
+        epoch: state.epoch,
         updated_ms: state.updated_ms,
         topics: topics.len() as u64,
         topic_bytes: topics.iter().map(|(name, _)| name.len() as u64).sum(),

@@ -84,13 +84,14 @@ impl Coordinator {
 
     fn add(&mut self, replay: &Replay<'_>, buffer_bytes: u64, at_ms: i64) {
         let table = &replay.table;
+        let end_s = table.iter().map(|id| seconds(id.updated_ms)).max().unwrap_or(0);
         for id in table.iter() {
             let add_to = |amount: &mut Amount| {
                 amount.ids += table.one_in;
                 amount.heap_bytes += table.one_in * u64::from(id.heap_bytes);
             };
             add_to(&mut self.all);
-            self.add_times(id, table.one_in * u64::from(id.heap_bytes), at_ms);
+            self.add_times(id, table.one_in * u64::from(id.heap_bytes), end_s, at_ms);
             if id.is_open {
                 add_to(&mut self.open);
             }
@@ -108,11 +109,11 @@ impl Coordinator {
         self.has_gaps |= replay.has_gaps;
     }
 
-    fn add_times(&mut self, id: &Id, bytes: u64, at_ms: i64) {
+    fn add_times(&mut self, id: &Id, bytes: u64, end_s: u32, at_ms: i64) {
         let now_s = seconds(at_ms);
-        if id.first_s <= now_s {
-            self.inflow.add(id.first_s, bytes, 0);
-            self.oldest_s = Some(self.oldest_s.map_or(id.first_s, |oldest_s| oldest_s.min(id.first_s)));
+        if id.is_new(end_s) && id.first.at_s <= now_s {
+            self.inflow.add(id.first.at_s, bytes, 0);
+            self.oldest_s = Some(self.oldest_s.map_or(id.first.at_s, |oldest_s| oldest_s.min(id.first.at_s)));
         }
         let used_s = if id.is_open { now_s } else { seconds(id.updated_ms).min(now_s) };
         *self.last_used.entry(used_s / HOUR_S).or_default() += bytes;

@@ -7,6 +7,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use hashbrown::HashMap;
 
+use super::producers::PAUSE_S;
 use crate::advise::times::seconds;
 use crate::kafka_log::transaction_log::Transaction;
 
@@ -22,8 +23,28 @@ pub struct Id {
     pub heap_bytes: u32,
     pub is_open: bool,
     pub updated_ms: i64,
-    /// The time of its first record in the log, in seconds since 1970.
-    pub first_s: u32,
+    pub first: FirstRecord,
+}
+
+/// The oldest record of an ID that compaction has left.
+#[derive(Clone, Copy)]
+pub struct FirstRecord {
+    /// In seconds since 1970.
+    pub at_s: u32,
+    epoch: i16,
+    is_empty: bool,
+}
+
+impl Id {
+    /// Whether it was created at about the time of its first record. If compaction has removed the
+    /// creation, that holds only for an ID that was used once and left. Its commit may raise the
+    /// epoch to 1. `end_s` is the end of its partition.
+    pub fn is_new(&self, end_s: u32) -> bool {
+        let used_s = seconds(self.updated_ms);
+        let was_left =
+            used_s.saturating_sub(self.first.at_s) <= PAUSE_S && end_s.saturating_sub(used_s) > PAUSE_S;
+        self.first.epoch <= 1 && (self.first.is_empty || was_left)
+    }
 }
 
 pub struct IdTable {
@@ -48,12 +69,14 @@ impl IdTable {
         if !hash.is_multiple_of(self.one_in) {
             return;
         }
-        let &Transaction { is_open, updated_ms, topics, topic_bytes, partitions } = transaction;
+        let &Transaction { is_open, is_empty, epoch, updated_ms, topics, topic_bytes, partitions } =
+            transaction;
         let of_transaction = topics * TOPIC_BYTES + topic_bytes + partitions * PARTITION_BYTES;
         let heap_bytes = u32::try_from(ID_BYTES + string_bytes(name) + of_transaction).unwrap_or(u32::MAX);
         self.heap_bytes += u64::from(heap_bytes);
-        let first_s = self.ids.get(&hash).map_or(seconds(updated_ms), |id| id.first_s);
-        if let Some(replaced) = self.ids.insert(hash, Id { heap_bytes, is_open, updated_ms, first_s }) {
+        let record = FirstRecord { at_s: seconds(updated_ms), epoch, is_empty };
+        let first = self.ids.get(&hash).map_or(record, |id| id.first);
+        if let Some(replaced) = self.ids.insert(hash, Id { heap_bytes, is_open, updated_ms, first }) {
             self.heap_bytes -= u64::from(replaced.heap_bytes);
         }
         if self.ids.len() > self.most_ids {

@@ -28,7 +28,7 @@ pub struct Producer {
     /// Batches with data.
     pub batches: u32,
     pub is_transactional: bool,
-    /// The ID is older than the log: the sequence number of its first batch there is not 0.
+    /// The ID is older than the log, or may be: its first batch there does not show a beginning.
     pub is_older: bool,
     pub first_data_s: u32,
     /// The topic that the first data of the ID went to. It tells which principal owns the ID.
@@ -43,7 +43,8 @@ pub struct Producer {
 
 impl Producer {
     /// Adds a batch. Batches of a partition must come in the order of their offsets.
-    pub fn batch(&mut self, header: &BatchHeader, at_s: u32, has_data: bool) {
+    /// `follows_gap` says that retention or compaction has removed recent batches before it.
+    pub fn batch(&mut self, header: &BatchHeader, at_s: u32, has_data: bool, follows_gap: bool) {
         self.used(at_s, at_s);
         if header.is_control() {
             return;
@@ -53,7 +54,8 @@ impl Producer {
             return;
         }
         if self.batches == 0 {
-            self.is_older = header.base_sequence != 0;
+            // With transaction version 2, each transaction has a new epoch and begins at sequence 0.
+            self.is_older = header.base_sequence != 0 || (follows_gap && header.producer_epoch > 0);
             self.first_data_s = at_s;
         }
         self.batches = self.batches.saturating_add(1);
@@ -251,7 +253,7 @@ pub mod tests {
         let marker = include_bytes!("../../../tests/fixtures/kafka-4.4.0/orders-0/00000000000000000000.log");
         let header = BatchHeader::parse(marker.first_chunk().unwrap()).unwrap();
         for &(at_s, base_sequence) in batches {
-            producer.batch(&BatchHeader { base_sequence, ..header }, at_s, true);
+            producer.batch(&BatchHeader { base_sequence, ..header }, at_s, true, false);
             producer.entry = Some(Entry { idle_since_ms: i64::from(at_s) * 1_000 });
         }
         producer

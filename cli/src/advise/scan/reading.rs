@@ -53,6 +53,9 @@ pub struct Reading<'a> {
     now_ms: i64,
     /// A start takes the entries of earlier batches from the snapshot.
     replayed_from: i64,
+    next_offset: i64,
+    /// The time of the latest batch whose predecessor is gone.
+    gap_ms: Option<i64>,
     pub has_snapshot: bool,
     /// The snapshot names a file of the agent, and that could be read.
     pub has_packed_file: bool,
@@ -81,6 +84,8 @@ impl<'a> Reading<'a> {
             batches: Batches::default(),
             now_ms: Timestamp::now().as_millisecond(),
             replayed_from: i64::MIN,
+            next_offset: 0,
+            gap_ms: None,
             has_snapshot: false,
             has_packed_file: false,
             lacks_packed_file: false,
@@ -200,6 +205,10 @@ impl<'a> Reading<'a> {
         if let Some(time_ms) = given_ms {
             arrivals.known(position, time_ms);
         }
+        if header.base_offset > self.next_offset {
+            self.gap_ms = Some(given_ms.unwrap_or_else(|| arrivals.estimate(position)));
+        }
+        self.next_offset = header.last_offset() + 1;
         if header.producer_id < 0 {
             return;
         }
@@ -207,8 +216,10 @@ impl<'a> Reading<'a> {
         self.batches.cover(time_ms);
         let is_late = self.batches.newest_given_ms > Some(time_ms + HOUR_MS);
         self.count(odd.or(is_late.then_some(OddTime::EventTime)), 1);
+        // An entry from before an older gap would have expired by now.
+        let follows_gap = self.gap_ms > Some(time_ms.saturating_sub_unsigned(self.options.expiration_ms));
         self.producers.update(header.producer_id, self.topic, |producer| {
-            producer.batch(header, seconds(time_ms), self.files.topic != OFFSETS);
+            producer.batch(header, seconds(time_ms), self.files.topic != OFFSETS, follows_gap);
             if header.base_offset >= self.replayed_from {
                 producer.entry = Some(Entry::of_batch(header));
                 producer.is_packed = false;

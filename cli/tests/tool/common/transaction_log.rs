@@ -14,6 +14,7 @@ pub type Record = (Vec<u8>, Option<Vec<u8>>);
 #[derive(Clone, Debug, Default)]
 pub struct State {
     pub version: i16,
+    pub epoch: i16,
     pub status: u8,
     pub updated_ms: i64,
     /// The name of each topic, and its number of partitions.
@@ -50,7 +51,9 @@ impl State {
         // One field with the tag 2 and two bytes.
         let tagged: &[u8] = if is_flexible { &[1, 2, 2, 0, 2] } else { &[] };
         let mut value = self.version.to_be_bytes().to_vec();
-        value.extend([7; 14]);
+        value.extend([7; 8]);
+        value.extend(self.epoch.to_be_bytes());
+        value.extend([7; 4]);
         value.push(self.status);
         if self.topics.is_empty() && self.status == EMPTY {
             value.extend(if is_flexible { &[0][..] } else { &[0xff; 4] });

@@ -33,8 +33,19 @@ record KafkaDump(List<Batch> batches, List<Entry> entries) {
      * @param producerId -1 for none
      * @param timestampMs the header's largest timestamp
      */
-    record Batch(Path file, long position, int size, long baseOffset, long lastOffset, int records, int baseSequence, long producerId,
-            boolean isTransactional, boolean isControl, long timestampMs) {}
+    record Batch(
+            Path file,
+            long position,
+            int size,
+            long baseOffset,
+            long lastOffset,
+            int records,
+            int baseSequence,
+            long producerId,
+            int epoch,
+            boolean isTransactional,
+            boolean isControl,
+            long timestampMs) {}
 
     /** One producer of a snapshot. */
     record Entry(Path file, long producerId, long timestampMs) {}
@@ -48,7 +59,8 @@ record KafkaDump(List<Batch> batches, List<Entry> entries) {
     static KafkaDump of(BrokerProcess broker, List<Path> files, Path output) throws IOException, InterruptedException {
         int code = run(broker, files, output);
         if (code != 0) {
-            throw new AssertionError("DumpLogSegments ended with " + code + ", see " + output + " and " + errors(output));
+            throw new AssertionError(
+                    "DumpLogSegments ended with " + code + ", see " + output + " and " + errors(output));
         }
         return read(output);
     }
@@ -57,11 +69,12 @@ record KafkaDump(List<Batch> batches, List<Entry> entries) {
      * Like {@link #of}, for a preallocated segment that ends in zeros. The tool prints all batches,
      * and then fails at the zeros.
      */
-    static KafkaDump ofPreallocated(BrokerProcess broker, Path segment, Path output) throws IOException, InterruptedException {
+    static KafkaDump ofPreallocated(BrokerProcess broker, Path segment, Path output)
+            throws IOException, InterruptedException {
         int code = run(broker, List.of(segment), output);
         if (code != 1 || !Files.readString(errors(output)).contains("Found record size 0")) {
-            throw new AssertionError("DumpLogSegments did not fail at the zeros, but ended with " + code + ", see " + output + " and "
-                    + errors(output));
+            throw new AssertionError("DumpLogSegments did not fail at the zeros, but ended with " + code + ", see "
+                    + output + " and " + errors(output));
         }
         return read(output);
     }
@@ -76,15 +89,18 @@ record KafkaDump(List<Batch> batches, List<Entry> entries) {
         }
     }
 
-    private static int run(BrokerProcess broker, List<Path> files, Path output) throws IOException, InterruptedException {
+    private static int run(BrokerProcess broker, List<Path> files, Path output)
+            throws IOException, InterruptedException {
         Files.deleteIfExists(output);
-        List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", "exec \"$@\" 2> \"$0\"", errors(output).toString()));
+        List<String> command = new ArrayList<>(
+                List.of("/bin/sh", "-c", "exec \"$@\" 2> \"$0\"", errors(output).toString()));
         command.addAll(KafkaTool.command(broker.kafkaVersion(), "kafka.tools.DumpLogSegments"));
         command.addAll(List.of("--files", files.stream().map(Path::toString).collect(Collectors.joining(","))));
         ChildProcess process = ChildProcess.start(command, broker.data(), output);
         if (!process.waitFor(TIMEOUT)) {
             process.signal("KILL");
-            throw new AssertionError("DumpLogSegments has not ended after " + TIMEOUT.toSeconds() + " s, see " + output);
+            throw new AssertionError(
+                    "DumpLogSegments has not ended after " + TIMEOUT.toSeconds() + " s, see " + output);
         }
         return process.exitCode();
     }
@@ -113,9 +129,17 @@ record KafkaDump(List<Batch> batches, List<Entry> entries) {
         if (!fields.get("isvalid").equals("true") || number(fields, "magic") != 2) {
             throw new IllegalArgumentException("not a valid batch of message format v2: " + line);
         }
-        return new Batch(file, number(fields, "position"), (int) number(fields, "size"), number(fields, "baseOffset"),
-                number(fields, "lastOffset"), (int) number(fields, "count"), (int) number(fields, "baseSequence"),
-                number(fields, "producerId"), Boolean.parseBoolean(fields.get("isTransactional")),
+        return new Batch(
+                file,
+                number(fields, "position"),
+                (int) number(fields, "size"),
+                number(fields, "baseOffset"),
+                number(fields, "lastOffset"),
+                (int) number(fields, "count"),
+                (int) number(fields, "baseSequence"),
+                number(fields, "producerId"),
+                (int) number(fields, "producerEpoch"),
+                Boolean.parseBoolean(fields.get("isTransactional")),
                 Boolean.parseBoolean(fields.get("isControl")),
                 number(fields, fields.containsKey("LogAppendTime") ? "LogAppendTime" : "CreateTime"));
     }
