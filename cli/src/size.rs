@@ -5,7 +5,7 @@ use clap::Args;
 use serde::Serialize;
 use tollgate::{Config, FilterSize, Quota};
 
-use crate::budget::{Budget, Demand, Outlook, Settings, MIN_IDLE_MS};
+use crate::budget::{Budget, Demand, Outlook, Settings, Thresholds, Verdict, MIN_IDLE_MS};
 use crate::key_limit::Needs;
 use crate::options::{heap, milliseconds, rate, refused};
 use crate::output;
@@ -263,7 +263,7 @@ impl Answer {
             report.paragraph("That leaves out the agent's heap budget. Add the broker's heap, such as --heap 6G, to see it.");
             return report;
         };
-        agent.report(&mut report, Some("the worst case"));
+        agent.thresholds.report(&mut report, Some(&agent.verdict));
         report
     }
 }
@@ -279,8 +279,11 @@ pub fn run(arguments: &Arguments) -> Result<(), String> {
     let costs = arguments.rate.map(|rate| costs(rate, arguments)).transpose()?;
     let agent = arguments.heap.map(|heap| {
         let budget = Budget::new(heap, Settings::DEFAULT);
-        let demand = costs.as_ref().map(|costs| costs.demand(&budget));
-        budget.outlook(arguments.load.partitions, demand.as_ref())
+        let verdict = costs.as_ref().map(|costs| Verdict::new(&budget, &costs.demand(&budget)));
+        Outlook {
+            thresholds: Thresholds::new(budget, arguments.load.partitions),
+            verdict: verdict.unwrap_or_default(),
+        }
     });
     let answer = Answer { costs, agent };
     if arguments.json {

@@ -37,7 +37,7 @@ use scan::coordinator::{self, Coordinator};
 use scan::reading::Options;
 use scan::Scan;
 
-use crate::budget::Budget;
+use crate::budget::{Budget, Outlook, Thresholds};
 use crate::text::{printable, thousands};
 use crate::trace::TraceWriter;
 use crate::{output, Success};
@@ -66,7 +66,11 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
     let advice = Advice {
         candidates,
         recommendation,
-        agent: budget.map(|budget| forecast.outlook(&census, budget)),
+        agent: budget.map(|budget| Outlook {
+            thresholds: Thresholds::new(budget, census.partitions_per_id())
+                .in_mode(broker.budget_off.clone(), broker.only_packs),
+            verdict: forecast.verdict(&census, budget),
+        }),
         forecast,
         restart: Restart::new(&scan.on_disk, &coordinator, &broker, budget),
     };

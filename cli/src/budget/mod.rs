@@ -2,10 +2,12 @@
 //! docs/heap.md explains. Both are tested with tests/vectors/heap.csv.
 
 mod outlook;
+mod verdict;
 
 use serde::Serialize;
 
-pub use outlook::{switched_off, Outlook, ONLY_PACKS};
+pub use outlook::{switched_off, Outlook, Thresholds, ONLY_PACKS};
+pub use verdict::Verdict;
 
 /// The default of producer.id.quota.min.idle.ms.
 pub const MIN_IDLE_MS: u64 = 900_000;
@@ -231,8 +233,8 @@ impl Budget {
     }
 
     /// Transactional IDs get the room that the entries leave. Idle entries keep their budget.
-    pub fn refuses_transactional_ids(&self, demand: Option<&Demand>) -> bool {
-        let packed = demand.map_or(0, |demand| demand.entries.min(demand.in_use.max(self.budget_entries)));
+    pub fn refuses_transactional_ids(&self, demand: &Demand) -> bool {
+        let packed = demand.entries.min(demand.in_use.max(self.budget_entries));
         self.transactional_id_bytes >= (self.budget_bytes / SLACK_DIVISOR).max(1)
             && packed.saturating_mul(PACKED_ENTRY_BYTES)
                 >= self.refusal_bytes.saturating_sub(self.transactional_id_bytes)

@@ -19,7 +19,7 @@ impl Answer {
         self.totals(&mut report);
         self.tables(&mut report);
         if let Some(agent) = &self.agent {
-            agent.report(&mut report, None);
+            agent.thresholds.report(&mut report, None);
         }
         self.restart.report(&mut report);
         match &self.recommendation {

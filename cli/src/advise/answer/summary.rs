@@ -6,7 +6,7 @@ use super::Answer;
 use crate::advise::forecast::Forecast;
 use crate::advise::quota::Leak;
 use crate::advise::times::HOUR_MS;
-use crate::budget::{cleaner_fits, switched_off, Outlook, Step, ONLY_PACKS};
+use crate::budget::{cleaner_fits, switched_off, Budget, Outlook, Step, ONLY_PACKS};
 use crate::report::Report;
 use crate::text::{about, count, duration, heap_size, number, share, thousands, time};
 
@@ -32,7 +32,7 @@ impl Answer {
     pub(super) fn summary(&self, report: &mut Report) {
         let mut lines = vec![("Leak", self.leaks()), ("Now", self.state())];
         if let Some(agent) = &self.agent {
-            lines.push(("Without the agent", self.without_agent(agent)));
+            lines.push(("Without the agent", self.without_agent(&agent.thresholds.budget)));
             lines.push(("With the agent", self.with_agent(agent)));
         } else {
             let hint = "Add the broker's heap, such as --heap 6G, to see when it is full and what the agent would do.";
@@ -139,8 +139,8 @@ impl Answer {
         }
     }
 
-    fn without_agent(&self, agent: &Outlook) -> String {
-        let (heap, cleaner_bytes) = (agent.budget.broker_heap_bytes, agent.budget.settings.cleaner_bytes);
+    fn without_agent(&self, budget: &Budget) -> String {
+        let (heap, cleaner_bytes) = (budget.broker_heap_bytes, budget.settings.cleaner_bytes);
         let text = match self.forecast.heap_full_in_ms {
             Some(in_ms) => format!("the heap of {} is full {}.", heap_size(heap as f64), when(in_ms)),
             None => format!("{} That does not fill the heap of {}.", self.peak(), heap_size(heap as f64)),
@@ -153,7 +153,7 @@ impl Answer {
     }
 
     fn with_agent(&self, agent: &Outlook) -> String {
-        if let Some(setting) = &agent.switched_off_by {
+        if let Some(setting) = &agent.thresholds.switched_off_by {
             return format!("the same. {}", switched_off(setting));
         }
         let forecast = &self.forecast;
@@ -161,7 +161,7 @@ impl Answer {
             Some(in_ms) => format!("it packs entries {}, which loses nothing.", when(in_ms)),
             None => "the entries stay within its budget, so it packs none.".to_owned(),
         }];
-        if agent.only_packs {
+        if agent.thresholds.only_packs {
             sentences.push(ONLY_PACKS.to_owned());
         }
         for (in_ms, step, what) in [
@@ -172,7 +172,7 @@ impl Answer {
         ] {
             sentences.extend(in_ms.map(|in_ms| format!("It {what} {} (step {step}).", when(in_ms))));
         }
-        sentences.extend(match agent.step {
+        sentences.extend(match agent.verdict.step {
             Some(Step::None) => Some("It forgets and refuses nobody.".to_owned()),
             Some(Step::ForgetIdle) => Some("It refuses nobody.".to_owned()),
             Some(Step::LastResort) => Some("Give the broker more heap.".to_owned()),
@@ -180,6 +180,7 @@ impl Answer {
         });
         sentences.extend(
             agent
+                .verdict
                 .idle_kept_ms
                 .map(|ms| format!("It then keeps idle producers for about {}.", in_minutes(ms))),
         );

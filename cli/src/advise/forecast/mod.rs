@@ -15,7 +15,7 @@ use crate::advise::scan::activity::InUse;
 use crate::advise::scan::coordinator::Coordinator;
 use crate::advise::scan::id_table::ID_BYTES;
 use crate::advise::times::{seconds, HOUR_MS, HOUR_S};
-use crate::budget::{Budget, Demand, Outlook, Step};
+use crate::budget::{Budget, Demand, Step, Verdict};
 use crate::size::entry_bytes;
 
 /// Fewer entries or IDs are no surge.
@@ -132,7 +132,7 @@ impl Forecast {
             first_time(|ms| future.entries.at(ms) > future.budget(ms).entries_at_forgetting());
         self.refuses_entries_in_ms = future.time_of(Step::Refuse);
         self.refuses_transactional_ids_in_ms =
-            first_time(|ms| future.budget(ms).refuses_transactional_ids(Some(&future.demand(ms))));
+            first_time(|ms| future.budget(ms).refuses_transactional_ids(&future.demand(ms)));
         self.refuses_in_ms =
             self.refuses_entries_in_ms.into_iter().chain(self.refuses_transactional_ids_in_ms).min();
         self.forgets_active_in_ms = future.time_of(Step::LastResort);
@@ -168,26 +168,22 @@ impl Forecast {
         }
     }
 
-    /// The thresholds of the budget, with the same verdict in the fields of an [`Outlook`].
-    pub fn outlook(&self, census: &Census<'_>, budget: Budget) -> Outlook {
+    pub fn verdict(&self, census: &Census<'_>, budget: Budget) -> Verdict {
         let times = [
             (self.forgets_active_in_ms, Step::LastResort),
             (self.refuses_in_ms, Step::Refuse),
             (self.forgets_idle_in_ms, Step::ForgetIdle),
         ];
         let step = times.iter().find(|(in_ms, _)| in_ms.is_some()).map_or(Step::None, |(_, step)| *step);
-        let mut outlook = budget.outlook(census.partitions_per_id(), None);
-        outlook.entries = Some(census.entries);
-        outlook.new_entries_per_hour = Some(self.new_entries_per_hour);
-        outlook.packs = Some(self.packs_in_ms.is_some());
-        outlook.step = Some(step);
-        outlook.idle_kept_ms = self.idle_kept_ms(census, budget);
-        outlook.refuses_transactional_ids = self.refuses_transactional_ids_in_ms == Some(0);
-        outlook.only_packs = census.only_packs;
-        if let Some(setting) = census.budget_off {
-            outlook.switch_off(setting);
+        Verdict {
+            entries: Some(census.entries),
+            new_entries_per_hour: Some(self.new_entries_per_hour),
+            packs: Some(self.packs_in_ms.is_some()),
+            step: Some(step),
+            idle_kept_ms: self.idle_kept_ms(census, budget),
+            refuses_bursts: false,
+            refuses_transactional_ids: self.refuses_transactional_ids_in_ms == Some(0),
         }
-        outlook
     }
 
     /// `None` unless the agent forgets idle producers and no active ones.
