@@ -42,6 +42,9 @@ use crate::text::{printable, thousands};
 use crate::trace::TraceWriter;
 use crate::{output, Success};
 
+/// The command that asks a running agent.
+const STATUS: &str = "java -jar tollgate-kafka-agent.jar status";
+
 pub fn run(arguments: &Arguments) -> Result<Success, String> {
     let started = Instant::now();
     let principals = arguments.principals()?;
@@ -78,7 +81,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
     if let Some(path) = &arguments.trace {
         write_trace(path, &census, advice.recommendation.as_ref())?;
     }
-    report(arguments, &Answer::new(&broker.directories, &census, advice, started.elapsed()))?;
+    report(arguments, &Answer::new(&broker, &census, advice, started.elapsed()))?;
     Ok(if scan.skipped() > 0 { Success::Partial } else { Success::Complete })
 }
 

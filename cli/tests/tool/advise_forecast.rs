@@ -166,16 +166,17 @@ fn a_new_transactional_id_for_each_event_is_a_leak_that_ends_in_refusals() {
     let text = events.text("ids", 31 * HOUR_MS, "96m");
     for said in [
         "Leak: likely. Transactional IDs keep growing",
-        "It refuses new transactional IDs in about 17h (step 2).",
+        "The log does not show racks.",
+        "It would refuse new transactional IDs in about 17h (step 2).",
     ] {
         assert!(text.contains(said), "{said}: {text}");
     }
-    assert!(!text.contains("refuses nobody"), "{text}");
+    assert!(!text.contains("refuse nobody"), "{text}");
 }
 
 #[test]
 fn the_report_has_one_pace_and_one_verdict() {
     let text = Workload { rooms: 200.0, ..JOBS }.text("one", 30 * HOUR_MS + 30 * MINUTE_MS, "16m");
-    assert_eq!(text.matches("forgets idle producers in about").count(), 1, "{text}");
+    assert_eq!(text.matches("forget idle producers in about").count(), 1, "{text}");
     assert!(!text.contains("forgets none") && !text.contains("new ones per hour"), "{text}");
 }

@@ -66,7 +66,7 @@ fn within_the_budget_nothing_changes() {
         "3,660,483 entries of 440 bytes",
         "100,663,296 entries of 16 bytes",
         "402,653,184 new entries per hour: 40,265,318 IDs in 10 partitions each",
-        "so it packs none. It forgets and refuses nobody.",
+        "so it would pack none. It would forget and refuse nobody.",
         "producer.id.quota.heap.share=0.25",
         "the broker starts and keeps all 10,000",
     ] {
@@ -87,7 +87,9 @@ fn over_the_budget_all_producers_stay_packed() {
     assert_eq!((verdict(&answer), &answer["agent"]["packs"]), (json!(["none", null, 600]), &json!(true)));
     assert_eq!(answer["restart"]["with_agent"]["least_entries"], 10_000);
     assert!(
-        text.contains("it packs entries now, which loses nothing. It forgets and refuses nobody."),
+        text.contains(
+            "it would pack entries already, which loses nothing. It would forget and refuse nobody."
+        ),
         "{text}"
     );
 }
@@ -104,7 +106,7 @@ fn over_the_budget_when_packed_idle_producers_stay_as_long_as_they_fit() {
     );
     let page = fs::read_to_string(page).unwrap();
     for said in [
-        "It refuses nobody. It then keeps idle producers for about 3h 58m.",
+        "It would refuse nobody. It would then keep idle producers for about 3h 58m.",
         "It keeps 2,680 to 2,978 of 10,000",
     ] {
         assert!(text.contains(said) && page.contains(said), "{said}: {text}");
@@ -122,7 +124,7 @@ fn a_flood_of_a_few_minutes_is_refused_unless_it_is_over() {
     );
     // The tool counts by whole seconds, and the flood lasts for 100.
     assert!(answer["agent"]["new_entries_per_hour"].as_u64().unwrap().abs_diff(360_000) <= 3_600, "{answer}");
-    assert!(text.contains("It refuses new producers of the clients that add most now"), "{text}");
+    assert!(text.contains("It would refuse new producers of the clients that add most already"), "{text}");
 
     let over = flood(AT_MS - 58 * MINUTE_MS);
     let (answer, text) = advise_with_small_share(&over, &["--heap", "8m"]);

@@ -71,7 +71,7 @@ fn a_file_that_does_not_serve_is_refused_with_the_cause() {
     let home = home("refused");
     for (text, cause) in [
         ("node.id=1", "sets neither log.dirs nor log.dir"),
-        ("log.dirs=a,${env:DATA}", "can't read ${env:DATA}"),
+        ("log.dirs=a,${env:DATA}", "the log directories are unknown"),
         ("log.dirs=gone", "That is from log.dirs in server.properties"),
         (
             "log.dirs=a\nproducer.id.expiration.ms=1h",
@@ -88,4 +88,16 @@ fn a_file_that_does_not_serve_is_refused_with_the_cause() {
     let said =
         String::from_utf8(run(&home, &["server.properties", "--html", "a/report.html"]).stderr).unwrap();
     assert!(said.contains("it is inside the log directory a"), "{said}");
+}
+
+#[test]
+fn an_address_is_pointed_to_the_status_command() {
+    let home = home("address");
+    for word in ["localhost:9092", "127.0.0.1:9092,127.0.0.2:9092", "[::1]:9999", "SSL://localhost:9093"] {
+        let output = run(&home, &[word]);
+        let said = String::from_utf8(output.stderr).unwrap();
+        assert!(output.status.code() == Some(1) && said.contains("agent.jar status HOST:JMX_PORT"), "{said}");
+    }
+    fs::rename(home.join("a"), home.join("disk:1")).unwrap();
+    assert_eq!(used(&home, &["disk:1"])[0], json!(["disk:1"]));
 }

@@ -53,7 +53,7 @@ fn the_least_idle_time_decides_which_step_the_agent_takes() {
     for (min_idle_ms, step, absorbed, said) in [
         (0, "forget_idle", 12_078_000, "for about 5h 35m"),
         (900_000, "forget_idle", 13_420, "for about 5h 35m"),
-        (43_200_000, "refuse", 279, "keeps idle producers for about 12h."),
+        (43_200_000, "refuse", 279, "keep idle producers for about 12h."),
     ] {
         let settings =
             format!("producer.id.quota.heap.share=0.0002\nproducer.id.quota.min.idle.ms={min_idle_ms}");
@@ -88,7 +88,7 @@ fn no_part_counts_on_a_budget_that_is_switched_off() {
             for promise in [
                 "the broker starts",
                 "the agent packs",
-                "it packs",
+                "it would pack",
                 "changes nothing",
                 "which holds",
                 "cleanly",
@@ -134,4 +134,23 @@ fn a_wrong_share_or_idle_time_leaves_the_heap_protected_by_the_default() {
 fn a_wrong_value_stays_text_in_the_page() {
     let (_, [_, page]) = advise("markup", "producer.id.quota.mode=<script>", "4m");
     assert!(page.contains("&lt;script&gt;") && !page.contains("<script>"), "{page}");
+}
+
+#[test]
+fn a_value_from_a_config_provider_is_unknown_and_not_wrong() {
+    let settings = "producer.id.quota.mode=${env:MODE}\nproducer.id.expiration.ms=${file:/a:b}000\n\
+                    log.dirs=${env:DATA}\nbroker.rack=${env:RACK}";
+    let (answer, reports) = advise("provider", settings, "1G");
+    assert_eq!(answer["unknown_settings"], json!(["producer.id.quota.mode", "producer.id.expiration.ms"]));
+    assert_eq!(
+        json!([answer["agent"]["switched_off_by"], answer["expiration_ms"]]),
+        json!([null, 86_400_000])
+    );
+    for report in reports {
+        assert!(
+            report.contains("Unknown: a config provider sets producer.id.quota.mode, producer"),
+            "{report}"
+        );
+        assert!(!report.contains("wrong value"), "{report}");
+    }
 }

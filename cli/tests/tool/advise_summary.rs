@@ -52,14 +52,15 @@ fn the_report_begins_with_the_leak_the_heap_and_the_agent_and_ends_with_the_quot
             "Leak: yes, in clicks (12,001 new producer IDs in its busiest hour).",
             "Now: 12,001 producer IDs in 12,001 entries: 3.16 MiB unpacked. clicks has 100.0 % of them.",
             "That does not fill the heap of 512.00 MiB.",
-            "With the agent: it packs entries in about 8h, which loses nothing. It forgets and refuses nobody.",
+            "With the agent: it would pack entries in about 8h, which loses nothing. It would forget and refuse nobody.",
+            "To see what a running agent does, use: java -jar tollgate-kafka-agent.jar status",
             "A restart: fits into the heap, with the agent or without.",
             "A quota: optional.",
         ],
     );
     assert_says(
         &summary(&log, &["--heap", "256m"]),
-        &["Without the agent: the heap of 256.00 MiB is full in about 8h.", "but may fail without it."],
+        &["Without the agent: the heap of 256.00 MiB would be full in about 8h.", "but may fail without it."],
     );
     assert_says(&summary(&log, &[]), &["the entries take up to 22", "such as --heap 6G"]);
     assert_says(
@@ -77,7 +78,12 @@ fn a_deployment_at_the_end_of_a_log_is_no_flood() {
     let log = log("deployment", &old.chain(deployed).collect::<Vec<_>>());
     assert_says(
         &summary(&log, &[&log.without_cleaner(""), "--heap", HEAP]),
-        &["Leak: none found.", "That does not fill the heap", "so it packs none.", "A quota: not needed."],
+        &[
+            "Leak: none found.",
+            "That does not fill the heap",
+            "so it would pack none.",
+            "A quota: not needed.",
+        ],
     );
 }
 
@@ -126,7 +132,10 @@ fn each_step_of_the_agent_has_its_time() {
 
     let slow = log("slow", &leak(0, 20 * MINUTE_MS, 1_000));
     assert_eq!(minutes(&slow), json!([0, 33, null, null]));
-    assert_says(&said(&slow), &["It forgets idle producers in about 34m (step 1). It refuses nobody."]);
+    assert_says(
+        &said(&slow),
+        &["It would forget idle producers in about 34m (step 1). It would refuse nobody."],
+    );
 
     let fast = log("fast", &leak(0, 3 * MINUTE_MS, 100));
     assert_eq!(minutes(&fast), json!([0, 2, 7, null]));
@@ -134,7 +143,10 @@ fn each_step_of_the_agent_has_its_time() {
 
     let busy = log("busy", &(0..9_000).map(|id| batch(id, 7, START_MS)).collect::<Vec<_>>());
     assert_eq!(minutes(&busy), json!([0, 0, null, 0]));
-    assert_says(&said(&busy), &["is full now.", "It forgets active producers now (step 3)."]);
+    assert_says(
+        &said(&busy),
+        &["would be full already.", "It would forget active producers already (step 3)."],
+    );
 }
 
 proptest! {

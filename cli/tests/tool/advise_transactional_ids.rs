@@ -248,8 +248,9 @@ fn the_agent_counts_the_ids_as_state_that_cannot_go() {
     assert_eq!(does(&with_share(0.006)), [true, false]);
     let refuses = with_share(0.004);
     assert_eq!(does(&refuses), [true, true]);
-    refuses.assert_says(&["Transactional IDs take 9.54 MiB", "It refuses new transactional IDs now"]);
-    assert!(!refuses.text.contains("refuses nobody"), "{}", refuses.text);
+    refuses
+        .assert_says(&["Transactional IDs take 9.54 MiB", "It would refuse new transactional IDs already"]);
+    assert!(!refuses.text.contains("refuse nobody"), "{}", refuses.text);
     // The entries keep an eighth of a budget, and not two and a half.
     assert_eq!(with_share(0.0001).answer["restart"]["with_agent"]["most_entries"], 838);
 }

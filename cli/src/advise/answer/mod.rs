@@ -14,6 +14,7 @@ use self::charts::charts;
 use crate::advise::census::counts::Counts;
 use crate::advise::census::Census;
 use crate::advise::forecast::Forecast;
+use crate::advise::input::broker::Broker;
 use crate::advise::quota::impact::Impact;
 use crate::advise::quota::Recommendation;
 use crate::advise::restart::Restart;
@@ -22,7 +23,7 @@ use crate::advise::scan::Scan;
 use crate::advise::times::{OddTimes, HOUR_S};
 use crate::budget::Outlook;
 use crate::chart::Chart;
-use crate::kafka_log::{Finding, FindingKind, LogDirectory};
+use crate::kafka_log::{Finding, FindingKind};
 
 /// Principals with a line of their own in a chart.
 const LINES: usize = 3;
@@ -42,6 +43,8 @@ pub struct Answer {
     expiration_ms: u64,
     /// If it is more than 1, only one in so many IDs was kept, and the counts of IDs are estimates.
     sampled_one_in: u64,
+    /// Settings that a config provider supplies. Their defaults are assumed.
+    unknown_settings: Vec<&'static str>,
     read: Read,
     total: Measured,
     partitions: Vec<PartitionRow>,
@@ -138,7 +141,7 @@ pub struct Advice {
 }
 
 impl Answer {
-    pub fn new(directories: &[LogDirectory], census: &Census<'_>, advice: Advice, took: Duration) -> Self {
+    pub fn new(broker: &Broker, census: &Census<'_>, advice: Advice, took: Duration) -> Self {
         let scan = census.scan;
         let partitions = partitions(scan, census.alive_after_s);
         let total = Measured {
@@ -158,8 +161,9 @@ impl Answer {
             covered_ms: u64::from(census.period.covered_s) * 1_000,
             expiration_ms: census.expiration_ms,
             sampled_one_in: scan.producers.one_in(),
+            unknown_settings: broker.unknown_settings.clone(),
             read: Read {
-                directories: directories.iter().map(|it| it.path.display().to_string()).collect(),
+                directories: broker.directories.iter().map(|it| it.path.display().to_string()).collect(),
                 segments: scan.segments,
                 snapshots: scan.snapshots,
                 packed_files: scan.packed_files,

@@ -6,6 +6,7 @@ use super::Answer;
 use crate::advise::forecast::Forecast;
 use crate::advise::quota::Leak;
 use crate::advise::times::HOUR_MS;
+use crate::advise::STATUS;
 use crate::budget::{cleaner_fits, switched_off, Budget, Outlook, Step, ONLY_PACKS};
 use crate::report::Report;
 use crate::text::{about, count, duration, heap_size, number, share, thousands, time};
@@ -18,7 +19,7 @@ const TOO_SHORT: &str =
 
 fn when(in_ms: u64) -> String {
     if in_ms == 0 {
-        "now".to_owned()
+        "already".to_owned()
     } else {
         format!("in about {}", about(in_ms))
     }
@@ -34,9 +35,17 @@ impl Answer {
         if let Some(agent) = &self.agent {
             lines.push(("Without the agent", self.without_agent(&agent.thresholds.budget)));
             lines.push(("With the agent", self.with_agent(agent)));
+            lines.push(("Assumed", self.assumed()));
         } else {
             let hint = "Add the broker's heap, such as --heap 6G, to see when it is full and what the agent would do.";
             lines.push(("Without the agent", format!("{} {hint}", self.peak())));
+        }
+        if !self.unknown_settings.is_empty() {
+            let keys = self.unknown_settings.join(", ");
+            lines.push((
+                "Unknown",
+                format!("a config provider sets {keys}. This report assumes the defaults."),
+            ));
         }
         if self.forecast.is_too_short {
             lines.push(("Too early to tell", TOO_SHORT.to_owned()));
@@ -142,7 +151,7 @@ impl Answer {
     fn without_agent(&self, budget: &Budget) -> String {
         let (heap, cleaner_bytes) = (budget.broker_heap_bytes, budget.settings.cleaner_bytes);
         let text = match self.forecast.heap_full_in_ms {
-            Some(in_ms) => format!("the heap of {} is full {}.", heap_size(heap as f64), when(in_ms)),
+            Some(in_ms) => format!("the heap of {} would be full {}.", heap_size(heap as f64), when(in_ms)),
             None => format!("{} That does not fill the heap of {}.", self.peak(), heap_size(heap as f64)),
         };
         if cleaner_fits(heap, cleaner_bytes) {
@@ -158,23 +167,23 @@ impl Answer {
         }
         let forecast = &self.forecast;
         let mut sentences = vec![match forecast.packs_in_ms {
-            Some(in_ms) => format!("it packs entries {}, which loses nothing.", when(in_ms)),
-            None => "the entries stay within its budget, so it packs none.".to_owned(),
+            Some(in_ms) => format!("it would pack entries {}, which loses nothing.", when(in_ms)),
+            None => "the entries stay within its budget, so it would pack none.".to_owned(),
         }];
         if agent.thresholds.only_packs {
             sentences.push(ONLY_PACKS.to_owned());
         }
         for (in_ms, step, what) in [
-            (forecast.forgets_idle_in_ms, 1, "forgets idle producers"),
-            (forecast.refuses_entries_in_ms, 2, "refuses new producers of the clients that add most"),
-            (forecast.refuses_transactional_ids_in_ms, 2, "refuses new transactional IDs"),
-            (forecast.forgets_active_in_ms, 3, "forgets active producers"),
+            (forecast.forgets_idle_in_ms, 1, "forget idle producers"),
+            (forecast.refuses_entries_in_ms, 2, "refuse new producers of the clients that add most"),
+            (forecast.refuses_transactional_ids_in_ms, 2, "refuse new transactional IDs"),
+            (forecast.forgets_active_in_ms, 3, "forget active producers"),
         ] {
-            sentences.extend(in_ms.map(|in_ms| format!("It {what} {} (step {step}).", when(in_ms))));
+            sentences.extend(in_ms.map(|in_ms| format!("It would {what} {} (step {step}).", when(in_ms))));
         }
         sentences.extend(match agent.verdict.step {
-            Some(Step::None) => Some("It forgets and refuses nobody.".to_owned()),
-            Some(Step::ForgetIdle) => Some("It refuses nobody.".to_owned()),
+            Some(Step::None) => Some("It would forget and refuse nobody.".to_owned()),
+            Some(Step::ForgetIdle) => Some("It would refuse nobody.".to_owned()),
             Some(Step::LastResort) => Some("Give the broker more heap.".to_owned()),
             Some(Step::Refuse) | None => None,
         });
@@ -182,9 +191,19 @@ impl Answer {
             agent
                 .verdict
                 .idle_kept_ms
-                .map(|ms| format!("It then keeps idle producers for about {}.", in_minutes(ms))),
+                .map(|ms| format!("It would then keep idle producers for about {}.", in_minutes(ms))),
         );
         sentences.join(" ")
+    }
+
+    fn assumed(&self) -> String {
+        let failover = if self.forecast.peak_transactional_id_bytes > 0 {
+            ", and a coordinator failover in which this broker loads all its replicas of __transaction_state. \
+             The log does not show racks"
+        } else {
+            ""
+        };
+        format!("a typical size for each entry{failover}. To see what a running agent does, use: {STATUS}")
     }
 
     fn quota(&self) -> Option<String> {

@@ -20,7 +20,9 @@ use crate::{options, output};
 
 The broker can keep running: its log directories are only read. If the agent has packed
 producers, its files (*.tollgate) are read, too. What a restart needs includes the
-transactional IDs in __transaction_state.")]
+transactional IDs in __transaction_state.
+
+To see what a running agent does, use: java -jar tollgate-kafka-agent.jar status")]
 pub struct Arguments {
     /// All log directories of one broker, as in its setting log.dirs, or its server.properties
     #[arg(value_name = "LOG_DIR", required = true)]

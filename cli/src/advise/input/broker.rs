@@ -3,7 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::server_properties::{split_list, ServerProperties};
+use super::server_properties::{has_placeholder, split_list, ServerProperties, EXPIRATION};
+use crate::advise::STATUS;
 use crate::budget::Settings;
 use crate::kafka_log::LogDirectory;
 
@@ -28,6 +29,8 @@ pub struct Broker {
     pub budget_off: Option<String>,
     /// Whether the running agent takes none of the three steps.
     pub only_packs: bool,
+    /// Settings that a config provider supplies. Their defaults are assumed.
+    pub unknown_settings: Vec<&'static str>,
 }
 
 impl Broker {
@@ -37,6 +40,13 @@ impl Broker {
         let is_file = |path: &PathBuf| fs::metadata(path).is_ok_and(|it| !it.is_dir());
         let (files, paths): (Vec<_>, Vec<_>) =
             words.iter().flat_map(|word| paths_in(word)).partition(is_file);
+        if let Some(address) = paths.iter().find(|path| is_address(path)) {
+            return Err(format!(
+                "{} looks like an address, but advise reads a broker's log directories. To ask a running agent, \
+                 use: {STATUS} HOST:JMX_PORT",
+                address.display()
+            ));
+        }
         let settings = match &files[..] {
             [] => ServerProperties::default(),
             [file] => ServerProperties::read(file)?,
@@ -52,6 +62,8 @@ impl Broker {
             Some(file) if paths.is_empty() => directories_of(file, &settings)?,
             _ => directories(&paths)?,
         };
+        let mut unknown_settings = settings.unknown;
+        unknown_settings.retain(|key| *key != EXPIRATION || expiration_ms.is_none());
         Ok(Self {
             directories,
             expiration_ms: expiration_ms.or(settings.expiration_ms).unwrap_or(DEFAULT_EXPIRATION_MS),
@@ -67,8 +79,15 @@ impl Broker {
             },
             budget_off: settings.budget_off,
             only_packs: settings.only_packs,
+            unknown_settings,
         })
     }
+}
+
+fn is_address(path: &Path) -> bool {
+    let Some((host, port)) = path.to_str().and_then(|word| word.rsplit_once(':')) else { return false };
+    let host = host.split_once("://").map_or(host, |(_, host)| host);
+    !host.contains('/') && port.parse::<u16>().is_ok() && !path.exists()
 }
 
 /// A word that names nothing may be a pasted `log.dirs`, with its commas.
@@ -87,6 +106,11 @@ fn directories_of(file: &Path, settings: &ServerProperties) -> Result<Vec<LogDir
         return Err(format!(
             "{file} is no directory, and sets neither log.dirs nor log.dir. Name the broker's log directories: \
              Kafka's default is /tmp/kafka-logs"
+        ));
+    }
+    if settings.directories.iter().any(|path| has_placeholder(&path.to_string_lossy())) {
+        return Err(format!(
+            "the log directories are unknown, because a config provider sets them in {file}. Name them after the file"
         ));
     }
     directories(&settings.directories).map_err(|why| {

@@ -16,6 +16,23 @@ const MOST_MIN_IDLE_MS: u64 = 2_592_000_000;
 const MODE: &str = "producer.id.quota.mode";
 const HEAP_SHARE: &str = "producer.id.quota.heap.share";
 const MIN_IDLE: &str = "producer.id.quota.min.idle.ms";
+pub const EXPIRATION: &str = "producer.id.expiration.ms";
+const ID_EXPIRATION: &str = "transactional.id.expiration.ms";
+const RECOVERY_THREADS: &str = "num.recovery.threads.per.data.dir";
+const CLEANER: &str = "log.cleaner.enable";
+const CLEANER_BUFFER: &str = "log.cleaner.dedupe.buffer.size";
+const LOAD_BUFFER: &str = "transaction.state.log.load.buffer.size";
+const WITH_DEFAULTS: [&str; 9] = [
+    MODE,
+    HEAP_SHARE,
+    MIN_IDLE,
+    EXPIRATION,
+    ID_EXPIRATION,
+    RECOVERY_THREADS,
+    CLEANER,
+    CLEANER_BUFFER,
+    LOAD_BUFFER,
+];
 
 /// A number is `None` if the file does not set it.
 #[derive(Default)]
@@ -34,11 +51,13 @@ pub struct ServerProperties {
     pub budget_off: Option<String>,
     /// Whether the mode is `pack`.
     pub only_packs: bool,
+    /// Settings that a config provider supplies. They count as not set.
+    pub unknown: Vec<&'static str>,
 }
 
 impl ServerProperties {
     pub fn read(path: &Path) -> Result<Self, String> {
-        let Properties { by_key, has_byte_order_mark } = Properties::read(path)?;
+        let Properties { mut by_key, has_byte_order_mark } = Properties::read(path)?;
         let name = path.display();
         if has_byte_order_mark && by_key.values().any(|property| property.line == 1) {
             eprintln!(
@@ -46,6 +65,9 @@ impl ServerProperties {
                  setting in line 1. This report uses it."
             );
         }
+        let mut unknown = WITH_DEFAULTS.to_vec();
+        unknown.retain(|key| by_key.get(*key).is_some_and(|property| has_placeholder(&property.value)));
+        by_key.retain(|key, _| !unknown.contains(&key.as_str()));
         let number = |key: &str, range: RangeInclusive<u64>| {
             let Some(Property { value, line }) = by_key.get(key) else { return Ok(None) };
             match value.parse().ok().filter(|number| range.contains(number)) {
@@ -60,21 +82,29 @@ impl ServerProperties {
         };
         let list = by_key.get("log.dirs").or(by_key.get("log.dir")).map_or("", |property| &property.value);
         let text = |key: &str| by_key.get(key).map_or("", |property| property.value.trim());
-        let cleaner_bytes = number("log.cleaner.dedupe.buffer.size", 0..=MOST_LONG)?;
-        let has_cleaner = !text("log.cleaner.enable").eq_ignore_ascii_case("false");
+        let cleaner_bytes = number(CLEANER_BUFFER, 0..=MOST_LONG)?;
+        let has_cleaner = !text(CLEANER).eq_ignore_ascii_case("false");
         Ok(Self {
             directories: split_list(list).map(directory).collect(),
-            expiration_ms: number("producer.id.expiration.ms", 1..=MOST_INT)?,
-            recovery_threads: number("num.recovery.threads.per.data.dir", 1..=MOST_INT)?,
+            expiration_ms: number(EXPIRATION, 1..=MOST_INT)?,
+            recovery_threads: number(RECOVERY_THREADS, 1..=MOST_INT)?,
             cleaner_bytes: if has_cleaner { cleaner_bytes } else { Some(0) },
-            transactional_id_expiration_ms: number("transactional.id.expiration.ms", 1..=MOST_INT)?,
-            load_buffer_bytes: number("transaction.state.log.load.buffer.size", 1..=MOST_INT)?,
+            transactional_id_expiration_ms: number(ID_EXPIRATION, 1..=MOST_INT)?,
+            load_buffer_bytes: number(LOAD_BUFFER, 1..=MOST_INT)?,
             heap_share: heap_share(text(HEAP_SHARE)).filter(|share| *share > 0.0),
             min_idle_ms: min_idle_ms(text(MIN_IDLE)),
             budget_off: budget_off(&by_key),
             only_packs: text(MODE).eq_ignore_ascii_case("pack"),
+            unknown,
         })
     }
+}
+
+/// Whether a value has a `${provider:key}`. Only the broker can resolve it: our environment is not
+/// the broker's.
+pub fn has_placeholder(value: &str) -> bool {
+    let inside = value.split_once("${").and_then(|(_, rest)| rest.split_once('}'));
+    inside.is_some_and(|(variable, _)| variable.contains(':'))
 }
 
 fn heap_share(text: &str) -> Option<f64> {
