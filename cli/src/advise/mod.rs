@@ -56,16 +56,17 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
         eprintln!("tollgate: --principals: no topic matches '{}'", printable(pattern));
     }
     let census = Census::new(&scan, &principals, arguments.at_ms()?, &broker)?;
-    let recommendation = Recommendation::new(&census);
-    let candidates = match &recommendation {
-        Some(recommended) => impact::try_quotas(&census, recommended, &arguments.rates)?,
-        None => Vec::new(),
-    };
     let budget = arguments.heap.map(|heap| {
         let id_bytes = id_room::size_in(heap, coordinator.all.heap_bytes);
         Budget::new(heap, broker.budget_settings).beside_transactional_ids(id_bytes)
     });
     let forecast = Forecast::new(&census, &coordinator, budget);
+    let is_heap_safe = budget.is_some() && forecast.harm_in_ms().is_none();
+    let recommendation = Recommendation::new(&census, is_heap_safe);
+    let candidates = match &recommendation {
+        Some(recommended) => impact::try_quotas(&census, recommended, &arguments.rates)?,
+        None => Vec::new(),
+    };
     let advice = Advice {
         candidates,
         recommendation,

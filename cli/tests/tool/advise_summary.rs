@@ -55,7 +55,7 @@ fn the_report_begins_with_the_leak_the_heap_and_the_agent_and_ends_with_the_quot
             "With the agent: it would pack entries in about 8h, which loses nothing. It would forget and refuse nobody.",
             "To see what a running agent does, use: java -jar tollgate-kafka-agent.jar status",
             "A restart: fits into the heap, with the agent or without.",
-            "A quota: optional.",
+            "A quota: not needed.",
         ],
     );
     assert_says(
@@ -69,6 +69,23 @@ fn the_report_begins_with_the_leak_the_heap_and_the_agent_and_ends_with_the_quot
     );
     let text = advice::text(&log, &arguments);
     assert!(text.find("What a restart needs").unwrap() < text.find("Optional quota").unwrap(), "{text}");
+}
+
+#[test]
+fn a_quota_is_offered_only_for_a_heap_in_danger_and_with_its_risk() {
+    let log = log("offer", &leak(0, HOUR_MS, 3_000));
+    let settings = log.without_cleaner("");
+    let risk = "messages of a throttled producer fail";
+    // Of 1,201 producers, the burst admits 100, and the hour about 100 more.
+    assert_says(&summary(&log, &[&settings, "--heap", HEAP]), &["A quota: optional.", "throttled 83.", risk]);
+    assert_says(&summary(&log, &[]), &["A quota: only if the heap is in danger."]);
+    assert_says(&advice::text(&log, &["--heap", "6G"]), &["A quota: not needed.", "does not endanger", risk]);
+    for (heap, is_needed) in [(HEAP, true), ("6G", false)] {
+        assert_eq!(
+            advice::json(&log, &[&settings, "--heap", heap])["recommendation"]["is_needed"],
+            is_needed
+        );
+    }
 }
 
 #[test]

@@ -25,6 +25,7 @@ use crate::budget::Outlook;
 use crate::chart::Chart;
 use crate::kafka_log::{Finding, FindingKind};
 
+const QUOTA_RISK: &str = "The messages of a throttled producer fail when it stops retrying.";
 /// Principals with a line of their own in a chart.
 const LINES: usize = 3;
 /// The longest pause of each row in the table of pauses, in seconds.

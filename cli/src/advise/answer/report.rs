@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Answer, Found, Measured, PartitionRow, PrincipalRow, Read};
+use super::{Answer, Found, Measured, PartitionRow, PrincipalRow, Read, QUOTA_RISK};
 use crate::advise::quota::Recommendation;
 use crate::advise::times::HOUR_MS;
 use crate::report::{Report, Table};
@@ -160,7 +160,7 @@ impl Answer {
         report.list(recommended.reasons.clone());
         let purpose = if recommended.is_needed { "To set it" } else { "To set it as a precaution" };
         report.paragraph(format!(
-            "{purpose}, install the agent (docs/install.md), and add this to server.properties:"
+            "{QUOTA_RISK} {purpose}, install the agent (docs/install.md), and add this to server.properties:"
         ));
         report.code(recommended.properties());
         self.throttled(report);

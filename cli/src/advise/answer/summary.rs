@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Answer;
+use super::{Answer, QUOTA_RISK};
 use crate::advise::forecast::Forecast;
 use crate::advise::quota::Leak;
 use crate::advise::times::HOUR_MS;
@@ -208,13 +208,18 @@ impl Answer {
 
     fn quota(&self) -> Option<String> {
         let recommended = self.recommendation.as_ref()?;
-        let rate = number(recommended.producer_ids_rate);
-        Some(if recommended.is_needed {
-            format!(
-                "optional. The end of this report has one of {rate} new IDs per hour, which slows the leak."
-            )
-        } else {
-            "not needed.".to_owned()
-        })
+        if !recommended.is_needed {
+            return Some("not needed.".to_owned());
+        }
+        if self.agent.is_none() {
+            return Some("only if the heap is in danger. Add --heap to see that.".to_owned());
+        }
+        let impact = self.candidates.iter().find(|it| it.rate_per_hour == recommended.producer_ids_rate)?;
+        Some(format!(
+            "optional. The end of this report has one of {} new IDs per hour. It would have throttled {:.1} % of \
+             the new producers. {QUOTA_RISK}",
+            number(impact.rate_per_hour),
+            100.0 * impact.throttled_share
+        ))
     }
 }

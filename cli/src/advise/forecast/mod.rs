@@ -138,13 +138,13 @@ impl Forecast {
         self.forgets_active_in_ms = future.time_of(Step::LastResort);
     }
 
+    pub fn harm_in_ms(&self) -> Option<u64> {
+        [self.heap_full_in_ms, self.forgets_idle_in_ms, self.refuses_in_ms].into_iter().flatten().min()
+    }
+
     /// An old leak grows little. It is still named if its kind of state does harm.
     fn add_harmful_leaks(&mut self, census: &Census<'_>, future: &Future) {
-        let Some(ms) =
-            [self.heap_full_in_ms, self.forgets_idle_in_ms, self.refuses_in_ms].into_iter().flatten().min()
-        else {
-            return;
-        };
+        let Some(ms) = self.harm_in_ms() else { return };
         if future.id_bytes(ms) as f64 > future.entries.at(ms) as f64 * self.entry_bytes {
             self.has_growing_ids |= future.ids.pace.is_steady;
         } else if future.entries.pace.is_steady {

@@ -35,7 +35,7 @@ pub struct Recommendation {
     pub window_ms: u64,
     /// With this burst, at most the quota of one hour can come at once.
     pub burst: f64,
-    /// False if the log shows no leak. The quota is then only a precaution.
+    /// False if the log shows no leak, or the heap is safe. The quota is then only a precaution.
     pub is_needed: bool,
     /// The quota leaves out their short-lived producers.
     pub leaking_topics: Vec<String>,
@@ -50,7 +50,7 @@ pub struct Recommendation {
 
 impl Recommendation {
     /// `None` if there was no producer ID.
-    pub fn new(census: &Census<'_>) -> Option<Self> {
+    pub fn new(census: &Census<'_>, is_heap_safe: bool) -> Option<Self> {
         if census.all.counts.producer_ids == 0 {
             return None;
         }
@@ -59,7 +59,7 @@ impl Recommendation {
             0 => DEFAULT_RATE,
             needed => round_up(LEAST_RATE.max(needed as f64)),
         };
-        let mut reasons = reasons(census, &clients, producer_ids_rate);
+        let mut reasons = reasons(census, &clients, producer_ids_rate, is_heap_safe);
         let window_ms = window(&census.all.transactional_pauses, &mut reasons);
         let leak = |it: &Application| Leak {
             topic: census.scan.topics[it.topic].clone(),
@@ -70,7 +70,7 @@ impl Recommendation {
             producer_ids_rate,
             window_ms,
             burst: (1_000 * HOUR_MS / window_ms) as f64 / 1_000.0,
-            is_needed: !clients.leaks.is_empty(),
+            is_needed: !clients.leaks.is_empty() && !is_heap_safe,
             leaking_topics: clients.leaks.iter().map(|it| census.scan.topics[it.topic].clone()).collect(),
             leaks: clients.leaks.iter().map(leak).collect(),
             leaking_principals: clients.leaks.iter().map(|it| census.principal_of[it.topic]).collect(),

@@ -9,7 +9,7 @@ use crate::text::{count, duration, number, share, thousands};
 /// Topics of each kind that get a reason of their own. The others are counted.
 const MOST_TOPICS: usize = 5;
 
-pub fn reasons(census: &Census<'_>, clients: &Clients, rate: f64) -> Vec<String> {
+pub fn reasons(census: &Census<'_>, clients: &Clients, rate: f64, is_heap_safe: bool) -> Vec<String> {
     let mut reasons = Vec::new();
     if let Some(setting) = census.budget_off {
         reasons.push(format!(
@@ -24,6 +24,8 @@ pub fn reasons(census: &Census<'_>, clients: &Clients, rate: f64) -> Vec<String>
             "No quota is needed now: the log shows no leak, and the agent protects the heap without a quota."
                 .to_owned(),
         );
+    } else if is_heap_safe {
+        reasons.push("No quota is needed now: the leak does not endanger this heap.".to_owned());
     }
     reasons.extend(too_short(&census.period));
     reasons.extend(gaps(census));
