@@ -28,6 +28,7 @@ use jiff::Timestamp;
 
 use answer::{Advice, Answer};
 use census::Census;
+use forecast::past::Past;
 use forecast::Forecast;
 pub use input::arguments::Arguments;
 use input::broker::Broker;
@@ -60,9 +61,9 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
         let id_bytes = id_room::size_in(heap, coordinator.all.heap_bytes);
         Budget::new(heap, broker.budget_settings).beside_transactional_ids(id_bytes)
     });
-    let forecast = Forecast::new(&census, &coordinator, budget);
-    let is_heap_safe = budget.is_some() && forecast.harm_in_ms().is_none();
-    let recommendation = Recommendation::new(&census, is_heap_safe);
+    let past = Past { entries: &scan.history, ids: &coordinator.history, budget };
+    let forecast = Forecast::new(&census, &coordinator, &past);
+    let recommendation = Recommendation::new(&census, forecast.is_heap_safe());
     let candidates = match &recommendation {
         Some(recommended) => impact::try_quotas(&census, recommended, &arguments.rates)?,
         None => Vec::new(),

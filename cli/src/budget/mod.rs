@@ -17,7 +17,7 @@ const WORKING_BYTES: u64 = 48 << 20;
 /// From this heap on, the JVM has no compressed pointers.
 pub const WIDE_POINTERS_FROM: u64 = 32 << 30;
 /// Enough for most producers that sent one batch. The agent counts the real bytes.
-const PACKED_ENTRY_BYTES: u64 = 16;
+pub const PACKED_ENTRY_BYTES: u64 = 16;
 /// A smaller budget does not make Kafka's snapshots smaller.
 const LEAST_SHARE_FOR_SNAPSHOTS: f64 = 0.25;
 /// The last resort leaves at least this share of its threshold.
@@ -96,8 +96,8 @@ pub struct Budget {
     pub broker_heap_bytes: u64,
     #[serde(flatten)]
     pub settings: Settings,
-    budget_bytes: u64,
-    refusal_bytes: u64,
+    pub budget_bytes: u64,
+    pub refusal_bytes: u64,
     last_resort_bytes: u64,
     /// Unpacked entries that fill the budget.
     packing_entries: u64,
@@ -131,9 +131,10 @@ pub struct Demand {
 }
 
 /// The highest step that the agent takes. Packing is no step, because it loses nothing.
-#[derive(Clone, Copy, Debug, PartialEq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Step {
+    #[default]
     None,
     ForgetIdle,
     Refuse,

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::common::batch::Batch;
 use crate::common::broker::{batch, LogDir};
-use crate::common::transaction_log::{batch_of, State};
+use crate::common::transaction_log::{batch_of, tombstone, State};
 use crate::common::{advice, directory, seeded};
 
 const START_MS: i64 = 1_700_000_000_000;
@@ -150,6 +150,7 @@ const JOBS: Workload = Workload {
 fn a_leak_is_named_however_long_its_producers_live() {
     let text = JOBS.text("lives", 31 * HOUR_MS, "49m");
     assert!(text.contains("Leak: likely. New entries keep coming, and events has most"), "{text}");
+    assert!(text.contains("A quota: none offered"), "{text}");
     assert!(!text.contains("Too early to tell"), "{text}");
 }
 
@@ -179,4 +180,31 @@ fn the_report_has_one_pace_and_one_verdict() {
     let text = Workload { rooms: 200.0, ..JOBS }.text("one", 30 * HOUR_MS + 30 * MINUTE_MS, "16m");
     assert_eq!(text.matches("forget idle producers in about").count(), 1, "{text}");
     assert!(!text.contains("forgets none") && !text.contains("new ones per hour"), "{text}");
+}
+
+#[test]
+fn transactional_ids_that_kafka_has_deleted_still_count_for_the_peak() {
+    let names = (0..2_000).map(|n| format!("{n:0600}"));
+    let state = State { updated_ms: START_MS, ..State::default() };
+    let (created, deleted): (Vec<_>, Vec<_>) = names.map(|name| (state.of(&name), tombstone(&name))).unzip();
+    let batches = [(0, created), (170, deleted)]
+        .map(|(hours, records)| Batch { time_ms: START_MS + hours * HOUR_MS, ..batch_of(0, &records) });
+    let log = LogDir::new(directory("deleted_peak"), 1);
+    log.segment("__transaction_state-0", 0, &batches);
+    let answer =
+        advice::json(&log, &[&log.without_cleaner("producer.id.quota.heap.share=0.001"), "--heap", "49m"]);
+    assert_eq!(answer["agent"]["transactional_id_bytes"], 0);
+    assert_eq!(answer["agent"]["step"], "refuse");
+    assert_eq!(answer["forecast"]["peak_transactional_id_bytes"], 2_000_000);
+    assert_eq!(answer["forecast"]["log_peak_fills_heap"], true);
+}
+
+#[test]
+fn a_job_does_not_look_slower_just_before_its_next_run() {
+    for runs in [5, 6, 12] {
+        let answer = JOBS.answer("between_runs", JOBS.from_ms + runs * JOBS.job_every_ms - 20_000);
+        let said = answer["forecast"]["new_entries_per_hour"].as_f64().unwrap();
+        let real = JOBS.starts(JOBS.from_ms + HOUR_MS - 1).len() as f64;
+        assert!((0.9..1.1).contains(&(said / real)), "{runs}: {said} {real}");
+    }
 }

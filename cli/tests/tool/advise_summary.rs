@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use serde_json::{json, Value};
 
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, LogDir};
+use crate::common::broker::{batch, snapshot, LogDir};
 use crate::common::{advice, directory, seeded};
 
 const START_MS: i64 = 1_700_000_000_000;
@@ -113,6 +113,69 @@ fn a_leak_that_has_stopped_is_named_with_its_end() {
         &text,
         &["busiest hour, the last at 2023-11-14 22:33)", "assume 0 new entries", "does not fill"],
     );
+}
+
+/// Leaks in these hours, beside one producer that writes to the end.
+fn log_with_pauses(test: &str, hours: &[(i64, i64)], every_ms: i64, end_hour: i64) -> LogDir {
+    let leaks = hours.iter().flat_map(|(from, to)| leak(from * HOUR_MS, to * HOUR_MS, every_ms));
+    let log = log(test, &leaks.collect::<Vec<_>>());
+    log.segment(
+        "orders-0",
+        0,
+        &(0..=end_hour).map(|hour| batch(1, 5, START_MS + hour * HOUR_MS)).collect::<Vec<_>>(),
+    );
+    log
+}
+
+#[test]
+fn a_quiet_weekend_is_no_all_clear_if_friday_filled_the_heap() {
+    let log = log_with_pauses("weekend", &[(0, 8)], 6_000, 60);
+    // The broker's newest snapshot has dropped them all.
+    log.write("clicks-0", &format!("{:020}.snapshot", 4_801), &snapshot(1, &[]));
+    let share = "producer.id.quota.heap.share=0.001";
+    let answer = answer(&log, share);
+    assert_eq!(json!([answer["total"]["entries"], answer["forecast"]["peak_entries"]]), json!([1, 4_802]));
+    assert_eq!(json!([answer["agent"]["packs"], answer["agent"]["step"]]), json!([true, "forget_idle"]));
+    let text = summary(&log, &[&log.without_cleaner(share), "--heap", HEAP]);
+    assert_says(
+        &text,
+        &[
+            "1.26 MiB at 2023-11-15 06:13 UTC, would fill the heap",
+            "at least forget idle",
+            "A quota: optional",
+        ],
+    );
+    assert!(!text.contains("nobody") && !text.contains("does not fill"), "{text}");
+}
+
+#[test]
+fn a_leak_that_ended_two_hours_ago_fills_no_heap() {
+    // Each leaves 3,300 entries, and 3,799 fit.
+    for (hours, expiration_hours) in [(1, 24), (6, 24), (16, 24), (60, 168)] {
+        let log = log_with_pauses("ended", &[(0, hours)], hours * HOUR_MS / 3_300, hours + 2);
+        let answer = answer(&log, &format!("producer.id.expiration.ms={}", expiration_hours * HOUR_MS));
+        assert!(answer["forecast"]["heap_full_in_ms"].is_null(), "{hours}: {}", answer["forecast"]);
+        assert_eq!(answer["forecast"]["peak_entries"], answer["total"]["entries"]);
+    }
+}
+
+#[test]
+fn a_nightly_job_fills_the_heap_only_if_its_runs_pile_up() {
+    let nights = [(0, 1), (24, 25), (48, 49)];
+    for end_hour in [51, 60, 71] {
+        let large = answer(&log_with_pauses("nightly", &nights, 1_200, end_hour), "");
+        assert!(large["forecast"]["heap_full_in_ms"].is_null(), "{}", large["forecast"]);
+        let week = "producer.id.expiration.ms=604800000";
+        let small = answer(&log_with_pauses("nightly", &nights, 4_000, end_hour), week);
+        assert!(small["forecast"]["heap_full_in_ms"].as_u64() > Some(0), "{}", small["forecast"]);
+    }
+}
+
+#[test]
+fn a_new_leak_shows_its_pace_beside_an_old_one() {
+    let log = log("second", &leak(0, 50 * HOUR_MS, 30_000));
+    log.segment("views-0", 0, &leak(49 * HOUR_MS + 1, 50 * HOUR_MS + 1, 6_000));
+    assert_eq!(answer(&log, "")["forecast"]["new_entries_per_hour"], 120 + 600);
 }
 
 #[test]

@@ -137,13 +137,8 @@ impl Answer {
             0 => String::new(),
             bytes => format!(", and the transactional IDs up to {}", heap_size(bytes as f64)),
         };
-        match self.forecast.peak_entries {
-            Some(entries) => {
-                format!(
-                    "the entries take up to {}{ids}.",
-                    heap_size(entries as f64 * self.forecast.entry_bytes)
-                )
-            }
+        match self.forecast.peak_entry_bytes {
+            Some(bytes) => format!("the entries take up to {}{ids}.", heap_size(bytes)),
             None => "the entries grow without end, because their timestamps are in the future.".to_owned(),
         }
     }
@@ -152,6 +147,12 @@ impl Answer {
         let (heap, cleaner_bytes) = (budget.broker_heap_bytes, budget.settings.cleaner_bytes);
         let text = match self.forecast.heap_full_in_ms {
             Some(in_ms) => format!("the heap of {} would be full {}.", heap_size(heap as f64), when(in_ms)),
+            None if self.forecast.log_peak_fills_heap == Some(true) => format!(
+                "the log's own peak, {} at {} UTC, would fill the heap of {}. That happens again if the load returns.",
+                heap_size(self.forecast.log_peak.heap_bytes as f64),
+                time(self.forecast.log_peak.at_ms),
+                heap_size(heap as f64)
+            ),
             None => format!("{} That does not fill the heap of {}.", self.peak(), heap_size(heap as f64)),
         };
         if cleaner_fits(heap, cleaner_bytes) {
@@ -168,6 +169,9 @@ impl Answer {
         let forecast = &self.forecast;
         let mut sentences = vec![match forecast.packs_in_ms {
             Some(in_ms) => format!("it would pack entries {}, which loses nothing.", when(in_ms)),
+            None if agent.verdict.packs == Some(true) => {
+                "it would pack entries at the log's own peak, which loses nothing.".to_owned()
+            }
             None => "the entries stay within its budget, so it would pack none.".to_owned(),
         }];
         if agent.thresholds.only_packs {
@@ -183,6 +187,12 @@ impl Answer {
         }
         sentences.extend(match agent.verdict.step {
             Some(Step::None) => Some("It would forget and refuse nobody.".to_owned()),
+            Some(Step::ForgetIdle) if forecast.forgets_idle_in_ms.is_none() => {
+                Some("At the log's own peak, it would at least forget idle producers (step 1).".to_owned())
+            }
+            Some(Step::Refuse) if forecast.refuses_in_ms.is_none() => {
+                Some("At the log's own peak, it would refuse new transactional IDs (step 2).".to_owned())
+            }
             Some(Step::ForgetIdle) => Some("It would refuse nobody.".to_owned()),
             Some(Step::LastResort) => Some("Give the broker more heap.".to_owned()),
             Some(Step::Refuse) | None => None,
@@ -208,6 +218,12 @@ impl Answer {
 
     fn quota(&self) -> Option<String> {
         let recommended = self.recommendation.as_ref()?;
+        if recommended.leaks.is_empty() && self.agent.is_some() && !self.forecast.is_heap_safe() {
+            return Some(
+                "none offered, because the log does not show which producers are safe to throttle."
+                    .to_owned(),
+            );
+        }
         if !recommended.is_needed {
             return Some("not needed.".to_owned());
         }

@@ -89,6 +89,14 @@ impl<'a> Census<'a> {
         Some(self.principal_of.iter().zip(&self.is_named).map(pooled).collect())
     }
 
+    /// The first and the last second that the report covers.
+    pub fn log_s(&self) -> (i64, i64) {
+        let end_s = self.as_of_ms / 1_000;
+        let from_s =
+            self.period.earliest_s.map(i64::from).or(self.scan.batches.first_ms.map(|ms| ms / 1_000));
+        (from_s.unwrap_or(end_s).min(end_s), end_s)
+    }
+
     /// The average, rounded up.
     pub fn partitions_per_id(&self) -> u64 {
         self.entries.div_ceil(self.all.counts.alive.max(1)).max(1)

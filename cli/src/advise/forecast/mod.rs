@@ -1,27 +1,25 @@
 //! When the heap is full without the agent, and when the agent takes which step, if new entries and
 //! new transactional IDs keep their pace. Each verdict of the report comes from here.
 
-pub mod growth;
-pub mod inflow;
+mod growth;
+mod pace;
+pub mod past;
 
 use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use self::growth::{first_time, Growth};
+use self::growth::{first_time, inflow, Growth};
+use self::past::{Level, Past};
 use crate::advise::census::Census;
 use crate::advise::restart::id_room::size_in;
-use crate::advise::scan::activity::InUse;
 use crate::advise::scan::coordinator::Coordinator;
 use crate::advise::scan::id_table::ID_BYTES;
-use crate::advise::times::{seconds, HOUR_MS, HOUR_S};
 use crate::budget::{Budget, Demand, Step, Verdict};
 use crate::size::entry_bytes;
 
-/// Fewer entries or IDs are no surge.
-const LEAST_SURGE: u64 = 100;
-/// Fewer entries or IDs are no leak.
-const LEAST_LEAK: u64 = 1_000;
+const MINUTE_MS: u64 = 60_000;
+const HOUR_MS: u64 = 60 * MINUTE_MS;
 
 /// The object `forecast` of the JSON output. A time is `None` if it never comes, or without
 /// `--heap`.
@@ -33,13 +31,16 @@ pub struct Forecast {
     pub peak_entries: Option<u64>,
     pub new_transactional_id_bytes_per_hour: u64,
     pub peak_transactional_id_bytes: u64,
+    /// When the log shows most state.
+    pub log_peak: Level,
+    pub log_peak_fills_heap: Option<bool>,
     /// The log is shorter than an hour, or ends in a surge that may or may not go on.
     pub is_too_short: bool,
     pub heap_full_in_ms: Option<u64>,
     pub packs_in_ms: Option<u64>,
     pub forgets_idle_in_ms: Option<u64>,
     /// The earlier of the next two.
-    refuses_in_ms: Option<u64>,
+    pub refuses_in_ms: Option<u64>,
     pub refuses_entries_in_ms: Option<u64>,
     pub refuses_transactional_ids_in_ms: Option<u64>,
     pub forgets_active_in_ms: Option<u64>,
@@ -48,23 +49,25 @@ pub struct Forecast {
     pub growing_topic: Option<String>,
     #[serde(skip)]
     pub has_growing_ids: bool,
-    /// The average, unpacked.
+    /// The heap of `peak_entries`.
     #[serde(skip)]
-    pub entry_bytes: f64,
+    pub peak_entry_bytes: Option<f64>,
+    /// The highest step that the log's own levels would bring.
+    #[serde(skip)]
+    past_step: Step,
+    #[serde(skip)]
+    idle_kept_ms: Option<u64>,
 }
 
 /// The state of all kinds, at any later time.
-struct Future {
-    entries: Growth,
+struct Future<'a> {
+    entries: &'a Growth<'a>,
     /// In bytes, with compressed pointers.
-    ids: Growth,
+    ids: &'a Growth<'a>,
     budget: Budget,
-    in_use: InUse,
-    /// The new entries that are too young to be idle.
-    added: u64,
 }
 
-impl Future {
+impl Future<'_> {
     fn id_bytes(&self, ms: u64) -> u64 {
         size_in(self.budget.broker_heap_bytes, self.ids.at(ms))
     }
@@ -75,9 +78,12 @@ impl Future {
 
     fn demand(&self, ms: u64) -> Demand {
         let entries = self.entries.at(ms);
-        let rising = self.in_use.all.saturating_add((self.entries.pace.per_ms * ms as f64) as u64);
-        let in_use = rising.min(self.in_use.long_lived + self.added).min(entries);
-        Demand { entries, in_use, added: self.added, burst: 0, fitting_idle_ms: 0 }
+        let window_ms = self.budget.settings.window_ms().min(self.entries.expiration_ms);
+        let added = self.entries.added(window_ms);
+        let rising = self.entries.used_within(window_ms).saturating_add(self.entries.added(ms));
+        let in_use =
+            rising.min(self.entries.history.long_lived(window_ms, self.entries.end_s) + added).min(entries);
+        Demand { entries, in_use, added, burst: 0, fitting_idle_ms: 0 }
     }
 
     fn time_of(&self, step: Step) -> Option<u64> {
@@ -86,47 +92,57 @@ impl Future {
 }
 
 impl Forecast {
-    pub fn new(census: &Census<'_>, coordinator: &Coordinator, budget: Option<Budget>) -> Self {
-        let end_s = seconds(census.as_of_ms);
-        let from_s = census.period.earliest_s.unwrap_or(census.scan.batches.period_s().0);
-        let entries = growth_of_entries(census, (from_s, end_s));
-        let ids = coordinator.growth(census.as_of_ms, LEAST_LEAK * ID_BYTES);
+    pub fn new(census: &Census<'_>, coordinator: &Coordinator, past: &Past<'_>) -> Self {
+        let (from_s, end_s) = census.log_s();
+        let (entries, ids) = (growth_of_entries(census), growth_of_ids(coordinator, end_s));
         let partitions = census.scan.partitions.iter();
         let heap_bytes: f64 = partitions.map(|it| it.last_uses.after(census.alive_after_s).1).sum();
-        let id_size = |bytes| size_in(budget.map_or(0, |budget| budget.broker_heap_bytes), bytes);
+        let bytes_each = (heap_bytes / census.entries.max(1) as f64).max(entry_bytes(1));
+        let levels = past.levels(end_s);
+        let most = |of: fn(&Level) -> u64| levels.iter().map(of).max().unwrap_or(0);
+        let past_entry_bytes = most(|it| it.heap_bytes - it.transactional_id_bytes) as f64;
+        let peak_id_bytes = past.id_size(ids.peak().unwrap_or(ids.now));
         let mut forecast = Self {
-            new_entries_per_hour: (entries.pace.per_ms * HOUR_MS as f64).round() as u64,
-            measured_ms: u64::from(entries.pace.span_s) * 1_000,
-            peak_entries: entries.peak(),
-            new_transactional_id_bytes_per_hour: id_size((ids.pace.per_ms * HOUR_MS as f64).round() as u64),
-            peak_transactional_id_bytes: id_size(ids.peak().unwrap_or(ids.now)),
-            is_too_short: end_s.saturating_sub(from_s) < HOUR_S
-                || census.scan.inflow.surge(end_s, entries.pace) >= LEAST_SURGE
-                || coordinator.inflow.surge(end_s, ids.pace) >= LEAST_SURGE * ID_BYTES,
-            has_growing_ids: is_leak(&ids, LEAST_LEAK * ID_BYTES),
-            entry_bytes: (heap_bytes / census.entries.max(1) as f64).max(entry_bytes(1)),
+            new_entries_per_hour: entries.added(HOUR_MS),
+            measured_ms: entries.pace.span_s.unsigned_abs() * 1_000,
+            peak_entries: entries.peak().map(|peak| peak.max(most(|it| it.entries))),
+            peak_entry_bytes: entries.peak().map(|peak| past_entry_bytes.max(peak as f64 * bytes_each)),
+            new_transactional_id_bytes_per_hour: past.id_size(ids.added(HOUR_MS)),
+            peak_transactional_id_bytes: peak_id_bytes.max(most(|it| it.transactional_id_bytes)),
+            log_peak: levels.iter().copied().max_by_key(|it| it.heap_bytes).unwrap_or(past.at(end_s)),
+            is_too_short: (end_s - from_s) * 1_000 < HOUR_MS as i64
+                || entries.ends_in_surge()
+                || ids.ends_in_surge(),
+            has_growing_ids: ids.is_leak(),
             ..Self::default()
         };
-        if is_leak(&entries, LEAST_LEAK) {
-            forecast.add_leak_of_entries(census, &entries);
+        let mut has_growing_entries = entries.is_leak();
+        if let Some(budget) = past.budget {
+            let future = Future { entries: &entries, ids: &ids, budget };
+            let bytes_of_entries = |ms| (entries.at(ms) as f64 * bytes_each) as u64;
+            let room = budget.bytes_for_state();
+            forecast.heap_full_in_ms = first_time(|ms| bytes_of_entries(ms) + future.id_bytes(ms) > room);
+            forecast.log_peak_fills_heap = Some(forecast.log_peak.heap_bytes > room);
+            if census.budget_off.is_none() {
+                forecast.add_steps(&future);
+                forecast.past_step = levels.iter().map(|it| it.step(budget)).max().unwrap_or_default();
+            }
+            // An old leak grows little. It is still named if its kind of state does harm.
+            match forecast.harm_in_ms() {
+                Some(ms) if future.id_bytes(ms) > bytes_of_entries(ms) => {
+                    forecast.has_growing_ids |= ids.pace.is_steady;
+                }
+                Some(_) => has_growing_entries |= entries.pace.is_steady,
+                None => {}
+            }
         }
-        let Some(budget) = budget else { return forecast };
-        let window_ms = budget.settings.window_ms().min(census.expiration_ms);
-        let in_use = census.scan.activity.in_use(census.as_of_ms, window_ms);
-        let added = (entries.pace.per_ms * window_ms as f64) as u64;
-        let future = Future { entries, ids, budget, in_use, added };
-        forecast.heap_full_in_ms = first_time(|ms| {
-            let bytes = future.entries.at(ms) as f64 * forecast.entry_bytes + future.id_bytes(ms) as f64;
-            bytes > budget.bytes_for_state() as f64
-        });
-        if census.budget_off.is_none() {
-            forecast.add_steps(&future);
+        if has_growing_entries {
+            forecast.name_leak(census, (end_s - entries.pace.span_s).max(0) as u32);
         }
-        forecast.add_harmful_leaks(census, &future);
         forecast
     }
 
-    fn add_steps(&mut self, future: &Future) {
+    fn add_steps(&mut self, future: &Future<'_>) {
         self.packs_in_ms = first_time(|ms| future.entries.at(ms) > future.budget(ms).unpacked_entries());
         self.forgets_idle_in_ms =
             first_time(|ms| future.entries.at(ms) > future.budget(ms).entries_at_forgetting());
@@ -136,24 +152,19 @@ impl Forecast {
         self.refuses_in_ms =
             self.refuses_entries_in_ms.into_iter().chain(self.refuses_transactional_ids_in_ms).min();
         self.forgets_active_in_ms = future.time_of(Step::LastResort);
+        self.idle_kept_ms = self.idle_kept_ms(future);
     }
 
-    pub fn harm_in_ms(&self) -> Option<u64> {
+    fn harm_in_ms(&self) -> Option<u64> {
         [self.heap_full_in_ms, self.forgets_idle_in_ms, self.refuses_in_ms].into_iter().flatten().min()
     }
 
-    /// An old leak grows little. It is still named if its kind of state does harm.
-    fn add_harmful_leaks(&mut self, census: &Census<'_>, future: &Future) {
-        let Some(ms) = self.harm_in_ms() else { return };
-        if future.id_bytes(ms) as f64 > future.entries.at(ms) as f64 * self.entry_bytes {
-            self.has_growing_ids |= future.ids.pace.is_steady;
-        } else if future.entries.pace.is_steady {
-            self.add_leak_of_entries(census, &future.entries);
-        }
+    /// False without `--heap`.
+    pub fn is_heap_safe(&self) -> bool {
+        self.harm_in_ms().is_none() && self.log_peak_fills_heap == Some(false) && self.past_step == Step::None
     }
 
-    fn add_leak_of_entries(&mut self, census: &Census<'_>, entries: &Growth) {
-        let since_s = seconds(census.as_of_ms).saturating_sub(entries.pace.span_s);
+    fn name_leak(&mut self, census: &Census<'_>, since_s: u32) {
         let mut new_ids: BTreeMap<(u32, bool), u64> = BTreeMap::new();
         for producer in census.scan.producers.iter().filter(|it| it.is_new() && it.first_data_s >= since_s) {
             *new_ids.entry((producer.topic, producer.is_transactional)).or_default() += 1;
@@ -175,43 +186,40 @@ impl Forecast {
             (self.forgets_idle_in_ms, Step::ForgetIdle),
         ];
         let step = times.iter().find(|(in_ms, _)| in_ms.is_some()).map_or(Step::None, |(_, step)| *step);
+        let at_peak = budget.beside_transactional_ids(self.log_peak.transactional_id_bytes);
+        let is_peak_packed = self.log_peak.entries > at_peak.unpacked_entries();
         Verdict {
             entries: Some(census.entries),
             new_entries_per_hour: Some(self.new_entries_per_hour),
-            packs: Some(self.packs_in_ms.is_some()),
-            step: Some(step),
-            idle_kept_ms: self.idle_kept_ms(census, budget),
+            packs: Some(self.packs_in_ms.is_some() || (census.budget_off.is_none() && is_peak_packed)),
+            step: Some(step.max(self.past_step)),
+            idle_kept_ms: self.idle_kept_ms,
             refuses_bursts: false,
             refuses_transactional_ids: self.refuses_transactional_ids_in_ms == Some(0),
         }
     }
 
     /// `None` unless the agent forgets idle producers and no active ones.
-    fn idle_kept_ms(&self, census: &Census<'_>, budget: Budget) -> Option<u64> {
-        let in_ms = self.forgets_idle_in_ms.filter(|_| self.forgets_active_in_ms.is_none())?;
+    fn idle_kept_ms(&self, Future { entries, budget, .. }: &Future<'_>) -> Option<u64> {
+        self.forgets_idle_in_ms.filter(|_| self.forgets_active_in_ms.is_none())?;
         let room = budget.beside_transactional_ids(self.peak_transactional_id_bytes).entries_at_forgetting();
-        let at_pace_ms = (room as f64 * HOUR_MS as f64 / self.new_entries_per_hour as f64) as u64;
-        let today_ms =
-            if in_ms == 0 { census.scan.activity.filled_in_ms(room, census.as_of_ms) } else { u64::MAX };
-        Some(at_pace_ms.min(today_ms).min(census.expiration_ms).max(budget.settings.min_idle_ms))
+        let filled_ms = first_time(|ms| entries.added(ms).max(entries.used_within(ms)) > room);
+        let whole_minutes_ms = filled_ms.unwrap_or(u64::MAX) / MINUTE_MS * MINUTE_MS;
+        Some(whole_minutes_ms.min(entries.expiration_ms).max(budget.settings.min_idle_ms))
     }
 }
 
-/// Whether steady growth makes the state half as large again, and by at least so much.
-fn is_leak(growth: &Growth, least: u64) -> bool {
-    let peak = growth.peak().unwrap_or(u64::MAX);
-    growth.pace.is_steady && peak.saturating_sub(growth.now) >= (growth.now / 2).max(least)
+fn growth_of_entries<'a>(census: &Census<'a>) -> Growth<'a> {
+    let &Census { entries: now, expiration_ms, .. } = census;
+    let history = &census.scan.history;
+    let (from_s, end_s) = census.log_s();
+    let staying = history.long_lived(HOUR_MS.min(expiration_ms), end_s) + history.lasting.until(i64::MAX);
+    let pace = inflow(history, from_s, end_s, 1);
+    Growth { history, end_s, now, staying: staying.min(now), pace, expiration_ms, unit: 1 }
 }
 
-fn growth_of_entries(census: &Census<'_>, log_s: (u32, u32)) -> Growth {
-    let (activity, inflow) = (&census.scan.activity, &census.scan.inflow);
-    let long_lived =
-        activity.in_use(census.as_of_ms, HOUR_MS.unsigned_abs().min(census.expiration_ms)).long_lived;
-    Growth::new(
-        census.entries,
-        activity.expiring(census.as_of_ms, census.expiration_ms),
-        (long_lived + inflow.lasting).min(census.entries),
-        inflow.pace(log_s, LEAST_LEAK),
-        census.expiration_ms,
-    )
+fn growth_of_ids(coordinator: &Coordinator, end_s: i64) -> Growth<'_> {
+    let &Coordinator { ref history, all, expiration_ms, .. } = coordinator;
+    let pace = inflow(history, history.seen.times().next().map_or(end_s, i64::from), end_s, ID_BYTES);
+    Growth { history, end_s, now: all.heap_bytes, staying: 0, pace, expiration_ms, unit: ID_BYTES }
 }

@@ -3,18 +3,16 @@
 //! The broker may come to lead each partition of which it has a replica, so all of them count. It
 //! loads one after the other, after its logs, and keeps even expired IDs until its next clean-up.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde::Serialize;
 
 use super::findings::Findings;
-use super::id_table::{Id, IdTable};
+use super::history::History;
+use super::id_table::IdTable;
 use super::reading::Options;
-use crate::advise::forecast::growth::Growth;
-use crate::advise::forecast::inflow::Inflow;
 use crate::advise::input::broker::Broker;
-use crate::advise::times::{seconds, HOUR_MS, HOUR_S};
+use crate::advise::times::{seconds, HOUR_S};
 use crate::kafka_log::records::{self, Fault, Record};
 use crate::kafka_log::transaction_log::{self, Change, Transaction};
 use crate::kafka_log::{BatchHeader, Finding, FindingKind, Item, LogDirectory, PartitionFiles, Segment};
@@ -45,12 +43,9 @@ pub struct Coordinator {
     pub one_in: u64,
     /// Something was not read, so there may be more IDs.
     pub has_gaps: bool,
-    /// The bytes of the IDs, by the time of their first record.
-    pub inflow: Inflow,
-    /// The same by the hour since 1970 in which they were last used.
-    last_used: BTreeMap<u32, u64>,
-    oldest_s: Option<u32>,
-    expiration_ms: u64,
+    /// In bytes, with compressed pointers.
+    pub history: History,
+    pub expiration_ms: u64,
 }
 
 pub fn partitions(directory: &LogDirectory) -> impl Iterator<Item = &PartitionFiles> {
@@ -65,33 +60,34 @@ impl Coordinator {
         let kept = expirations_ms.map(|ms| (ms, Amount::default())).collect();
         let mut coordinator = Self { kept, one_in: 1, expiration_ms: own_ms, ..Self::default() };
         let mut findings = Findings::default();
+        let mut history = History::default();
         for directory in &broker.directories {
             for files in partitions(directory) {
                 let mut replay = Replay {
                     table: IdTable::new(options.memory_bytes),
                     findings: &mut findings,
+                    history: &mut history,
                     largest_batch: None,
                     has_gaps: false,
                 };
                 files.segments.iter().for_each(|file| replay.segment(&file.path, options));
+                replay.add_kept_to_history(seconds(options.start_ms));
                 coordinator.add(&replay, broker.load_buffer_bytes, options.start_ms);
                 let is_gap = |it: &Finding| it.kind.is_skip() && it.path.starts_with(&files.path);
                 coordinator.has_gaps |= directory.findings.iter().any(is_gap);
             }
         }
-        (coordinator, findings)
+        (Self { history, ..coordinator }, findings)
     }
 
     fn add(&mut self, replay: &Replay<'_>, buffer_bytes: u64, at_ms: i64) {
         let table = &replay.table;
-        let end_s = table.iter().map(|id| seconds(id.updated_ms)).max().unwrap_or(0);
         for id in table.iter() {
             let add_to = |amount: &mut Amount| {
                 amount.ids += table.one_in;
                 amount.heap_bytes += table.one_in * u64::from(id.heap_bytes);
             };
             add_to(&mut self.all);
-            self.add_times(id, table.one_in * u64::from(id.heap_bytes), end_s, at_ms);
             if id.is_open {
                 add_to(&mut self.open);
             }
@@ -108,39 +104,13 @@ impl Coordinator {
         self.one_in = self.one_in.max(table.one_in);
         self.has_gaps |= replay.has_gaps;
     }
-
-    fn add_times(&mut self, id: &Id, bytes: u64, end_s: u32, at_ms: i64) {
-        let now_s = seconds(at_ms);
-        if id.is_new(end_s) && id.first.at_s <= now_s {
-            self.inflow.add(id.first.at_s, bytes, 0);
-            self.oldest_s = Some(self.oldest_s.map_or(id.first.at_s, |oldest_s| oldest_s.min(id.first.at_s)));
-        }
-        let used_s = if id.is_open { now_s } else { seconds(id.updated_ms).min(now_s) };
-        *self.last_used.entry(used_s / HOUR_S).or_default() += bytes;
-    }
-
-    /// In bytes. Kafka removes IDs once an hour, so each counts as used at its hour's end.
-    pub fn growth(&self, as_of_ms: i64, least_flood: u64) -> Growth {
-        let end_s = seconds(as_of_ms);
-        let expiring = |(hour, bytes): (&u32, &u64)| {
-            let used_ms = (u64::from(*hour) + 1) * HOUR_MS.unsigned_abs();
-            (used_ms.saturating_add(self.expiration_ms).saturating_sub(u64::from(end_s) * 1_000), *bytes)
-        };
-        let pace = self.inflow.pace((self.oldest_s.unwrap_or(end_s), end_s), least_flood);
-        Growth::new(
-            self.all.heap_bytes,
-            self.last_used.iter().map(expiring).collect(),
-            0,
-            pace,
-            self.expiration_ms,
-        )
-    }
 }
 
 /// The reading of one partition.
 struct Replay<'a> {
     table: IdTable,
     findings: &'a mut Findings,
+    history: &'a mut History,
     largest_batch: Option<u64>,
     has_gaps: bool,
 }
@@ -176,7 +146,7 @@ impl Replay<'_> {
         self.largest_batch = self.largest_batch.max(Some(header.bytes));
         let mut worst: Option<Note> = None;
         let each = |record: Record<'_>| {
-            let note = self.record(&record);
+            let note = self.record(&record, seconds(header.max_timestamp_ms));
             if note.is_some() && !worst.as_ref().is_some_and(|(kind, _)| kind.is_skip()) {
                 worst = note;
             }
@@ -185,10 +155,28 @@ impl Replay<'_> {
         read.err().map(|fault| note(&fault)).or(worst)
     }
 
-    fn record(&mut self, record: &Record<'_>) -> Option<Note> {
+    fn add_kept_to_history(&mut self, now_s: u32) {
+        let end_s = self.table.iter().map(|id| seconds(id.updated_ms)).max().unwrap_or(0);
+        for id in self.table.iter() {
+            let bytes = self.table.one_in * u64::from(id.heap_bytes);
+            self.history.begin(id.first.at_s.min(now_s), bytes, id.first.at_s <= now_s && id.is_new(end_s));
+            // Kafka removes IDs once an hour, so each counts as used an hour later.
+            let used_s = if id.is_open { now_s } else { seconds(id.updated_ms).min(now_s) };
+            self.history.last_used.add(used_s.saturating_add(HOUR_S), bytes);
+        }
+    }
+
+    fn remove(&mut self, name: &str, at_s: u32) {
+        let Some(id) = self.table.remove(name) else { return };
+        let bytes = self.table.one_in * u64::from(id.heap_bytes);
+        self.history.begin(id.first.at_s.min(at_s), bytes, id.is_new(at_s));
+        self.history.expired.add(at_s, bytes);
+    }
+
+    fn record(&mut self, record: &Record<'_>, at_s: u32) -> Option<Note> {
         match transaction_log::change(record) {
             Ok(Change::Put(id, transaction)) => self.table.put(&id, &transaction),
-            Ok(Change::Remove(id)) => self.table.remove(&id),
+            Ok(Change::Remove(id)) => self.remove(&id, at_s),
             Ok(Change::UnknownKey(version)) => {
                 let text = format!("A key has the unknown version {version}. Kafka ignores its record, too.");
                 return Some((FindingKind::UnknownKeyVersion, text));

@@ -85,10 +85,10 @@ impl IdTable {
         self.peak_heap_bytes = self.peak_heap_bytes.max(self.heap_bytes());
     }
 
-    pub fn remove(&mut self, name: &str) {
-        if let Some(removed) = self.ids.remove(&hash(name)) {
-            self.heap_bytes -= u64::from(removed.heap_bytes);
-        }
+    pub fn remove(&mut self, name: &str) -> Option<Id> {
+        let removed = self.ids.remove(&hash(name))?;
+        self.heap_bytes -= u64::from(removed.heap_bytes);
+        Some(removed)
     }
 
     fn drop_half(&mut self) {

@@ -1,15 +1,16 @@
 //! Reads all segments and snapshots, several partitions at once.
 
-pub mod activity;
 mod arrival;
 pub mod batches;
 pub mod coordinator;
 mod entry;
 mod findings;
+pub mod history;
 pub mod id_table;
 pub mod on_disk;
 pub mod producers;
 pub mod reading;
+mod series;
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::Mutex;
@@ -17,14 +18,13 @@ use std::thread;
 
 use jiff::Timestamp;
 
-use self::activity::Activity;
 use self::batches::Batches;
 use self::findings::Findings;
+use self::history::History;
 use self::on_disk::OnDisk;
 use self::producers::{Memory, Producers};
 use self::reading::{Options, Partition, Reading};
-use crate::advise::forecast::inflow::Inflow;
-use crate::advise::times::OddTimes;
+use crate::advise::times::{seconds, OddTimes};
 use crate::kafka_log::{LogDirectory, PartitionFiles};
 
 pub struct Scan {
@@ -33,8 +33,7 @@ pub struct Scan {
     pub partitions: Vec<Partition>,
     pub producers: Producers,
     pub on_disk: OnDisk,
-    pub activity: Activity,
-    pub inflow: Inflow,
+    pub history: History,
     pub batches: Batches,
     pub newest_in_snapshots_ms: Option<i64>,
     pub odd_times: OddTimes,
@@ -78,8 +77,7 @@ impl Scan {
             partitions: Vec::new(),
             producers: Producers::new(Memory::new(options.memory_bytes / 2, 1)),
             on_disk: OnDisk::new(options.start_ms, options.expiration_ms, directories.len()),
-            activity: Activity::default(),
-            inflow: Inflow::default(),
+            history: History::default(),
             batches: Batches::default(),
             newest_in_snapshots_ms: None,
             odd_times: OddTimes::default(),
@@ -132,8 +130,11 @@ impl Scan {
         self.newest_in_snapshots_ms = self.newest_in_snapshots_ms.max(reading.newest_in_snapshot_ms);
         self.batches.merge(&partition.batches);
         self.partitions.push(partition);
-        self.activity.add_partition(reading.producers.iter(), one_in, now_ms);
-        self.inflow.add_partition(reading.producers.iter(), one_in, now_ms);
+        let latest_s = seconds(now_ms.max(reading.options.start_ms));
+        let expiration_s = u32::try_from(reading.options.expiration_ms / 1_000).unwrap_or(u32::MAX);
+        for producer in reading.producers.iter() {
+            self.history.add_entry(producer, one_in, latest_s, expiration_s);
+        }
         self.producers.merge(reading.producers);
         self.findings.merge(reading.findings);
         self.segments += reading.segments;

@@ -31,6 +31,8 @@ pub struct Producer {
     /// The ID is older than the log, or may be: its first batch there does not show a beginning.
     pub is_older: bool,
     pub first_data_s: u32,
+    /// In one partition: the time of its last batch, as the broker reads it.
+    pub timestamp_s: u32,
     /// The topic that the first data of the ID went to. It tells which principal owns the ID.
     pub topic: u32,
     topic_since_s: u32,
@@ -46,6 +48,7 @@ impl Producer {
     /// `follows_gap` says that retention or compaction has removed recent batches before it.
     pub fn batch(&mut self, header: &BatchHeader, at_s: u32, has_data: bool, follows_gap: bool) {
         self.used(at_s, at_s);
+        self.timestamp_s = seconds(header.max_timestamp_ms);
         if header.is_control() {
             return;
         }

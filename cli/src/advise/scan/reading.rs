@@ -46,7 +46,7 @@ pub struct Partition {
 
 pub struct Reading<'a> {
     files: &'a PartitionFiles,
-    options: &'a Options<'a>,
+    pub options: &'a Options<'a>,
     topic: u32,
     batches: Batches,
     /// When the current file was opened. A running broker goes on writing during a long scan.
