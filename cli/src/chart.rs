@@ -8,7 +8,7 @@ use plotters::coord::types::RangedCoordf64;
 use plotters::coord::Shift;
 use plotters::prelude::*;
 
-use crate::text::{bytes, escape, number, printable, strftime};
+use crate::text::{bytes, escape, heap_size, number, printable, strftime};
 
 const WIDTH: u32 = 920;
 const HEIGHT: u32 = 280;
@@ -23,6 +23,7 @@ const COLOURS: [RGBColor; 4] = [
     RGBColor(0x0f, 0x76, 0x6e),
 ];
 const LIMIT: RGBColor = RGBColor(0x59, 0x63, 0x6e);
+const LIMIT_COLOURS: [RGBColor; 3] = [LIMIT, COLOURS[2], COLOURS[3]];
 
 /// What the horizontal axis shows.
 #[derive(Clone, Copy, PartialEq)]
@@ -37,6 +38,8 @@ pub enum Axis {
 pub enum Unit {
     Number,
     Bytes,
+    /// Bytes in powers of 1,024.
+    Heap,
 }
 
 #[derive(Clone)]
@@ -53,15 +56,15 @@ pub struct Chart {
     pub unit: Unit,
     /// At most four.
     pub lines: Vec<Line>,
-    /// A horizontal line and its name.
-    pub limit: Option<(String, f64)>,
+    /// Horizontal lines and their names. At most three.
+    pub limits: Vec<(String, f64)>,
     pub is_logarithmic: bool,
 }
 
 impl Chart {
     pub fn over_time(title: impl Into<String>, lines: Vec<Line>) -> Self {
         let (title, axis, unit) = (title.into(), Axis::Time, Unit::Number);
-        Self { title, axis, unit, lines, limit: None, is_logarithmic: false }
+        Self { title, axis, unit, lines, limits: Vec::new(), is_logarithmic: false }
     }
 
     /// For a page.
@@ -87,6 +90,7 @@ impl Chart {
         match self.unit {
             Unit::Number => number(value),
             Unit::Bytes => bytes(value),
+            Unit::Heap => heap_size(value),
         }
     }
 
@@ -97,7 +101,7 @@ impl Chart {
         let (from, to) = if from > to { (0.0, 1.0) } else { (from, to) };
         let (from, to) = if from == to { (from - 1.0, to + 1.0) } else { (from, to) };
         let highest =
-            points().map(|(_, y)| *y).chain(self.limit.as_ref().map(|(_, y)| *y)).fold(0.0, f64::max);
+            points().map(|(_, y)| *y).chain(self.limits.iter().map(|(_, y)| *y)).fold(0.0, f64::max);
         let lowest = points().map(|(_, y)| *y).filter(|y| *y > 0.0).fold(highest.max(1e-3), f64::min);
 
         // On a logarithmic axis, plotters gets the exponents of ten.
@@ -113,7 +117,9 @@ impl Chart {
             Axis::Time => ticks(from, to, &time_steps()),
             Axis::Number(_) => ticks(from, to, &decades),
         };
-        let ys = if self.is_logarithmic { ticks(bottom, top, &[1.0]) } else { ticks(bottom, top, &decades) };
+        let steps =
+            if self.unit == Unit::Heap { (0..64).map(|power| 2f64.powi(power)).collect() } else { decades };
+        let ys = if self.is_logarithmic { ticks(bottom, top, &[1.0]) } else { ticks(bottom, top, &steps) };
 
         let mut chart = ChartBuilder::on(canvas)
             .caption(printable(&self.title), ("sans-serif", 16).into_font())
@@ -144,10 +150,10 @@ impl Chart {
             };
             drawn.label(printable(&line.name)).legend(move |at| key(at, colour));
         }
-        if let Some((name, value)) = &self.limit {
+        for ((name, value), colour) in self.limits.iter().zip(LIMIT_COLOURS) {
             let ends = [(from, place(*value)), (to, place(*value))];
-            let drawn = chart.draw_series(DashedLineSeries::new(ends, 5, 4, LIMIT.stroke_width(1)))?;
-            drawn.label(format!("{name}: {}", self.value(*value))).legend(|at| key(at, LIMIT));
+            let drawn = chart.draw_series(DashedLineSeries::new(ends, 5, 4, colour.stroke_width(1)))?;
+            drawn.label(format!("{name}: {}", self.value(*value))).legend(move |at| key(at, colour));
         }
         let background = WHITE.mix(0.8).filled();
         chart
@@ -282,8 +288,8 @@ mod tests {
         {
             for is_logarithmic in [false, true] {
                 for axis in [Axis::Time, Axis::Number("s")] {
-                    let limit = Some(("quota".to_owned(), 7.0));
-                    let svg = Chart { axis, limit, is_logarithmic, ..chart(points.clone()) }.svg().unwrap();
+                    let limits = vec![("quota".to_owned(), 7.0)];
+                    let svg = Chart { axis, limits, is_logarithmic, ..chart(points.clone()) }.svg().unwrap();
                     let document = roxmltree::Document::parse(&svg).unwrap();
                     assert!(document.descendants().any(|node| node.text() == Some("\n<new> IDs\n")), "{svg}");
                 }

@@ -18,6 +18,7 @@ enum Part {
     Code(String),
     Table(Table),
     Chart(Chart),
+    PageChart(Chart),
 }
 
 pub struct Report {
@@ -62,6 +63,11 @@ impl Report {
         self.parts.push(Part::Chart(chart));
     }
 
+    /// A chart that only the HTML page shows.
+    pub fn page_chart(&mut self, chart: Chart) {
+        self.parts.push(Part::PageChart(chart));
+    }
+
     /// For a terminal.
     pub fn text(&self) -> String {
         let mut out = String::new();
@@ -82,6 +88,7 @@ impl Report {
                 }
                 Part::Table(table) => writeln!(out, "{}", table.text()),
                 Part::Chart(chart) => write!(out, "{}", chart.outline()),
+                Part::PageChart(_) => Ok(()),
             };
         }
         out
@@ -104,7 +111,9 @@ impl Report {
                     writeln!(body, "<pre>{}</pre>", lines.join("\n"))
                 }
                 Part::Table(table) => writeln!(body, "{}", table.html()),
-                Part::Chart(chart) => writeln!(body, "<figure>{}</figure>", chart.svg()?),
+                Part::Chart(chart) | Part::PageChart(chart) => {
+                    writeln!(body, "<figure>{}</figure>", chart.svg()?)
+                }
             };
         }
         let (title, style) = (escape(&self.title), include_str!("report.css"));

@@ -161,17 +161,17 @@ fn charts(results: &Results, samples: &Samples) -> Vec<Chart> {
                 line("with Tollgate", &samples.guarded, &survived),
                 line("stock broker", &samples.stock, ""),
             ],
-            limit: None,
+            limits: Vec::new(),
             is_logarithmic: unit == Unit::Number && from_s > 0.0,
         }
     };
     let mut heap = chart("Heap in use after garbage collection", Unit::Bytes, 0.0, |sample| {
         sample.heap_after_gc_mb.map(|mb| mb * 1e6)
     });
-    heap.limit = Some(("limit".to_owned(), f64::from(samples.load.heap_mb) * 1e6));
+    heap.limits.push(("limit".to_owned(), f64::from(samples.load.heap_mb) * 1e6));
     let mut ids =
         chart("Producer IDs in the memory of the broker", Unit::Number, 0.0, |sample| sample.producer_ids);
-    ids.limit = Some(("Tollgate packs from here".to_owned(), samples.budget_entries as f64));
+    ids.limits.push(("Tollgate packs from here".to_owned(), samples.budget_entries as f64));
     vec![
         ids,
         heap,

@@ -83,7 +83,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
     if let Some(path) = &arguments.trace {
         write_trace(path, &census, advice.recommendation.as_ref())?;
     }
-    report(arguments, &Answer::new(&broker, &census, advice, started.elapsed()))?;
+    report(arguments, &Answer::new(&broker, &census, &past, advice, started.elapsed()))?;
     Ok(if scan.skipped() > 0 { Success::Partial } else { Success::Complete })
 }
 

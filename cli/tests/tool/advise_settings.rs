@@ -154,3 +154,16 @@ fn a_value_from_a_config_provider_is_unknown_and_not_wrong() {
         assert!(!report.contains("wrong value"), "{report}");
     }
 }
+
+#[test]
+fn the_page_begins_with_a_chart_of_the_state_and_the_thresholds_that_hold() {
+    for (settings, has_steps) in [("", true), ("producer.id.quota.mode=pack", false)] {
+        let (_, [_, page]) = advise("chart", settings, "1G");
+        let top = page.split_once("<h2>Summary").unwrap().0;
+        assert_eq!(top.matches("<svg").count(), 1);
+        assert!(top.contains("without the agent") && top.contains("the heap is full: 848.00 MiB"), "{top}");
+        for step in ["forgetting from: 256.00 MiB", "refusals from: 512.00 MiB"] {
+            assert_eq!(top.contains(step), has_steps, "{step}");
+        }
+    }
+}

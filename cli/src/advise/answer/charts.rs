@@ -1,11 +1,42 @@
 //! The charts of the report.
 
 use crate::advise::census::Census;
+use crate::advise::forecast::past::{Level, Past};
 use crate::advise::times::HOUR_S;
-use crate::chart::{Chart, Line};
+use crate::budget::PACKED_ENTRY_BYTES;
+use crate::chart::{Chart, Line, Unit};
 
 /// Points of a chart.
 const MOST_POINTS: u32 = 500;
+
+/// The heap of all producer state over time, and the thresholds if the heap is known.
+pub fn state(census: &Census<'_>, past: &Past<'_>, peak: Level) -> Chart {
+    let (from_s, end_s) = census.log_s();
+    let from_s = from_s.min(peak.at_ms / 1_000);
+    let count = i64::from(MOST_POINTS);
+    let mut levels: Vec<Level> =
+        (0..=count).map(|n| past.at(from_s + (end_s - from_s) * n / count)).collect();
+    levels.push(peak);
+    levels.sort_by_key(|level| level.at_ms);
+    levels.dedup_by_key(|level| level.at_ms);
+    let line = |name: &str, bytes: fn(&Level) -> u64| Line {
+        name: name.to_owned(),
+        points: levels.iter().map(|level| (level.at_ms as f64, bytes(level) as f64)).collect(),
+    };
+    let mut lines = vec![line("without the agent", |level| level.heap_bytes)];
+    if census.budget_off.is_none() {
+        lines.push(line("packed", |level| level.entries * PACKED_ENTRY_BYTES + level.transactional_id_bytes));
+    }
+    let mut limits = Vec::new();
+    if let Some(budget) = past.budget {
+        limits.push(("the heap is full".to_owned(), budget.bytes_for_state() as f64));
+        if census.budget_off.is_none() && !census.only_packs {
+            limits.push(("if packed, refusals from".to_owned(), budget.refusal_bytes as f64));
+            limits.push(("if packed, forgetting from".to_owned(), budget.budget_bytes as f64));
+        }
+    }
+    Chart { unit: Unit::Heap, limits, ..Chart::over_time("Producer state that the log shows", lines) }
+}
 
 /// The new producer IDs of the given principals, and all IDs that the broker kept.
 pub fn charts(census: &Census<'_>, principals: &[usize], rate: Option<f64>) -> Vec<Chart> {
@@ -42,7 +73,7 @@ pub fn charts(census: &Census<'_>, principals: &[usize], rate: Option<f64>) -> V
         format!("New producer IDs per {name_of_step}"),
         principals.iter().map(new).collect(),
     );
-    new.limit = rate.filter(|_| step_s == HOUR_S).map(|rate| ("recommended quota".to_owned(), rate));
+    new.limits.extend(rate.filter(|_| step_s == HOUR_S).map(|rate| ("recommended quota".to_owned(), rate)));
 
     let kept_s = (census.expiration_ms / 1_000) as u32;
     let mut changes = vec![0; len + 1];

@@ -13,6 +13,7 @@ use serde::Serialize;
 use self::charts::charts;
 use crate::advise::census::counts::Counts;
 use crate::advise::census::Census;
+use crate::advise::forecast::past::Past;
 use crate::advise::forecast::Forecast;
 use crate::advise::input::broker::Broker;
 use crate::advise::quota::impact::Impact;
@@ -65,6 +66,8 @@ pub struct Answer {
     agent: Option<Outlook>,
     forecast: Forecast,
     restart: Restart,
+    #[serde(skip)]
+    state_chart: Chart,
     #[serde(skip)]
     charts: Vec<Chart>,
     #[serde(skip)]
@@ -142,7 +145,13 @@ pub struct Advice {
 }
 
 impl Answer {
-    pub fn new(broker: &Broker, census: &Census<'_>, advice: Advice, took: Duration) -> Self {
+    pub fn new(
+        broker: &Broker,
+        census: &Census<'_>,
+        past: &Past<'_>,
+        advice: Advice,
+        took: Duration,
+    ) -> Self {
         let scan = census.scan;
         let partitions = partitions(scan, census.alive_after_s);
         let total = Measured {
@@ -183,6 +192,7 @@ impl Answer {
             candidates: advice.candidates,
             recommendation: advice.recommendation,
             agent: advice.agent,
+            state_chart: charts::state(census, past, advice.forecast.log_peak),
             forecast: advice.forecast,
             restart: advice.restart,
             charts: charts(census, &order[..LINES.min(order.len())], rate),

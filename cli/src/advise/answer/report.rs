@@ -14,6 +14,7 @@ const ROWS: usize = 10;
 impl Answer {
     pub fn report(&self) -> Report {
         let mut report = Report::new("The producer IDs of a broker");
+        report.page_chart(self.state_chart.clone());
         self.summary(&mut report);
         self.what_was_read(&mut report);
         self.totals(&mut report);
