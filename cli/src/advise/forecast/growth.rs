@@ -87,7 +87,7 @@ pub fn inflow(history: &History, from_s: i64, end_s: i64, unit: u64) -> Pace {
     if has_stopped(history, end_s) {
         return average(HOUR_S, false);
     }
-    // The agent sees the level, in which a new leak stands out. An old one shows only in what comes.
+    // A new leak stands out in the level. An old one has levelled off, but still brings new state.
     let of_level = Pace::of(|age_s| history.level(end_s) as i64 - new(age_s) + expired(age_s));
     let of_new = Pace::of(|age_s| new(DAY_S) - new(age_s));
     let outflow = expired(of_level.span_s) as f64 / of_level.span_s as f64;

@@ -57,7 +57,7 @@ impl Producer {
             return;
         }
         if self.batches == 0 {
-            // With transaction version 2, each transaction has a new epoch and begins at sequence 0.
+            // With transaction version 2, each transaction begins at sequence 0, in a new epoch.
             self.is_older = header.base_sequence != 0 || (follows_gap && header.producer_epoch > 0);
             self.first_data_s = at_s;
         }
