@@ -11,6 +11,7 @@
  *   <li>Never lose a client's message. A request is refused as a whole, with an error after which
  *       the client sends it again. What the client sent behind it must not overtake it
  *       ({@code RefusedBatches}).
+ *   <li>Keep producer state within its bound, by the least harmful means that is enough.
  *   <li>Never charge for a producer ID that the partition already has: it costs the broker nothing
  *       more.
  *   <li>Cost nothing measurable for known producer IDs: one native call, without allocation.
