@@ -91,7 +91,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>FalsePositiveRate:'
     name: tollgate_user_false_positive_ratio
     type: GAUGE
-    help: "The share of new producer IDs that would pass as known now, without a charge. In the sums, the highest of any user."
+    help: "The fraction of new producer IDs that would pass as known now, without a charge. In the sums, the highest of any user."
     labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds><>Known:'
     name: tollgate_known_requests_total
@@ -140,7 +140,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>FalsePositiveRate:'
     name: tollgate_false_positive_ratio
     type: GAUGE
-    help: "The share of new producer IDs that would pass as known now, without a charge. In the sums, the highest of any user."
+    help: "The fraction of new producer IDs that would pass as known now, without a charge. In the sums, the highest of any user."
   - pattern: '^kafka.server<type=ProducerIds><>Principals:'
     name: tollgate_users
     type: GAUGE
@@ -148,7 +148,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>OverflowPrincipals:'
     name: tollgate_overflow_lookups_total
     type: COUNTER
-    help: "Times that a user found no room. It had no quota then."
+    help: "Times that a user did not fit within the user or memory limit. It had no quota then."
   - pattern: '^kafka.server<type=ProducerIds><>EvictedLayers:'
     name: tollgate_evicted_filter_layers_total
     type: COUNTER
@@ -168,7 +168,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>RefusedQuotas:'
     name: tollgate_refused_quotas
     type: GAUGE
-    help: "Users whose own quota found no room. The default quota applies to them."
+    help: "Users whose own quota is ignored, because too many users have one. The default quota applies to them."
   - pattern: '^kafka.server<type=ProducerIds><>IgnoredAddresses:'
     name: tollgate_ignored_addresses_total
     type: COUNTER
@@ -180,7 +180,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>DroppedClientCounts:'
     name: tollgate_dropped_client_counts_total
     type: COUNTER
-    help: "Times that a user, an application or an address left the counts that name clients."
+    help: "Times that a user, an application or an address was evicted from the statistics of top clients."
   - pattern: '^kafka.server<type=ProducerIds><>DelayedNow:'
     name: tollgate_waiting_requests
     type: GAUGE
@@ -216,11 +216,11 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapLimitPercent:'
     name: tollgate_heap_limit_percent
     type: GAUGE
-    help: "How near the broker is to forgetting or refusing producers, which begins at 100. Packing alone leaves it low. Mode observe packs nothing, so entries do not count there."
+    help: "How close the broker is to forgetting or refusing producers, which begins at 100. Packing alone leaves it low. Mode observe packs nothing, so entries do not count there."
   - pattern: '^kafka.server<type=ProducerIds><>HeapBudgetBytes:'
     name: tollgate_heap_budget_bytes
     type: GAUGE
-    help: "The heap's budget for producer state (producer.id.quota.heap.share). 0 if it is off."
+    help: "The heap budget for producer state (producer.id.quota.heap.share). 0 if it is off."
   - pattern: '^kafka.server<type=ProducerIds><>HeapUsedBytes:'
     name: tollgate_heap_used_bytes
     type: GAUGE
@@ -228,15 +228,15 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>UnpackedBytes:'
     name: tollgate_unpacked_bytes
     type: GAUGE
-    help: "The heap that entries take which are not packed."
+    help: "Heap used by unpacked entries."
   - pattern: '^kafka.server<type=ProducerIds><>TransactionBytes:'
     name: tollgate_transaction_bytes
     type: GAUGE
-    help: "The heap that open transactions and verifications take."
+    help: "Heap used by open transactions and verifications."
   - pattern: '^kafka.server<type=ProducerIds><>TransactionalIdBytes:'
     name: tollgate_transactional_id_bytes
     type: GAUGE
-    help: "The heap that the transactional IDs of this broker's coordinator take."
+    help: "Heap used by the transactional IDs on this broker's coordinator."
   - pattern: '^kafka.server<type=ProducerIds><>HeapFailoverBytes:'
     name: tollgate_heap_failover_bytes
     type: GAUGE
@@ -248,7 +248,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>PackedBytes:'
     name: tollgate_packed_bytes
     type: GAUGE
-    help: "The heap that the packed entries take. Above the heap's budget, idle ones are forgotten."
+    help: "Heap used by packed entries. Above the heap budget, idle ones are forgotten."
   - pattern: '^kafka.server<type=ProducerIds><>Unpacked:'
     name: tollgate_unpacked_entries_total
     type: COUNTER
@@ -256,31 +256,31 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapStep:'
     name: tollgate_heap_step
     type: GAUGE
-    help: "The highest step under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. Mode pack shows the step that is due, and takes none. Mode observe never shows steps 1 and 3."
+    help: "The most severe action under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. Mode pack shows what enforce would do. Mode observe never shows 1 or 3."
   - pattern: '^kafka.server<type=ProducerIds><>HeapNextStep:'
     name: tollgate_heap_next_step
     type: GAUGE
-    help: "The step that a steady growth of the state leads to next: 1 or 2. 0 if none is in sight."
+    help: "The next HeapStep that the forecast expects: 1 or 2. 0 if it expects neither."
   - pattern: '^kafka.server<type=ProducerIds><>HeapNextStepSeconds:'
     name: tollgate_heap_next_step_seconds
     type: GAUGE
-    help: "The time until that step begins. -1 if none is in sight, which is no all-clear: see HeapLimitPercent. 0 from step 2 on."
+    help: "The time until HeapNextStep is reached. -1 without a forecast, so check HeapLimitPercent too. 0 once HeapStep is 2 or more."
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER
-    help: "Entries of producers that were forgotten for the heap's budget."
+    help: "Entries that were evicted to protect the heap."
   - pattern: '^kafka.server<type=ProducerIds><>ForgottenEarly:'
     name: tollgate_forgotten_early_entries_total
     type: COUNTER
-    help: "Those of them that were used within producer.id.quota.min.idle.ms, or loaded within it."
+    help: "Evicted entries that had been used or loaded within producer.id.quota.min.idle.ms."
   - pattern: '^kafka.server<type=ProducerIds><>ForgottenIdleSeconds:'
     name: tollgate_forgotten_idle_seconds
     type: GAUGE
-    help: "How long the youngest of the entries that were forgotten last had been idle. -1 before the first."
+    help: "The shortest idle time among the entries of the latest eviction. -1 before the first."
   - pattern: '^kafka.server<type=ProducerIds><>RemovalIdleSeconds:'
     name: tollgate_removal_idle_seconds
     type: GAUGE
-    help: "The least idle time of the producers that a restart without the agent would forget. -1 if it would forget none."
+    help: "The shortest idle time of the producers that a restart without the agent would forget. -1 if it would forget none."
   - pattern: '^kafka.server<type=ProducerIds><>HeapRefusals:'
     name: tollgate_heap_refused_requests_total
     type: COUNTER
@@ -288,15 +288,15 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapSharedAccounts:'
     name: tollgate_heap_shared_accounts_total
     type: COUNTER
-    help: "Times that the budget had no room to count a user or an address by itself."
+    help: "Times that a user or an address was counted together with others, because too many were tracked."
   - pattern: '^kafka.server<type=ProducerIds><>ClientSensorBytes:'
     name: tollgate_client_sensor_bytes
     type: GAUGE
-    help: "The heap that the sensors of Kafka's own client quotas and of client telemetry take. HeapUsedBytes does not count them."
+    help: "Heap used by the sensors of Kafka's client quotas and client telemetry. HeapUsedBytes does not count them."
   - pattern: '^kafka.server<type=ProducerIds><>ExpiredClientSensors:'
     name: tollgate_expired_client_sensors_total
     type: COUNTER
-    help: "Idle sensors of client quotas, and any of client telemetry, that went sooner than Kafka would let them. No quota gets weaker by that."
+    help: "Idle sensors of client quotas, and any of client telemetry, that were removed early. This weakens no quota."
   - pattern: '^kafka.server<type=ProducerIds><>Faults:'
     name: tollgate_faults_total
     type: COUNTER

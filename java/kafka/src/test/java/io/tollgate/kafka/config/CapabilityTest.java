@@ -33,10 +33,10 @@ class CapabilityTest {
     private Set<Capability> byManual(Conditions conditions, Phase phase) {
         Set<Capability> allowed = EnumSet.noneOf(Capability.class);
         apply(true, "the mode is `" + conditions.mode().word() + "`", allowed);
-        apply(!conditions.hasShare(), "the share is 0", allowed);
+        apply(!conditions.hasShare(), "the heap budget is 0", allowed);
         boolean packs = allowed.contains(Capability.PACK) || conditions.hasPacked();
-        apply(phase == Phase.LOADING && packs, "a broker starts that packs, or has packed before", allowed);
-        apply(!conditions.fits(), "packing does not fit this Kafka", allowed);
+        apply(phase == Phase.LOADING && packs, "the broker is starting up, and packs or has packed before", allowed);
+        apply(!conditions.fits(), "packing is incompatible with this Kafka version", allowed);
         apply(!conditions.hasEngine(), "the native library does not load", allowed);
         return allowed;
     }
