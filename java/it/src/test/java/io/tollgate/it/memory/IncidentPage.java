@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Runs the commands of docs/out-of-memory.md, in a directory that looks like Kafka's. */
+/** Runs the commands of docs/out-of-memory.md or docs/guide.md, in a directory that looks like Kafka's. */
 final class IncidentPage {
     /** The parts of the page, in its order. Each has a test that runs all its commands. */
     enum Part {
@@ -35,11 +35,13 @@ final class IncidentPage {
     private final Set<String> notRun;
 
     IncidentPage(BrokerProcess broker, int heapMb, Path home, Part part) throws Exception {
+        this(broker, heapMb, home, read("out-of-memory.md").split(SECOND_PART, 2)[part.ordinal()]);
+    }
+
+    IncidentPage(BrokerProcess broker, int heapMb, Path home, String text) throws Exception {
         this.broker = broker;
         this.home = home;
         this.heapMb = heapMb;
-        String page = Files.readString(BuildTree.repository().resolve("docs/out-of-memory.md"));
-        String text = page.split(SECOND_PART, 2)[part.ordinal()];
         blocks = Stream.of(text.split("```sh\n"))
                 .skip(1)
                 .map(rest -> rest.split("\n```")[0])
@@ -54,6 +56,10 @@ final class IncidentPage {
                 List.of(BuildTree.repository()
                         .resolve("target/release/tollgate")
                         .toString()));
+    }
+
+    static String read(String page) throws IOException {
+        return Files.readString(BuildTree.repository().resolve("docs").resolve(page));
     }
 
     private void script(String name, List<String> command) throws IOException {
@@ -77,6 +83,7 @@ final class IncidentPage {
                         .replace("localhost:9092", broker.bootstrap())
                         .replace("localhost:9999", "127.0.0.1:" + broker.jmxPort())
                         .replace("/var/lib/kafka/data", "'" + broker.data() + "'")
+                        .replace("/opt/tollgate/tollgate-kafka-agent.jar", "'" + BuildTree.agentJar() + "'")
                         .replace("--heap 6G", "--heap " + heapMb + "M")
                 + more;
         Path output = Files.createTempFile(home, "output", ".txt");

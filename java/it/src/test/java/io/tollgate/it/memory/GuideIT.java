@@ -1,0 +1,172 @@
+package io.tollgate.it.memory;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.it.Release;
+import io.tollgate.it.agent.Eventually;
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.BuildTree;
+import io.tollgate.it.client.RawProducer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Takes one broker through the leak of docs/guide.md, and runs each command of that page. Their
+ * output goes to target/guide.txt, from which the page quotes.
+ */
+@Release
+class GuideIT {
+    private static final String IDLE_TIME = "producer.id.quota.min.idle.ms";
+    private static final String TOPIC = "orders";
+    private static final int HEAP_MB = 512;
+    private static final int PARTITIONS = 50;
+    private static final long FIRST_ID = 1_000_000;
+    private static final int MOST_IDS = 50_000;
+    private static final int IDS_PER_READING = 20;
+
+    private final StringBuilder transcript = new StringBuilder();
+    private BrokerProcess broker;
+    private RawProducer checkout;
+    private IncidentPage page;
+    private long nextId = FIRST_ID;
+
+    @Test
+    void a_leak_goes_through_each_stage(@TempDir Path home) throws Exception {
+        try (BrokerProcess started = Guarded.broker("guide")
+                        .heapMb(HEAP_MB)
+                        .property("producer.id.quota.heap.share", "0.002")
+                        .property(IDLE_TIME, "20000")
+                        .property("producer.id.expiration.check.interval.ms", "1000")
+                        .start();
+                RawProducer client = new RawProducer(started, "", 60_000)) {
+            broker = started;
+            checkout = client;
+            checkout.setClientId("checkout");
+            page = new IncidentPage(broker, HEAP_MB, home, IncidentPage.read("guide.md"));
+            broker.createTopic(TOPIC, PARTITIONS);
+            status(0, "watches");
+            pack();
+            forgetIdle();
+            refuse();
+            forgetActive();
+            recover();
+            checkLog();
+            assertEquals(Set.of(), page.notRun());
+        } finally {
+            Files.writeString(BuildTree.itTarget().resolve("guide.txt"), transcript);
+        }
+    }
+
+    private void pack() throws Exception {
+        leakUntil(() -> total("HeapLimitPercent") >= 5);
+        status(0, "keeps producers packed");
+        expect("\t" + (nextId - FIRST_ID) * PARTITIONS, page.run("ProducerIdCount"));
+        expect(TOPIC, page.run("tollgate advise"));
+        leakUntil(() -> total("HeapLimitPercent") >= 72);
+        status(1, "client.id \"checkout\"");
+        assertEquals(0, total("Forgotten"));
+    }
+
+    private void forgetIdle() throws Exception {
+        leakUntil(() -> total("Forgotten") > 0 || total("HeapLimitPercent") == 100);
+        Eventually.assertEquals(1L, () -> total("HeapStep"));
+        // Nothing is idle from here on, as in a leak that has become much faster.
+        set(IDLE_TIME, "900000");
+        status(1, "forgets idle producers");
+        assertEquals(0, total("HeapRefusals"));
+    }
+
+    private void refuse() throws Exception {
+        Errors error;
+        do {
+            error = newProducer(checkout);
+        } while (error == Errors.NONE);
+        assertEquals(Errors.REQUEST_TIMED_OUT, error);
+        Eventually.assertEquals(2L, () -> total("HeapStep"));
+        status(2, "refuses new producers");
+        try (RawProducer bystander = new RawProducer(broker, "", 60_000, "127.0.0.2")) {
+            assertEquals(Errors.NONE, newProducer(bystander));
+        }
+        assertEquals(0, total("ForgottenEarly"));
+    }
+
+    private void forgetActive() throws Exception {
+        Guarded.setMode(broker, "pack");
+        leakUntil(() -> total("PackedBytes") > 2.6 * total("HeapBudgetBytes"));
+        assertEquals(0, total("ForgottenEarly"));
+        Guarded.setMode(broker, "enforce");
+        Eventually.assertAbove(0, () -> total("ForgottenEarly"));
+        Eventually.assertEquals(3L, () -> total("HeapStep"));
+        status(2, "forgets active producers");
+    }
+
+    /** The two settings stand in for a day of waiting. */
+    private void recover() throws Exception {
+        set("producer.id.expiration.ms", "1000");
+        Eventually.assertEquals(0L, () -> total("PackedEntries"));
+        set(IDLE_TIME, "1000");
+        Eventually.assertEquals(0L, () -> total("HeapStep"));
+        status(0, "watches");
+    }
+
+    private void checkLog() throws Exception {
+        String log = page.run("grep ");
+        transcript.append(log).append('\n');
+        int previous = -1;
+        for (String action : List.of("packs", "forgets idle", "refuses new", "forgets active")) {
+            int position = log.indexOf("Tollgate " + action + " producers");
+            assertTrue(position > previous, action + " is missing or out of order: " + log);
+            previous = position;
+        }
+    }
+
+    private void leakUntil(Callable<Boolean> isReached) throws Exception {
+        while (!isReached.call()) {
+            for (int i = 0; i < IDS_PER_READING; i++) {
+                assertEquals(Errors.NONE, newProducer(checkout));
+            }
+        }
+    }
+
+    private Errors newProducer(RawProducer client) throws Exception {
+        assertTrue(nextId < FIRST_ID + MOST_IDS, "the next stage does not begin");
+        return client.send(TOPIC, PARTITIONS, nextId++).error();
+    }
+
+    private void status(int exitStatus, String words) throws Exception {
+        String output = page.run(".jar status", " && echo exit status 0 || echo exit status $?");
+        expect(words, output);
+        assertTrue(output.endsWith("exit status " + exitStatus), output);
+    }
+
+    private void expect(String words, String output) {
+        transcript.append(output).append("\n\n");
+        assertTrue(output.contains(words), output);
+    }
+
+    private long total(String attribute) throws Exception {
+        return Guarded.total(broker, attribute);
+    }
+
+    private void set(String setting, String value) throws Exception {
+        AlterConfigOp change = new AlterConfigOp(new ConfigEntry(setting, value), AlterConfigOp.OpType.SET);
+        try (Admin admin = broker.admin()) {
+            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""), List.of(change)))
+                    .all()
+                    .get();
+        }
+    }
+}
