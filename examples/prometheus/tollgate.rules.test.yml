@@ -380,6 +380,20 @@ tests:
               summary: "Producer state on pauses reaches Tollgate's next step if it grows again"
               description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search the broker's log for 'Tollgate expects': it names the step, the application and the fix (docs/troubleshooting.md)."
 
+  - name: neither draining state nor a restart raises an alert anew
+    interval: 1m
+    input_series:
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="drains"}', values: '75 39x40 40x20' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="is-down"}', values: '60x40 stale' }
+      - { series: 'tollgate_heap_next_step{job="kafka", instance="is-down"}', values: '2x40 stale' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="is-down"}', values: '90000x40 stale' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="is-down"}', values: '0x40 stale' }
+    promql_expr_test:
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 50m
+        exp_samples:
+          - { labels: '{alertname="TollgateExpectsHarm", instance="is-down"}', value: 1 }
+
   - name: state that stays at 60 % of the limit
     interval: 5m
     input_series:

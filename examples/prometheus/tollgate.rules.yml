@@ -10,6 +10,8 @@ groups:
         expr: >-
           max_over_time(tollgate_heap_limit_percent[30m]) >= 40
           and max_over_time(tollgate_heap_limit_percent[3d]) >= 70
+          and on (job, instance) (
+            max_over_time(tollgate_heap_limit_percent[30m]) >= 70 or ALERTS{alertname="TollgateNearLimit"})
         labels: { severity: warning }
         annotations:
           summary: "Producer state on {{ $labels.instance }} has reached {{ $value }} % of its limit"
@@ -67,15 +69,15 @@ groups:
 
       - alert: TollgateExpectsHarm
         # From step 2 on, the time is 0, and other alerts fire. From 40 % of the limit, the alert
-        # outlasts its forecast, because a job that pauses there is no all-clear.
+        # outlasts its forecast and a restart, because a job that pauses there is no all-clear.
         expr: >-
           (tollgate_heap_next_step_seconds >= 0 < 3 * 86400
-            or (tollgate_heap_next_step_seconds
+            or (last_over_time(tollgate_heap_next_step_seconds[30m])
               and on (job, instance) ALERTS{alertname="TollgateExpectsHarm", alertstate="firing"}
               and on (job, instance) max_over_time(tollgate_heap_limit_percent[30m]) >= 40
               and on (job, instance) (
                 ALERTS{alertname="TollgateNearLimit"} or max_over_time(tollgate_heap_next_step[3d]) > 0)))
-          and on (job, instance) tollgate_heap_step < 2
+          unless on (job, instance) tollgate_heap_step >= 2
         for: 10m
         labels: { severity: warning }
         annotations:

@@ -26,7 +26,7 @@ final class Alerts {
         ticksInSight = nextStepSeconds >= 0 && nextStepSeconds < 3 * 86_400 ? ticksInSight + 1 : 0;
         lastForecast = nextStepSeconds >= 0 ? tick : lastForecast;
         boolean isHigh = tick - lastAt40 < Weeks.HOUR / 2;
-        boolean isNear = isHigh && tick - lastAt70 < HOLD;
+        boolean isNear = percent >= 70 || nearLimit && isHigh && tick - lastAt70 < HOLD;
         boolean goesOn = expectsHarm && (isNear || isHigh && tick - lastForecast < HOLD);
         boolean expects = ticksInSight > Weeks.HOUR / 6 || goesOn;
 
