@@ -14,16 +14,26 @@ pub(crate) const ARC_BYTES: u64 = 2 * size_of::<usize>() as u64;
 mod real {
     use super::{step, Arc};
     pub(crate) use portable_atomic::AtomicU128;
+    use std::mem::ManuallyDrop;
     pub(crate) use std::sync::atomic::{fence, AtomicU32, AtomicU64, Ordering};
 
     pub(crate) type Guard<T> = arc_swap::Guard<Option<Arc<T>>>;
 
     /// A cell with a shared immutable value that is replaced as a whole, or with none.
-    pub(crate) struct Swap<T>(arc_swap::ArcSwapOption<T>);
+    pub(crate) struct Swap<T>(ManuallyDrop<arc_swap::ArcSwapOption<T>>);
+
+    /// arc-swap's own drop looks at every thread, even for an empty cell, which owns nothing.
+    impl<T> Drop for Swap<T> {
+        fn drop(&mut self) {
+            if self.0.load().is_some() {
+                self.0.store(None);
+            }
+        }
+    }
 
     impl<T> Swap<T> {
         pub(crate) fn new(value: Option<T>) -> Self {
-            Self(value.map(Arc::new).into())
+            Self(ManuallyDrop::new(value.map(Arc::new).into()))
         }
 
         /// Wait-free, except for a thread's first load, which may allocate.
