@@ -22,6 +22,8 @@
 pub(crate) const BLOCK_BYTES: u64 = 64;
 const WORDS: i32 = 8;
 const WORD_BITS: f64 = 64.0;
+/// A fuller block calls nearly every key known. A restored shape may have any load.
+const MOST_LOAD: f64 = 512.0;
 /// The first layer's share of its period's rate.
 const FIRST_SHARE: f64 = 0.75;
 /// Spare blocks for each block that the rate needs, under a quota. They make false positives
@@ -47,27 +49,43 @@ fn with_margin(keys: u64) -> u64 {
 
 /// The rate of a layer whose blocks hold `load` keys on average, above 0.
 pub(crate) fn rate_of_load(load: f64) -> f64 {
-    let last = (load + 20.0 * load.sqrt() + 40.0) as u32;
-    let mut rate = 0.0;
-    // A logarithm, because e^-m underflows for very full blocks.
-    let mut ln_probability = -load;
-    for keys in 1..=last {
-        ln_probability += (load / f64::from(keys)).ln();
-        let missing = (1.0 - 1.0 / WORD_BITS).powi(keys as i32);
-        rate += ln_probability.exp() * (1.0 - missing).powi(WORDS);
-    }
-    rate.min(1.0)
+    rate_and_slope(load.min(MOST_LOAD)).0
 }
 
-/// The largest mean load whose rate is at most `rate`: the inverse of [`rate_of_load`], by
-/// bisection.
-fn load_of_rate(rate: f64) -> f64 {
-    let (mut low, mut high) = (0.0, 8.0 * WORD_BITS);
-    for _ in 0..60 {
-        let middle = f64::midpoint(low, high);
-        (low, high) = if rate_of_load(middle) <= rate { (middle, high) } else { (low, middle) };
+/// The slope is that of the rate's logarithm over the load's.
+fn rate_and_slope(load: f64) -> (f64, f64) {
+    let last = (load + 10.0 * load.sqrt() + 25.0) as u32;
+    let mut rate = 0.0;
+    let mut weighted_by_keys = 0.0;
+    let mut probability = (-load).exp();
+    let mut missing = 1.0;
+    for keys in (1..=last).map(f64::from) {
+        probability *= load / keys;
+        missing *= 1.0 - 1.0 / WORD_BITS;
+        let term = probability * f64::powi(1.0 - missing, WORDS);
+        rate += term;
+        weighted_by_keys += keys * term;
     }
-    low
+    (rate, weighted_by_keys / rate - load)
+}
+
+/// The largest mean load whose rate is at most `rate`: the inverse of [`rate_of_load`].
+///
+/// On logarithmic axes the curve is nearly straight, so Newton's method takes about five steps.
+fn load_of_rate(rate: f64) -> f64 {
+    const MOST_STEPS: u32 = 20;
+    let mut load = 10.0;
+    for _ in 0..MOST_STEPS {
+        let (reached, slope) = rate_and_slope(load);
+        let factor = (rate / reached).powf(slope.recip());
+        load *= factor;
+        // The error that is left is about the square of this step.
+        if (factor - 1.0).abs() < 1e-8 {
+            break;
+        }
+    }
+    // Rounding must not leave it above the rate.
+    load * (1.0 - 1e-13)
 }
 
 /// The size of one layer.
@@ -208,8 +226,7 @@ impl Sizing {
 
     /// Whether the `full` layers leave that share, and also those of all steps after `growth`.
     fn has_share_of_step_one(&self, full: &[Shape], growth: u32) -> bool {
-        // A restored shape may be any, and the time of `rate_of_load` grows with the load.
-        let load_of = |shape: &Shape| (shape.capacity as f64 / shape.blocks as f64).min(8.0 * WORD_BITS);
+        let load_of = |shape: &Shape| shape.capacity as f64 / shape.blocks as f64;
         let used: f64 = full.iter().map(|shape| rate_of_load(load_of(shape))).sum();
         let step_one = (1.0 - FIRST_SHARE) / 2.0;
         let later_steps = (1.0 - FIRST_SHARE) / (f64::from(growth) + 1.0);
@@ -302,10 +319,11 @@ mod tests {
 
     #[test]
     fn a_layer_sized_for_a_rate_has_that_rate() {
-        for rate in [0.1, 0.01, 0.001, 0.0001] {
+        // From above the largest share of any layer to below the smallest.
+        for rate in (0..2_600).map(|step| 0.2 * 0.99_f64.powi(step)) {
             let load = load_of_rate(rate);
             assert!(rate_of_load(load) <= rate);
-            assert!(rate_of_load(load * 1.01) > rate);
+            assert!(rate_of_load(load * (1.0 + 1e-11)) > rate);
         }
     }
 
