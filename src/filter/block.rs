@@ -10,9 +10,8 @@ use crate::sync::{AtomicU64, Ordering::Relaxed};
 /// Words of a block. loom explores all orders in which they are read; two show all that eight can.
 pub(super) const WORDS: usize = if cfg!(all(tollgate_loom, not(tollgate_shuttle))) { 2 } else { 8 };
 
-#[repr(C, align(64))]
-#[derive(Default)]
-pub(super) struct Block([AtomicU64; WORDS]);
+#[derive(Clone, Copy)]
+pub(super) struct Block<'a>(pub(super) &'a [AtomicU64; WORDS]);
 
 /// A key's bit in one word. `bits` has six bits for each word.
 #[inline(always)]
@@ -20,14 +19,14 @@ fn mask(bits: u64, word: usize) -> u64 {
     1 << (bits >> (6 * word) & 63)
 }
 
-impl Block {
-    pub(super) fn words(&self) -> &[AtomicU64; WORDS] {
-        &self.0
+impl<'a> Block<'a> {
+    pub(super) fn words(self) -> &'a [AtomicU64; WORDS] {
+        self.0
     }
 
     /// Wait-free.
     #[inline(always)]
-    pub(super) fn contains(&self, bits: u64) -> bool {
+    pub(super) fn contains(self, bits: u64) -> bool {
         match vector::contains(self, bits) {
             Some(is_here) => is_here,
             None => self.contains_scalar(bits),
@@ -35,7 +34,7 @@ impl Block {
     }
 
     #[cfg_attr(any(target_arch = "x86_64", target_arch = "aarch64"), inline(never))]
-    fn contains_scalar(&self, bits: u64) -> bool {
+    fn contains_scalar(self, bits: u64) -> bool {
         // Reads all words without a branch: they share a cache line, and a hit needs all of them.
         let mut missing = 0;
         for (word, held) in self.0.iter().enumerate() {
@@ -45,7 +44,7 @@ impl Block {
     }
 
     /// Whether the block would contain a key after the `others` were set.
-    pub(super) fn contains_with(&self, bits: u64, others: impl Iterator<Item = u64>) -> bool {
+    pub(super) fn contains_with(self, bits: u64, others: impl Iterator<Item = u64>) -> bool {
         let mut missing: [u64; WORDS] =
             std::array::from_fn(|word| mask(bits, word) & !self.0[word].load(Relaxed));
         for other in others {
@@ -58,7 +57,7 @@ impl Block {
 
     /// Sets a key's bits. Wait-free.
     #[inline]
-    pub(super) fn set(&self, bits: u64) {
+    pub(super) fn set(self, bits: u64) {
         for (word, held) in self.0.iter().enumerate() {
             held.fetch_or(mask(bits, word), Relaxed);
         }
@@ -66,7 +65,7 @@ impl Block {
 
     /// Like [`set`](Self::set), but returns whether this call has set the key's last missing bit.
     /// Of several threads with the same key, that is one.
-    pub(super) fn insert(&self, bits: u64) -> bool {
+    pub(super) fn insert(self, bits: u64) -> bool {
         let is_missing = |&word: &usize| self.0[word].load(Relaxed) & mask(bits, word) == 0;
         let Some(last) = (0..WORDS).rev().find(is_missing) else { return false };
         for word in 0..last {
@@ -84,7 +83,8 @@ mod tests {
     #[test]
     fn bits_of_two_threads_in_one_word_add_up() {
         let keys = [0x0123_4567_89ab, 0xfedc_ba98_7654];
-        let block = &Block::default();
+        let words = Default::default();
+        let block = Block(&words);
         std::thread::scope(|scope| keys.map(|bits| scope.spawn(move || block.insert(bits))).len());
         let both = (0..WORDS).map(|word| mask(keys[0], word) | mask(keys[1], word));
         assert!(block.0.iter().map(|held| held.load(Relaxed)).eq(both));
@@ -101,15 +101,16 @@ mod tests {
         /// cleared in turn.
         #[test]
         fn the_vector_test_agrees_with_the_scalar_one(words: [u64; WORDS], bits: u64) {
-            let block = Block(words.map(AtomicU64::new));
-            let answers = |block: &Block| (block.contains(bits), block.contains_scalar(bits));
-            let (vector, scalar) = answers(&block);
+            let words = words.map(AtomicU64::new);
+            let block = Block(&words);
+            let answers = |block: Block<'_>| (block.contains(bits), block.contains_scalar(bits));
+            let (vector, scalar) = answers(block);
             prop_assert_eq!(vector, scalar);
             block.insert(bits);
-            prop_assert_eq!(answers(&block), (true, true));
+            prop_assert_eq!(answers(block), (true, true));
             for (word, held) in block.0.iter().enumerate() {
                 held.fetch_xor(mask(bits, word), Relaxed);
-                prop_assert_eq!(answers(&block), (false, false));
+                prop_assert_eq!(answers(block), (false, false));
                 held.fetch_xor(mask(bits, word), Relaxed);
             }
         }
@@ -123,6 +124,6 @@ mod tests {
         #[cfg(not(target_arch = "x86_64"))]
         let has_vectors = cfg!(target_arch = "aarch64");
         let is_checked = cfg!(any(tollgate_scalar, miri));
-        assert_eq!(vector::contains(&Block::default(), 0).is_some(), has_vectors && !is_checked);
+        assert_eq!(vector::contains(Block(&Default::default()), 0).is_some(), has_vectors && !is_checked);
     }
 }

@@ -8,6 +8,7 @@
 //! overfill the same block there.
 
 use super::block::{Block, WORDS};
+use super::blocks::Blocks;
 use super::hash::KeyHash;
 use super::shape::Shape;
 use super::vector;
@@ -19,7 +20,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 /// The false-positive rate is measured on at most 64 KiB. A model checker would explore each load.
 const SAMPLED_BLOCKS: usize = if cfg!(tollgate_loom) { 0 } else { 1024 };
-/// A layer's `Info`, its place in a list, the counts of their `Arc`s, and a tally.
+/// A layer's `Info`, its place in a list, the counts of their `Arc`s, spare words, and a tally.
 const BYTES_BESIDE_BLOCKS: u64 = 256;
 
 /// The bits of a place that a block reads: six for each of eight words.
@@ -61,7 +62,7 @@ pub(crate) struct Layer {
     pub(crate) start_ms: u64,
     /// Odd, and different in each new layer. It moves keys to other blocks.
     salt: u64,
-    blocks: Arc<[Block]>,
+    blocks: Blocks,
     pub(crate) info: Arc<Info>,
     /// Keys that came with a swap. While the layer is the newest, `Keys` counts the further ones.
     pub(super) published: u64,
@@ -127,7 +128,7 @@ impl Layer {
         Self {
             start_ms,
             salt: salt(start_ms, shape.growth),
-            blocks: (0..shape.blocks as usize).map(|_| Block::default()).collect(),
+            blocks: Blocks::empty(shape.blocks as usize),
             info: Arc::new(Info { inserted: AtomicU64::new(0), moved: AtomicU64::new(0), shape, memory }),
             published: 0,
             left: 0,
@@ -165,10 +166,11 @@ impl Layer {
     /// The share of never-seen keys that this layer calls known, measured on its bits. Keys spread
     /// over the blocks at random, so the first blocks are a fair sample.
     pub(super) fn false_positive_rate(&self) -> f64 {
-        let sample = &self.blocks[..self.blocks.len().min(SAMPLED_BLOCKS)];
+        let sample = self.blocks.iter().take(SAMPLED_BLOCKS);
+        let sampled = sample.len();
         let share_set = |held: &AtomicU64| f64::from(held.load(Relaxed).count_ones()) / f64::from(u64::BITS);
-        let rates = sample.iter().map(|block| block.words().iter().map(share_set).product::<f64>());
-        rates.sum::<f64>() / sample.len().max(1) as f64
+        let rates = sample.map(|block| block.words().iter().map(share_set).product::<f64>());
+        rates.sum::<f64>() / sampled.max(1) as f64
     }
 
     #[inline(always)]
@@ -186,17 +188,17 @@ impl Layer {
 
     #[inline(always)]
     pub(super) fn contains_at(&self, place: Place) -> bool {
-        self.blocks[place.block].contains(place.bits)
+        self.blocks.at(place.block).contains(place.bits)
     }
 
     /// How many of the first keys the layer contains, of up to `GROUP` keys. Wait-free.
     #[inline(never)]
     pub(super) fn count_contained<const GROUP: usize>(&self, keys: &[u64], seed: u64) -> usize {
         // All blocks are on their way before the first one is tested.
-        let wanted = &mut [(&self.blocks[0], 0); GROUP][..keys.len()];
+        let wanted = &mut [(self.blocks.at(0), 0); GROUP][..keys.len()];
         for (wanted, &key) in wanted.iter_mut().zip(keys) {
             let place = self.place_of(KeyHash::new(key, seed));
-            let block = &self.blocks[place.block];
+            let block = self.blocks.at(place.block);
             vector::prefetch(block);
             *wanted = (block, place.bits);
         }
@@ -206,13 +208,13 @@ impl Layer {
     /// Whether the layer would contain a key after its `neighbours` in the block were set.
     #[cold]
     pub(super) fn contains_with(&self, place: Place, neighbours: impl Iterator<Item = Place>) -> bool {
-        self.blocks[place.block].contains_with(place.bits, neighbours.map(|neighbour| neighbour.bits))
+        self.blocks.at(place.block).contains_with(place.bits, neighbours.map(|neighbour| neighbour.bits))
     }
 
     /// Lets the processor begin to fetch a key's cache line.
     #[inline(always)]
     pub(super) fn prefetch(&self, place: Place) {
-        vector::prefetch(&self.blocks[place.block]);
+        vector::prefetch(self.blocks.at(place.block));
     }
 
     /// Sets the bits of a key that its value counts. Wait-free.
@@ -220,14 +222,14 @@ impl Layer {
     pub(super) fn set(&self, place: Place) {
         // Reads first: bits that are set already need no exclusive cache line.
         if !self.contains_at(place) {
-            self.blocks[place.block].set(place.bits);
+            self.blocks.at(place.block).set(place.bits);
         }
     }
 
     /// Records a key without a swap. Counts it and returns `true` if it was not here. Wait-free.
     pub(crate) fn insert(&self, hash: KeyHash) -> bool {
         let place = self.place_of(hash);
-        let is_new = self.blocks[place.block].insert(place.bits);
+        let is_new = self.blocks.at(place.block).insert(place.bits);
         if is_new {
             self.info.inserted.fetch_add(1, Relaxed);
         }

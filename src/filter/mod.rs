@@ -12,6 +12,7 @@
 //! | pending | keys whose bits may not be set yet |
 //! | layers | the list of layers, which a principal's values share |
 //! | layer | one Bloom filter, for the keys of one stretch of time |
+//! | blocks | the memory of a layer's bits |
 //! | block, vector | one cache line of a layer, and its test in vector instructions |
 //! | small | the exact set of a principal with up to 64 keys |
 //! | table | the fingerprints of a larger principal under a key limit |
@@ -24,6 +25,7 @@
 //! All are plain values, except the bits and counts of a layer, and the words of a table.
 
 mod block;
+mod blocks;
 mod hash;
 mod keys;
 mod layer;

@@ -22,7 +22,7 @@ const SHIFTS: [i64; 8] = [0, 6, 12, 18, 24, 30, 36, 42];
 
 /// Whether the block has the eight bits. `None` if the scalar code must answer.
 #[inline(always)]
-pub(super) fn contains(block: &Block, bits: u64) -> Option<bool> {
+pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
     if IS_CHECKED {
         return None;
     }
@@ -31,7 +31,7 @@ pub(super) fn contains(block: &Block, bits: u64) -> Option<bool> {
 
 /// Lets the processor begin to fetch a block, so that several cache misses overlap.
 #[inline(always)]
-pub(super) fn prefetch(block: &Block) {
+pub(super) fn prefetch(block: Block<'_>) {
     if !IS_CHECKED {
         processor::prefetch(block);
     }
@@ -52,12 +52,12 @@ mod processor {
 
     /// All in assembly, because a function with intrinsics for AVX2 could not be inlined here.
     #[inline(always)]
-    pub(super) fn contains(block: &Block, bits: u64) -> Option<bool> {
+    pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
         if !is_x86_feature_detected!("avx2") {
             return None;
         }
         let signs: u32;
-        // SAFETY: the processor has AVX2. It reads the constants, and a block of 64 aligned bytes;
+        // SAFETY: the processor has AVX2. It reads the constants, and a block of 64 bytes;
         // the head of this file explains the race. `vzeroupper` changes all sixteen registers, so
         // all are named: the caller may itself be compiled for AVX.
         unsafe {
@@ -70,8 +70,8 @@ mod processor {
                 "vpandn ymm1, ymm1, [{constants} + 64]",
                 "vpandn ymm2, ymm2, [{constants} + 64]",
                 // That shift moves the key's bit to the word's sign.
-                "vmovdqa ymm3, [{block}]",
-                "vmovdqa ymm4, [{block} + 32]",
+                "vmovdqu ymm3, [{block}]",
+                "vmovdqu ymm4, [{block} + 32]",
                 "vpsllvq ymm3, ymm3, ymm1",
                 "vpsllvq ymm4, ymm4, ymm2",
                 "vpand ymm3, ymm3, ymm4",
@@ -79,7 +79,7 @@ mod processor {
                 // Otherwise SSE code that follows is slow on some processors.
                 "vzeroupper",
                 bits = in(reg) bits,
-                block = in(reg) block,
+                block = in(reg) block.words(),
                 constants = in(reg) &raw const CONSTANTS,
                 signs = lateout(reg) signs,
                 out("xmm0") _, out("xmm1") _, out("xmm2") _, out("xmm3") _,
@@ -93,9 +93,9 @@ mod processor {
     }
 
     #[inline(always)]
-    pub(super) fn prefetch(block: &Block) {
+    pub(super) fn prefetch(block: Block<'_>) {
         // SAFETY: each x86-64 has this instruction, and it reads nothing that the program sees.
-        unsafe { _mm_prefetch::<_MM_HINT_T0>(std::ptr::from_ref(block).cast()) };
+        unsafe { _mm_prefetch::<_MM_HINT_T0>(block.words().as_ptr().cast()) };
     }
 }
 
@@ -108,7 +108,7 @@ mod processor {
     };
 
     #[inline(always)]
-    pub(super) fn contains(block: &Block, bits: u64) -> Option<bool> {
+    pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
         if !std::arch::is_aarch64_feature_detected!("neon") {
             return None;
         }
@@ -118,17 +118,17 @@ mod processor {
 
     #[inline]
     #[target_feature(enable = "neon")]
-    fn contains_neon(block: &Block, bits: u64) -> bool {
+    fn contains_neon(block: Block<'_>, bits: u64) -> bool {
         let first: uint64x2_t;
         let second: uint64x2_t;
         let third: uint64x2_t;
         let fourth: uint64x2_t;
-        // SAFETY: a block is 64 bytes, aligned to 64. The head of this file explains the race.
+        // SAFETY: a block is 64 bytes. The head of this file explains the race.
         unsafe {
             std::arch::asm!(
                 "ldp {first:q}, {second:q}, [{block}]",
                 "ldp {third:q}, {fourth:q}, [{block}, #32]",
-                block = in(reg) block,
+                block = in(reg) block.words(),
                 first = out(vreg) first,
                 second = out(vreg) second,
                 third = out(vreg) third,
@@ -150,10 +150,10 @@ mod processor {
     }
 
     #[inline(always)]
-    pub(super) fn prefetch(block: &Block) {
+    pub(super) fn prefetch(block: Block<'_>) {
         // SAFETY: each ARM64 has this instruction, and it reads nothing that the program sees.
         unsafe {
-            std::arch::asm!("prfm pldl1keep, [{}]", in(reg) block, options(nostack, readonly, preserves_flags));
+            std::arch::asm!("prfm pldl1keep, [{}]", in(reg) block.words(), options(nostack, readonly, preserves_flags));
         }
     }
 }
@@ -162,9 +162,9 @@ mod processor {
 mod processor {
     use super::Block;
 
-    pub(super) fn contains(_: &Block, _: u64) -> Option<bool> {
+    pub(super) fn contains(_: Block<'_>, _: u64) -> Option<bool> {
         None
     }
 
-    pub(super) fn prefetch(_: &Block) {}
+    pub(super) fn prefetch(_: Block<'_>) {}
 }

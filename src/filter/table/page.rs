@@ -35,6 +35,17 @@ pub(super) const EMPTY: u64 = 0;
 /// table's reservation, and for the branches of its tree.
 const BYTES_BESIDE_BUCKETS: u64 = 176;
 
+/// One cache line.
+#[repr(C, align(64))]
+#[derive(Default)]
+pub(super) struct Bucket([AtomicU64; WORDS]);
+
+impl Bucket {
+    fn words(&self) -> &[AtomicU64; WORDS] {
+        &self.0
+    }
+}
+
 /// What a word says about a key. Entries are ordered by their fingerprints.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Entry {
@@ -50,7 +61,7 @@ pub(crate) struct Page {
     /// The period before that of its oldest key, when it was built.
     base: u64,
     /// Their number is prime, so that a search with any step comes to all of them.
-    buckets: Arc<[Block]>,
+    buckets: Arc<[Bucket]>,
     pub(super) info: Arc<Info>,
 }
 
@@ -82,7 +93,7 @@ pub(super) fn capacity(buckets: u64) -> u64 {
 }
 
 pub(super) fn bytes_for(pages: u64, buckets: u64) -> u64 {
-    buckets * size_of::<Block>() as u64 + pages * BYTES_BESIDE_BUCKETS
+    buckets * size_of::<Bucket>() as u64 + pages * BYTES_BESIDE_BUCKETS
 }
 
 fn prime_from(least: u64) -> u64 {
@@ -115,7 +126,7 @@ impl Page {
         let page = Self {
             first,
             base: oldest_period - 1,
-            buckets: (0..buckets as usize).map(|_| Block::default()).collect(),
+            buckets: (0..buckets as usize).map(|_| Bucket::default()).collect(),
             info: Arc::new(Info { used: AtomicU32::new(0), sealed: AtomicU32::new(0), end, memory }),
         };
         let used = entries.filter(|&entry| page.place(entry)).count();
@@ -218,13 +229,13 @@ impl Page {
 
     #[inline(always)]
     pub(super) fn prefetch(&self, fingerprint: u64) {
-        vector::prefetch(&self.buckets[self.home_of(fingerprint)]);
+        vector::prefetch(Block(self.buckets[self.home_of(fingerprint)].words()));
     }
 
     #[inline(always)]
     pub(super) fn prefetch_second(&self, fingerprint: u64) {
         if let Some(second) = self.path_of(fingerprint).nth(1) {
-            vector::prefetch(&self.buckets[second]);
+            vector::prefetch(Block(self.buckets[second].words()));
         }
     }
 
@@ -304,7 +315,7 @@ impl Page {
 
     /// The keys that were last recorded in `period` or later, and have not ended.
     pub(super) fn entries_since(&self, period: u64) -> impl Iterator<Item = Entry> + '_ {
-        let words = self.buckets.iter().flat_map(Block::words).map(|held| held.load(Relaxed));
+        let words = self.buckets.iter().flat_map(Bucket::words).map(|held| held.load(Relaxed));
         let of_keys = words.filter(|&word| word != EMPTY && !Self::has_ended(word));
         let entries =
             of_keys.map(|word| Entry { fingerprint: word % FINGERPRINTS, period: self.period_of(word) });

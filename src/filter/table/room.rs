@@ -5,7 +5,7 @@
 
 use super::page;
 use super::Table;
-use crate::filter::block::{Block, WORDS};
+use crate::filter::block::WORDS;
 use crate::filter::small::SMALL_CAPACITY;
 use crate::filter::window::{Cohort, Window};
 use crate::memory::Reservation;
@@ -72,7 +72,7 @@ impl Room {
         } else {
             // A key takes 10/9 words of a page. The rest lets all pages at once hold about three
             // standard deviations more than their share. The second sum is for shrunken pages.
-            let of_words = keys * (size_of::<Block>() / WORDS) as u64;
+            let of_words = keys * (size_of::<super::page::Bucket>() / WORDS) as u64;
             u64::max(of_words * 5 / 4, of_words * 19 / 16 + 768 * pages)
         };
         Self { keys, bytes: of_pages + bytes_beside_pages(window) }

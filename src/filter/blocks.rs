@@ -1,0 +1,95 @@
+//! The memory of a layer's bits.
+//!
+//! A large layer asks the allocator for zeroed memory, which the system supplies page by page at
+//! first use. Rust's allocator would write the zeros itself if it had to align them to a cache
+//! line. So a layer takes plain words, and skips those before the first whole line.
+
+use super::block::{Block, WORDS};
+use crate::sync::{Arc, AtomicU64};
+
+/// The most words to skip. A model checker's atomics have another size, and need no alignment.
+const SPARE_WORDS: usize = if cfg!(tollgate_loom) { 0 } else { WORDS - 1 };
+
+/// Clones share their bits.
+#[derive(Clone)]
+pub(super) enum Blocks {
+    /// Saves each lookup a pointer, which is a cache miss among many principals.
+    Small(Arc<[AtomicU64]>),
+    #[cfg(not(tollgate_loom))]
+    Large(Arc<Box<[AtomicU64]>>),
+}
+
+impl Blocks {
+    pub(super) fn empty(count: usize) -> Self {
+        let words = count * WORDS + SPARE_WORDS;
+        #[cfg(not(tollgate_loom))]
+        {
+            /// Allocators serve less than 128 KiB from used memory, and write its zeros anyway.
+            const LEAST_LARGE_BLOCKS: usize = 2048;
+            if count >= LEAST_LARGE_BLOCKS {
+                let Ok(zeroed) = bytemuck::try_zeroed_slice_box(words) else {
+                    let layout = std::alloc::Layout::array::<AtomicU64>(words);
+                    std::alloc::handle_alloc_error(layout.expect("a layer fits into the address space"));
+                };
+                return Self::Large(Arc::new(zeroed));
+            }
+        }
+        Self::Small((0..words).map(|_| AtomicU64::new(0)).collect())
+    }
+
+    #[inline(always)]
+    fn with_spare_words(&self) -> &[AtomicU64] {
+        match self {
+            Self::Small(words) => words,
+            #[cfg(not(tollgate_loom))]
+            Self::Large(words) => words,
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn len(&self) -> usize {
+        self.with_spare_words().len() / WORDS
+    }
+
+    #[inline(always)]
+    pub(super) fn at(&self, index: usize) -> Block<'_> {
+        let words = self.with_spare_words();
+        let skipped = (words.as_ptr().addr().wrapping_neg() / size_of::<u64>()) & SPARE_WORDS;
+        Block(words[skipped + index * WORDS..].first_chunk().expect("the layer has this block"))
+    }
+
+    pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = Block<'_>> {
+        (0..self.len()).map(|index| self.at(index))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sync::Ordering::Relaxed;
+
+    #[test]
+    fn each_block_is_an_empty_cache_line_of_its_own() {
+        for count in (1..20).chain(2_040..2_060) {
+            let blocks = Blocks::empty(count);
+            assert_eq!(blocks.len(), count);
+            for block in blocks.iter() {
+                assert_eq!(block.words().as_ptr().addr() % 64, 0);
+                assert!(block.words().iter().all(|word| word.swap(1, Relaxed) == 0));
+            }
+        }
+    }
+
+    #[test]
+    #[cfg(all(target_os = "linux", not(any(miri, tollgate_scalar))))]
+    fn a_large_layer_is_made_without_touching_its_pages() {
+        let page_faults = || -> u64 {
+            let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap();
+            stat.rsplit(')').next().unwrap().split_whitespace().nth(7).unwrap().parse().unwrap()
+        };
+        let before = page_faults();
+        // 512 MiB, which are 256 pages even if they are huge ones.
+        std::hint::black_box(Blocks::empty(8 << 20));
+        assert!(page_faults() - before < 100);
+    }
+}
