@@ -79,12 +79,14 @@ impl Engine {
 
     fn sizing_now(&self, has_quota: bool) -> Sizing {
         let period_bytes = self.budget.limit / (u64::from(self.config.layers()) + 1);
+        let sizing =
+            Sizing::clone(&self.sizing).with_free(self.budget.limit.saturating_sub(self.budget.used()));
         if has_quota {
             // The quota ends a flood.
-            return self.sizing.under_quota().with_room(period_bytes, 0);
+            return sizing.under_quota().with_room(period_bytes, 0);
         }
         let flood_bytes = (self.budget.limit / FLOOD_MEMORY_DIVISOR).saturating_sub(self.budget.used());
-        Sizing::clone(&self.sizing).with_room(period_bytes, flood_bytes)
+        sizing.with_room(period_bytes, flood_bytes)
     }
 
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {

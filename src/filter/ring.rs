@@ -8,7 +8,7 @@
 use super::keys::Keys;
 use super::layer::Layer;
 use super::layers::Layers;
-use super::shape::{Shape, Sizing};
+use super::shape::{Demand, Shape, Sizing};
 use super::small::SMALL_CAPACITY;
 use super::window::Window;
 
@@ -16,7 +16,7 @@ impl Keys {
     /// Start and shape of the next layer. `None` if the newest one has room.
     pub(crate) fn next_layer(&self, sizing: &Sizing, least: u64, window: Window) -> Option<(u64, Shape)> {
         let Some(newest) = self.recent_layer(window) else {
-            let needed = self.needed_for_a_period(window);
+            let needed = sizing.keys_to_plan_for(least, self.demand(window)).max(self.needed_for_set(window));
             let is_guess = least < needed && self.live_layers(window).is_empty();
             let shape = sizing.first_shape(least, needed);
             return Some((window.now_ms, if is_guess { sizing.with_share_unused(shape) } else { shape }));
@@ -29,22 +29,38 @@ impl Keys {
         let recorded: f64 = full.iter().map(|shape| shape.capacity as f64).sum();
         let elapsed_ms = window.now_ms.saturating_sub(newest.start_ms);
         let still_to_come = recorded * (window.period_ms - elapsed_ms) as f64 / elapsed_ms.max(1) as f64;
-        Some((newest.start_ms, sizing.further_shape(&full, still_to_come as u64)))
+        let busiest = self.demand(window).busiest;
+        Some((newest.start_ms, sizing.further_shape(&full, still_to_come as u64, busiest)))
     }
 
-    /// What the busiest live period needed. So two windows after a burst, nothing is left of its
-    /// size.
-    fn needed_for_a_period(&self, window: Window) -> u64 {
-        // A set that overflowed has its 64 keys to record again, and more will come.
+    /// A set that overflowed has its 64 keys to record again, and more will come.
+    fn needed_for_set(&self, window: Window) -> u64 {
         let uses_set = self.small.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms));
-        let mut needed = if uses_set { 2 * SMALL_CAPACITY as u64 } else { 0 };
+        if uses_set {
+            2 * SMALL_CAPACITY as u64
+        } else {
+            0
+        }
+    }
+
+    /// Only live periods count. So two windows after a burst, nothing is left of its size.
+    pub(super) fn demand(&self, window: Window) -> Demand {
+        let mut demand = Demand::default();
         let mut first = 0;
-        for period in self.live_layers(window).chunk_by(|one, next| one.start_ms == next.start_ms) {
-            let recorded = (first..first + period.len()).map(|index| self.recorded_in(index));
-            needed = needed.max(recorded.fold(0, u64::saturating_add));
+        let periods = self.live_layers(window).chunk_by(|one, next| one.start_ms == next.start_ms);
+        for (age, period) in periods.enumerate() {
+            let counts = (first..first + period.len()).map(|index| self.recorded_in(index));
+            let recorded = counts.fold(0, u64::saturating_add);
+            if let Some(count) = demand.by_period.get_mut(age) {
+                *count = recorded;
+            }
+            if age == 1 {
+                demand.is_second_whole = period.iter().any(|layer| layer.info.shape.growth == 0);
+            }
+            demand.busiest = demand.busiest.max(recorded);
             first += period.len();
         }
-        needed
+        demand
     }
 
     /// Whether the exact set is full of live keys, and no layer is live.

@@ -42,6 +42,9 @@ const MOST_GROWTH: u64 = 8;
 /// A layer is *very large* from this part of the largest one. Its size decides what is evicted.
 const VERY_LARGE_DIVISOR: u64 = 4;
 
+/// If more keys keep coming than were expected, a period gets room for a sixteenth more again.
+const UNEXPECTED_MARGIN_DIVISOR: u64 = 16;
+
 /// Keys never come quite evenly.
 fn with_margin(keys: u64) -> u64 {
     keys.saturating_add(keys / 32)
@@ -103,6 +106,13 @@ impl Shape {
     pub(crate) fn bytes(self) -> u64 {
         self.blocks.saturating_mul(BLOCK_BYTES)
     }
+
+    /// A shape of at most `bytes`, with the same false-positive rate.
+    pub(super) fn cut_to(self, bytes: u64) -> Self {
+        let blocks = (bytes / BLOCK_BYTES).clamp(1, self.blocks);
+        let capacity = u128::from(self.capacity) * u128::from(blocks) / u128::from(self.blocks);
+        Self { capacity: (capacity as u64).max(1), blocks, ..self }
+    }
 }
 
 /// Sizes layers for one engine.
@@ -124,6 +134,27 @@ pub(crate) struct Sizing {
     most_proven_blocks: u64,
     /// The largest layer that may be more than twice the one before.
     most_flood_blocks: u64,
+    /// The largest first layer for a burst that may not come again.
+    most_burst_blocks: u64,
+    /// Whether the host has said how many keys will come.
+    is_expecting: bool,
+}
+
+/// The keys that the live periods have recorded.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Demand {
+    pub(super) busiest: u64,
+    /// The newest first, and 0 if there is no such period.
+    pub(super) by_period: [u64; 3],
+    /// Whether there is a second period, and no part of it was evicted.
+    pub(super) is_second_whole: bool,
+}
+
+impl Demand {
+    /// What each of the newest `periods` has recorded at least.
+    pub(super) fn lasting(self, periods: usize) -> u64 {
+        self.by_period.into_iter().take(periods).min().unwrap_or(0)
+    }
 }
 
 impl Sizing {
@@ -148,6 +179,8 @@ impl Sizing {
             period_rate: period,
             most_proven_blocks: 0,
             most_flood_blocks: 0,
+            most_burst_blocks: u64::MAX,
+            is_expecting: false,
         }
     }
 
@@ -157,6 +190,11 @@ impl Sizing {
         self.least_without_quota = with_margin(part);
         let blocks = (self.least_without_quota as f64 / self.loads[0]).ceil() as u64;
         self.most_blocks = self.most_blocks.max(blocks);
+        self.is_expecting = true;
+    }
+
+    pub(crate) fn is_expecting(&self) -> bool {
+        self.is_expecting
     }
 
     /// The keys that a period's first layer holds in so many bytes, at least 1.
@@ -180,11 +218,37 @@ impl Sizing {
         }
     }
 
-    /// The first layer of a period, if the busiest live one has `needed` so many keys.
+    /// The sizing for an engine that has `free_bytes` left.
+    pub(crate) fn with_free(self, free_bytes: u64) -> Self {
+        Self { most_burst_blocks: free_bytes / 2 / BLOCK_BYTES, ..self }
+    }
+
+    /// The keys for which a new period gets room. The lesser of two periods leaves out a burst,
+    /// whose size would fill the memory with empty bits.
+    pub(super) fn keys_to_plan_for(&self, least: u64, demand: Demand) -> u64 {
+        if self.is_expecting {
+            return demand.lasting(2);
+        }
+        // Without a size to start from, a period takes many layers to grow. So it gets room for
+        // another burst while memory is plentiful.
+        let lasting = demand.lasting(if demand.is_second_whole { 2 } else { 1 });
+        let was_burst = lasting < demand.busiest / 2;
+        if was_burst && self.first_shape(least, demand.busiest).blocks > self.most_burst_blocks {
+            return lasting;
+        }
+        demand.busiest
+    }
+
+    /// The first layer of a period that will probably have `needed` keys.
     pub(crate) fn first_shape(&self, least: u64, needed: u64) -> Shape {
-        let on_grid = self.shape(Self::grid_capacity(least, needed), 0);
-        if on_grid.blocks < self.most_blocks {
-            return on_grid;
+        let capacity = if self.is_expecting && needed > least {
+            needed.saturating_add(needed / UNEXPECTED_MARGIN_DIVISOR)
+        } else {
+            Self::grid_capacity(least, needed)
+        };
+        let shape = self.shape(capacity, 0);
+        if shape.blocks < self.most_blocks {
+            return shape;
         }
         // One layer that just fits takes less memory than several, whose shares are smaller.
         let proven = Self { most_blocks: self.most_blocks.max(self.most_proven_blocks), ..self.clone() };
@@ -202,14 +266,18 @@ impl Sizing {
     }
 
     /// The layer that follows the `full` ones of its period, which are listed newest first. At the
-    /// pace so far, the period has `still_to_come` more keys.
-    pub(crate) fn further_shape(&self, full: &[Shape], still_to_come: u64) -> Shape {
+    /// pace so far, the period has `still_to_come` more keys. No live one has over `busiest`.
+    pub(crate) fn further_shape(&self, full: &[Shape], still_to_come: u64, busiest: u64) -> Shape {
         let newest = full[0];
         let growth = newest.growth.saturating_add(1);
         let wanted = with_margin(still_to_come);
         let very_large_blocks = self.most_blocks / VERY_LARGE_DIVISOR;
         let mut capacity = newest.capacity.saturating_mul(2);
-        if newest.blocks >= self.most_blocks / 2 {
+        if self.is_expecting && growth == 1 {
+            // A few keys too many need only a small layer. Half as much again allows for a rising pace.
+            let most = capacity.max(with_margin(busiest).saturating_sub(newest.capacity));
+            capacity = wanted.saturating_add(wanted / 2).clamp(newest.capacity / MOST_GROWTH, most);
+        } else if newest.blocks >= self.most_blocks / 2 {
             // Twice as much again would be a large part of the memory.
             capacity = wanted.clamp(newest.capacity / VERY_LARGE_DIVISOR, capacity);
         } else if growth > 1 {
@@ -301,7 +369,7 @@ mod tests {
                 for still_to_come in [0, 50_000, u64::MAX] {
                     let mut full = vec![first];
                     (1..GROWTH_STEPS)
-                        .for_each(|_| full.insert(0, sizing.further_shape(&full, still_to_come)));
+                        .for_each(|_| full.insert(0, sizing.further_shape(&full, still_to_come, 0)));
                     let rates =
                         full.iter().map(|shape| rate_of_load(shape.capacity as f64 / shape.blocks as f64));
                     assert!(rates.sum::<f64>() <= sizing.period_rate, "P {rate}: {full:?}");
