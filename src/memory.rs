@@ -3,6 +3,8 @@
 //! Bytes are reserved before they are allocated, and given back when the allocation is dropped. So
 //! `used` is never above the limit, and covers all that the newest values hold. Of a page and its
 //! copies only one is counted, so each call that is under way may hold a page beyond that.
+//!
+//! An engine with a single principal keeps its limit in another way: see src/engine/sole.rs.
 
 use crate::sync::{step, Arc, AtomicU64, Ordering::Relaxed};
 
@@ -59,6 +61,13 @@ impl Budget {
         let more = |used: u64| used.checked_add(bytes).filter(|&used| used <= self.limit);
         self.counts.used.fetch_update(Relaxed, Relaxed, more).ok()?;
         Some(Reservation { budget: Arc::clone(&self.counts), bytes: AtomicU64::new(bytes) })
+    }
+
+    /// Takes `bytes` even if they do not fit, for a caller that keeps the limit itself.
+    pub(crate) fn overdraw(&self, bytes: u64) -> Reservation {
+        step();
+        self.counts.used.fetch_add(bytes, Relaxed);
+        Reservation { budget: Arc::clone(&self.counts), bytes: AtomicU64::new(bytes) }
     }
 }
 

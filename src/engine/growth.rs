@@ -10,7 +10,7 @@ use super::principal::CountedSources;
 use super::registry::Seat;
 use super::sweep::drop_expired;
 use super::{slot::Slot, Engine, Principal, PrincipalId};
-use crate::filter::{Layer, Overfill, Sizing, Window};
+use crate::filter::{Layer, Overfill, Shape, Sizing, Window};
 use crate::memory::{NameMemory, Reservation};
 use crate::sync::{pause, Arc, Ordering::Relaxed};
 use std::collections::BinaryHeap;
@@ -33,6 +33,9 @@ pub(super) struct Growth {
     pub(super) lacks_page: bool,
     pauses: u32,
 }
+
+/// Whether a call still needs the memory for which it evicts.
+type IsNeeded<'a> = &'a dyn Fn() -> bool;
 
 /// How long a call waits for memory.
 #[derive(Clone, Copy, PartialEq)]
@@ -89,19 +92,30 @@ impl Engine {
         sizing.with_room(period_bytes, flood_bytes)
     }
 
+    pub(super) fn next_layer(&self, principal: &Principal, window: Window) -> Option<(u64, Shape)> {
+        let rate = principal.gate.quota.map(|quota| quota.rate_per_hour());
+        let sizing = &self.sizing_now(rate.is_some());
+        let least = sizing.start_capacity(rate, window.window_ms, self.config.layers());
+        principal.keys.next_layer(sizing, least, window)
+    }
+
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
-        let next_layer = |principal: &Principal| {
-            let rate = principal.gate.quota.map(|quota| quota.rate_per_hour());
-            let sizing = &self.sizing_now(rate.is_some());
-            let least = sizing.start_capacity(rate, window.window_ms, self.config.layers());
-            principal.keys.next_layer(sizing, least, window)
-        };
+        if self.has_sole_principal() {
+            return self.add_fitted_layer(id, window);
+        }
+        let next_layer = |principal: &Principal| self.next_layer(principal, window);
         let Some((start_ms, shape)) = self.registry.with(id, next_layer).flatten() else {
             return LayerTry::NotNeeded;
         };
         // A full layer of this period will do for a while, so only the first one is waited for.
         let patience = if shape.growth == 0 { Patience::Long } else { Patience::Brief };
-        let Some(memory) = self.reserve(Layer::bytes_for(shape), patience) else {
+        // Another thread may add it meanwhile.
+        let is_missing = |principal: &Principal| principal.keys.needs_layer(window);
+        let is_needed = || self.registry.with(id, is_missing).unwrap_or(false);
+        let Some(memory) = self.reserve_while(Layer::bytes_for(shape), patience, &is_needed) else {
+            if !is_needed() {
+                return LayerTry::NotNeeded;
+            }
             if shape.growth == 0 {
                 // The key goes into the layer of an earlier period, or into none.
                 self.budget.count_lost(1);
@@ -152,6 +166,10 @@ impl Engine {
 
     /// Evicts layers if need be. Once a long wait for their readers has failed, no other follows.
     pub(super) fn reserve(&self, bytes: u64, patience: Patience) -> Option<Reservation> {
+        self.reserve_while(bytes, patience, &|| true)
+    }
+
+    fn reserve_while(&self, bytes: u64, patience: Patience, is_needed: IsNeeded<'_>) -> Option<Reservation> {
         if let Some(reserved) = self.budget.reserve(bytes) {
             return Some(reserved);
         }
@@ -160,15 +178,18 @@ impl Engine {
             return None;
         }
         let is_known_to_be_short = self.shortage.is_noted();
-        let reserved =
-            self.evict_and_wait(bytes, if is_known_to_be_short { Patience::Brief } else { patience });
-        if reserved.is_none() && patience == Patience::Long {
+        let reserved = self.evict_and_wait(
+            bytes,
+            if is_known_to_be_short { Patience::Brief } else { patience },
+            is_needed,
+        );
+        if reserved.is_none() && patience == Patience::Long && is_needed() {
             self.shortage.note(now_ms);
         }
         reserved
     }
 
-    fn evict_and_wait(&self, bytes: u64, patience: Patience) -> Option<Reservation> {
+    fn evict_and_wait(&self, bytes: u64, patience: Patience, is_needed: IsNeeded<'_>) -> Option<Reservation> {
         let pauses = match patience {
             Patience::Brief => FEW_PAUSES,
             Patience::Long => MANY_PAUSES,
@@ -177,7 +198,10 @@ impl Engine {
             if let Some(reserved) = self.budget.reserve(bytes) {
                 return Some(reserved);
             }
-            let eviction = self.evict(bytes);
+            if !is_needed() {
+                return None;
+            }
+            let eviction = self.evict(bytes, is_needed);
             if let Some(reserved) = self.budget.reserve(bytes) {
                 return Some(reserved);
             }
@@ -190,13 +214,13 @@ impl Engine {
             return None;
         }
         // The evicted layers still have readers. Evict further layers instead of failing.
-        self.evict(bytes.saturating_add(self.budget.leaving()));
+        self.evict(bytes.saturating_add(self.budget.leaving()), is_needed);
         self.budget.reserve(bytes)
     }
 
     /// Drops the oldest layers of the largest principals until `bytes` and a little more will fit.
     /// Expired layers go first. If they make room for `bytes`, all live ones stay.
-    fn evict(&self, bytes: u64) -> Eviction {
+    fn evict(&self, bytes: u64, is_needed: IsNeeded<'_>) -> Eviction {
         let wanted = bytes.saturating_add(self.budget.limit / EVICTION_HEADROOM_DIVISOR);
         let mut eviction = Eviction::Unhindered;
         if self.budget.will_fit(wanted) {
@@ -218,7 +242,7 @@ impl Engine {
         }
         let mut needs_live_layers = false;
         // Other threads may evict, too.
-        while !self.budget.will_fit(wanted) {
+        while !self.budget.will_fit(wanted) && is_needed() {
             let Some((Victim { is_expired, .. }, largest)) = by_size.pop() else { break };
             if !is_expired && !needs_live_layers {
                 if self.budget.will_fit(bytes) {
@@ -227,16 +251,18 @@ impl Engine {
                 needs_live_layers = true;
             }
             let Some(Seat { slot, .. }) = self.registry.seat_at(largest) else { break };
-            self.evict_oldest_layer(slot, window);
+            self.evict_oldest_layer(slot, window, is_needed);
             let left = slot.load().as_deref().and_then(|principal| victim(principal, window));
             by_size.extend(left.map(|victim| (victim, largest)));
         }
         eviction
     }
 
-    fn evict_oldest_layer(&self, slot: &Slot, window: Window) {
+    fn evict_oldest_layer(&self, slot: &Slot, window: Window, is_needed: IsNeeded<'_>) {
         let without_oldest = |old: &Principal| {
-            victim(old, window)?;
+            if victim(old, window).is_none() || !is_needed() {
+                return None;
+            }
             let mut next = old.successor();
             next.keys.drop_oldest_layers(1);
             Some(next)
@@ -245,10 +271,7 @@ impl Engine {
         if let Some(oldest) = before.keys.layers.last() {
             oldest.info.memory.leave();
             self.evicted_layers.fetch_add(1, Relaxed);
-            if window.is_live(oldest.start_ms) {
-                // A false positive is in no count, so even a layer that seems empty may hold a key.
-                self.budget.count_lost(before.keys.in_oldest_layer().max(1));
-            }
+            self.budget.count_lost(before.keys.lost_with_oldest_layer(window));
         }
     }
 }

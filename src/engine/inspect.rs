@@ -73,6 +73,9 @@ impl Engine {
     }
 
     pub(crate) fn memory_bytes(&self) -> u64 {
+        if self.has_sole_principal() {
+            return self.bytes_of_sole_principal();
+        }
         self.budget.used()
     }
 

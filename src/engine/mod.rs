@@ -38,6 +38,7 @@ mod restore;
 mod retry;
 mod shortage;
 mod slot;
+mod sole;
 #[cfg(all(test, not(tollgate_loom)))]
 pub(crate) mod stopped;
 mod sweep;

@@ -21,7 +21,7 @@ use xxhash_rust::xxh3::xxh3_64;
 /// The false-positive rate is measured on at most 64 KiB. A model checker would explore each load.
 const SAMPLED_BLOCKS: usize = if cfg!(tollgate_loom) { 0 } else { 1024 };
 /// A layer's `Info`, its place in a list, the counts of their `Arc`s, spare words, and a tally.
-const BYTES_BESIDE_BLOCKS: u64 = 256;
+pub(super) const BYTES_BESIDE_BLOCKS: u64 = 256;
 
 /// The bits of a place that a block reads: six for each of eight words.
 const USED_BITS: u32 = 48;

@@ -6,6 +6,7 @@
 //! | record | where a key is recorded, and how it ends |
 //! | tallied | keys that came without a swap, and are not counted here yet |
 //! | ring | when layers are added and dropped |
+//! | fit | how the next layer fits into the memory of a single principal |
 //! | pages | how the table begins |
 //! | live | how many keys are live, and when there will be fewer |
 //! | saved | the keys in a snapshot |
@@ -20,12 +21,13 @@
 //! | hash | a key's place in a layer |
 //! | window | what an age means |
 //!
-//! The first seven files implement `Keys`. The others are its parts, and do not import it.
+//! The first eight files implement `Keys`. The others are its parts, and do not import it.
 //!
 //! All are plain values, except the bits and counts of a layer, and the words of a table.
 
 mod block;
 mod blocks;
+mod fit;
 mod hash;
 mod keys;
 mod layer;
@@ -50,7 +52,7 @@ pub(crate) use layer::Layer;
 pub(crate) use pending::MOST_PENDING;
 pub(crate) use record::{Destination, Overfill};
 pub(crate) use saved::SavedKeys;
-pub(crate) use shape::Sizing;
+pub(crate) use shape::{Shape, Sizing};
 pub use size::FilterSize;
 pub(crate) use small::SmallSet;
 pub(crate) use table::{

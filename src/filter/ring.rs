@@ -13,6 +13,11 @@ use super::small::SMALL_CAPACITY;
 use super::window::Window;
 
 impl Keys {
+    /// Whether this period has no layer with room.
+    pub(crate) fn needs_layer(&self, window: Window) -> bool {
+        self.recent_layer(window).is_none_or(|newest| self.recorded_in(0) >= newest.info.shape.capacity)
+    }
+
     /// Start and shape of the next layer. `None` if the newest one has room.
     pub(crate) fn next_layer(&self, sizing: &Sizing, least: u64, window: Window) -> Option<(u64, Shape)> {
         let Some(newest) = self.recent_layer(window) else {
@@ -21,7 +26,7 @@ impl Keys {
             let shape = sizing.first_shape(least, needed);
             return Some((window.now_ms, if is_guess { sizing.with_share_unused(shape) } else { shape }));
         };
-        if self.recorded_in(0) < newest.info.shape.capacity {
+        if !self.needs_layer(window) {
             return None;
         }
         let period = self.layers.iter().take_while(|layer| layer.start_ms == newest.start_ms);
@@ -70,9 +75,11 @@ impl Keys {
             && self.small.entries().all(|(_, recorded_ms)| window.is_live(recorded_ms))
     }
 
-    /// The keys of the oldest layer that have not moved to a newer one.
-    pub(crate) fn in_oldest_layer(&self) -> u64 {
-        self.counts_of_layers().next().map_or(0, |(_, counts)| counts.recorded.saturating_sub(counts.moved))
+    /// The live keys of the oldest layer that have not moved to a newer one.
+    pub(crate) fn lost_with_oldest_layer(&self, window: Window) -> u64 {
+        let oldest = self.counts_of_layers().next().filter(|(layer, _)| window.is_live(layer.start_ms));
+        // A false positive is in no count, so even a layer that seems empty may hold a key.
+        oldest.map_or(0, |(_, counts)| counts.recorded.saturating_sub(counts.moved).max(1))
     }
 
     /// Whether a layer is still the next one. Another thread may have added one since it was made.
