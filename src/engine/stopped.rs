@@ -1,6 +1,7 @@
 //! Stops a thread at each step of a call, and checks that all other calls still return.
 
-use crate::{Config, Decision, Engine, PrincipalId, Quota};
+use crate::sync::{AtomicU64, Ordering::Relaxed};
+use crate::{Config, Decision, Engine, LayeredBloomFilter, PrincipalId, Quota};
 use std::cell::{Cell, RefCell};
 use std::sync::{mpsc, Arc};
 use std::{thread, time::Duration};
@@ -142,4 +143,69 @@ fn other_swaps_do_not_make_a_call_copy_its_page_again() {
         let re_recorded = engine.stats(alice, HOUR).unwrap().re_recorded;
         assert!(re_recorded > 2 && (0..re_recorded).all(|key| engine.contains(alice, key, HOUR)));
     }
+}
+
+/// Lets `others` run in another thread while `slow` stands before its step number `stop`. Returns
+/// `false` if it has fewer steps.
+fn overtake(stop: u32, slow: impl FnOnce(), others: impl FnOnce() + Send + 'static) -> bool {
+    let (done, is_done) = mpsc::channel();
+    let mut others = Some(others);
+    let mut steps = 0..;
+    STEP.set(Some(Box::new(move || {
+        if let Some(others) = others.take_if(|_| steps.next() == Some(stop)) {
+            thread::spawn(others).join().unwrap();
+            done.send(()).unwrap();
+        }
+    })));
+    slow();
+    STEP.set(None);
+    is_done.recv().is_ok()
+}
+
+/// The memory has room for five layers. The thread stops while it adds the fifth, and holds on to
+/// that and to the four before it while the others add three.
+#[test]
+fn a_thread_that_is_stopped_anywhere_costs_a_filter_no_key() {
+    const LIMIT: u64 = 1 << 20;
+    let stops_at = |&stop: &u32| {
+        let period = Arc::new(AtomicU64::new(0));
+        let shown = Arc::clone(&period);
+        let settings = LayeredBloomFilter::builder(210_000, Duration::from_secs(3), 0.001)
+            .clock(move || Duration::from_secs(shown.load(Relaxed)));
+        let filter = Arc::new(settings.max_memory_bytes(LIMIT).build().unwrap());
+        let shared = Arc::clone(&filter);
+        let insert = move |key: u64| {
+            period.fetch_max(key / 100, Relaxed);
+            assert!(shared.insert(key) && shared.memory_bytes() <= LIMIT);
+        };
+        (0..400).for_each(&insert);
+        let by_others = insert.clone();
+        let has_stopped = overtake(stop, || insert(400), || (401..700).for_each(by_others));
+        let mut live = if has_stopped { 300..700 } else { 100..401 };
+        assert!(live.all(|key| filter.contains(key)) && filter.lost_keys() == 0, "step {stop}");
+        has_stopped
+    };
+    assert!((0..).take_while(stops_at).count() > 8);
+}
+
+/// The memory has room for one more layer, which another thread adds before the slow one reserves.
+#[test]
+fn nothing_is_evicted_for_a_layer_that_another_thread_has_added() {
+    let is_before_the_reservation = |&stop: &u32| {
+        let engine = Arc::new(Engine::new(Config::builder().seed(7).build().unwrap()));
+        let alice = engine.intern("alice", 0);
+        (0..100).for_each(|key| _ = engine.track(alice, key, 0));
+        let room = engine.registry.peek(alice, |principal| principal.keys.layer_bytes()).unwrap();
+        let _rest = engine.budget.reserve(engine.budget.limit - engine.budget.used() - room);
+        let shared = Arc::clone(&engine);
+        let others = move || {
+            if shared.budget.has_free(room) {
+                assert_eq!(shared.track(alice, 101, HOUR / 4), Decision::Admitted);
+            }
+        };
+        overtake(stop, || _ = engine.track(alice, 100, HOUR / 4), others);
+        assert!((0..=100).all(|key| engine.contains(alice, key, HOUR / 4)), "step {stop}");
+        engine.contains(alice, 101, HOUR / 4)
+    };
+    assert!((0..).take_while(is_before_the_reservation).count() >= 3);
 }

@@ -73,6 +73,18 @@ fn an_engine_with_the_calculated_memory_forgets_nothing() {
 }
 
 #[test]
+fn a_burst_that_has_fitted_is_not_evicted_for_layers_of_its_size() {
+    let engine = engine(builder().max_principals(1).max_memory_bytes(2 << 20));
+    let alice = engine.intern("alice", 0);
+    let mut end = 0;
+    for (period, keys) in (0..).zip([1_000, 250_000, 1_000, 1_000, 1_000]) {
+        remember(&engine, alice, end..end + keys, period * PERIOD);
+        end += keys;
+        assert!((1_000..end).step_by(97).all(|key| engine.contains(alice, key, period * PERIOD)), "{period}");
+    }
+}
+
+#[test]
 fn a_flood_takes_few_layers() {
     let engine = engine(builder());
     let alice = engine.intern("alice", 0);

@@ -3,6 +3,7 @@
 mod bloom_filter;
 mod key;
 mod limiter;
+mod loads;
 mod many;
 #[path = "../../../tests/shared/random.rs"]
 mod random;
