@@ -147,6 +147,11 @@ impl Config {
         Self { window_ms, extra_ms: window_ms - self.window_ms, ..self }
     }
 
+    /// Only the two simple types have an extra period, and only the limiter has a key limit.
+    pub(crate) fn is_of_key_limiter(&self) -> bool {
+        self.extra_ms > 0 && self.default_key_limit.is_some()
+    }
+
     pub(crate) fn with_seed(self, seed: u64) -> Self {
         Self { seed: Seed(seed), ..self }
     }

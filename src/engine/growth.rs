@@ -227,6 +227,11 @@ impl Engine {
             return eviction;
         }
         let window = self.window(self.time.latest_ms());
+        if self.config.is_of_key_limiter() {
+            // It has no layer to evict, and a search of all tenants would take long.
+            self.sweep_for_room(window);
+            return Eviction::HasSpared;
+        }
         let mut by_size = BinaryHeap::new();
         for (number, slot) in self.registry.slots().enumerate() {
             let loaded = slot.load();

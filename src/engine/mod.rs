@@ -73,6 +73,8 @@ pub struct Engine {
     shortage: Shortage,
     /// On a cache line of its own, because each call reads it.
     time: CachePadded<EngineTime>,
+    /// How many slots `sweep_for_room` has visited. Relaxed, because any value is safe.
+    swept_for_room: AtomicU64,
     overflow_interns: AtomicU64,
     evicted_layers: AtomicU64,
     ignored_sources: AtomicU64,
@@ -113,6 +115,7 @@ impl Engine {
             time: CachePadded::new(EngineTime::new(config.monotonic_clock())),
             config,
             budget,
+            swept_for_room: AtomicU64::new(0),
             overflow_interns: AtomicU64::new(0),
             evicted_layers: AtomicU64::new(0),
             refused_for_memory: AtomicU64::new(0),
@@ -165,6 +168,9 @@ impl Engine {
         }
         let now_ms = self.time.advance(now_ms);
         if found.is_none() {
+            if self.config.is_of_key_limiter() && self.is_short_of_slots() {
+                self.sweep_for_room(self.window(now_ms));
+            }
             let bytes = Principal::bytes_for(name, self.config.limiter());
             let rows = if self.has_own_key_limit(name) { Rows::MainOrSpare } else { Rows::Main };
             found = self.registry.add(name, now_ms, rows, bytes, |bytes| self.reserve_for_name(bytes));

@@ -16,7 +16,8 @@ use super::{free::FreeSlots, hints::Hints, known::KnownCounts, names::Names, slo
 use super::{Principal, PrincipalId};
 use crate::config::{Config, BYTES_PER_PRINCIPAL_SLOT};
 use crate::memory::NameMemory;
-use crate::sync::{Arc, OnceLock, Ordering::Relaxed};
+use crate::sync::{Arc, AtomicU32, OnceLock, Ordering::Relaxed};
+use crossbeam_utils::CachePadded;
 
 pub(super) struct Registry {
     /// A slot for each principal, and the last for the overflow gate.
@@ -26,6 +27,8 @@ pub(super) struct Registry {
     slot_bits: u32,
     names: Names<PrincipalId>,
     hints: Hints,
+    /// Relaxed, because it is only a count. Boxed and padded, because each call reads the other fields.
+    taken_slots: Box<CachePadded<AtomicU32>>,
 }
 
 struct Row {
@@ -97,6 +100,7 @@ impl Registry {
             slot_bits,
             names: Names::new(count, config.seed()),
             hints: Hints::new(count, slot_bits),
+            taken_slots: Box::default(),
         }
     }
 
@@ -107,6 +111,15 @@ impl Registry {
     /// All slots, in the order of their numbers.
     pub(super) fn slots(&self) -> impl Iterator<Item = &Slot> {
         self.rows().flat_map(|row| &row.slots)
+    }
+
+    pub(super) fn slot_count(&self) -> usize {
+        self.rows().map(|row| row.slots.len()).sum()
+    }
+
+    /// Without the overflow gate. A name that threads are adding at this moment counts for each.
+    pub(super) fn principal_count(&self) -> u32 {
+        self.taken_slots.load(Relaxed)
     }
 
     pub(super) fn known_total(&self) -> u64 {
@@ -216,6 +229,7 @@ impl Registry {
             seat.free();
             return None;
         };
+        self.taken_slots.fetch_add(1, Relaxed);
         let slot = seat.slot;
         let name = Arc::from(name);
         let generation = slot.generation.fetch_add(1, Relaxed).wrapping_add(1);
@@ -229,6 +243,7 @@ impl Registry {
         let winner = self.names.update(&name, |entry| Some(*entry.unwrap_or(&id)));
         if winner != Some(id) {
             self.hints.remove(hash, number);
+            self.taken_slots.fetch_sub(1, Relaxed);
             // No sweep has taken it, because it is new, and no caller has its handle.
             slot.store(None, 0);
             seat.free();
@@ -245,6 +260,7 @@ impl Registry {
     pub(super) fn free(&self, principal: &Principal) {
         self.forget(&principal.name, principal.id);
         self.hints.remove(self.names.hash_of(&principal.name), self.slot_of(principal.id) as u32);
+        self.taken_slots.fetch_sub(1, Relaxed);
         if let Some(seat) = self.seat(principal.id) {
             seat.free();
         }

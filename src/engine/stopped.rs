@@ -1,7 +1,7 @@
 //! Stops a thread at each step of a call, and checks that all other calls still return.
 
 use crate::sync::{AtomicU64, Ordering::Relaxed};
-use crate::{Config, Decision, Engine, LayeredBloomFilter, PrincipalId, Quota};
+use crate::{Config, Decision, Engine, KeyLimiter, LayeredBloomFilter, PrincipalId, Quota};
 use std::cell::{Cell, RefCell};
 use std::sync::{mpsc, Arc};
 use std::{thread, time::Duration};
@@ -208,4 +208,25 @@ fn nothing_is_evicted_for_a_layer_that_another_thread_has_added() {
         engine.contains(alice, 101, HOUR / 4)
     };
     assert!((0..).take_while(is_before_the_reservation).count() >= 3);
+}
+
+fn steps_of(call: impl FnOnce()) -> u64 {
+    let steps = Arc::new(AtomicU64::new(0));
+    let counted = Arc::clone(&steps);
+    STEP.set(Some(Box::new(move || _ = counted.fetch_add(1, Relaxed))));
+    call();
+    STEP.set(None);
+    steps.load(Relaxed)
+}
+
+/// To look at a slot is a step.
+#[test]
+fn no_call_of_a_full_limiter_looks_at_all_tenants() {
+    let settings = KeyLimiter::builder().key_limit(u64::MAX).clock(|| Duration::ZERO);
+    let limiter = settings.max_tenants(500).max_memory_bytes(2 << 20).build().unwrap();
+    (0..500).for_each(|tenant| limiter.check(tenant, 0).unwrap());
+    for key in (0..).take_while(|_| limiter.refused_for_room() == 0) {
+        assert!(steps_of(|| _ = limiter.check(0, key)) < 250);
+    }
+    assert!(steps_of(|| assert!(limiter.check("late", 0).is_err())) < 250);
 }

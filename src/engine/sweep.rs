@@ -3,10 +3,15 @@
 use super::{slot::Slot, Engine, Principal};
 use crate::filter::{Window, FINGERPRINT_BITS};
 use crate::stats::Swept;
+use crate::sync::Ordering::Relaxed;
 
 /// A cursor has the number of a slot, and below it the high bits of a fingerprint in its table.
 const CURSORS_OF_A_SLOT: u64 = 1 << 40;
 const FINGERPRINTS_OF_A_CURSOR: u64 = (1 << FINGERPRINT_BITS) / CURSORS_OF_A_SLOT;
+/// If each new principal visits so many slots, all are visited while a 32nd of them is taken.
+const SLOTS_FOR_ROOM: u64 = 32;
+/// The slots are short when no more than this part of them is free.
+const FEW_SLOTS_DIVISOR: u32 = 8;
 
 impl Engine {
     /// Drops expired layers and idle principals. Call it once per layer period.
@@ -26,6 +31,31 @@ impl Engine {
         self.sweep_at(cursor, self.window(self.time.advance(now_ms)), &mut Swept::default())
     }
 
+    pub(super) fn is_short_of_slots(&self) -> bool {
+        let slots = self.config.max_principals();
+        self.registry.principal_count() >= slots - slots / FEW_SLOTS_DIVISOR
+    }
+
+    /// Frees what has expired in the next few slots, because the regular sweep may be a whole period
+    /// away. It copies no page.
+    #[cold]
+    pub(super) fn sweep_for_room(&self, window: Window) {
+        let slots = self.registry.slot_count() as u64;
+        let first = self.swept_for_room.fetch_add(SLOTS_FOR_ROOM, Relaxed) % slots;
+        let numbers = first..first + SLOTS_FOR_ROOM.min(slots);
+        for seat in numbers.filter_map(|number| self.registry.seat_at((number % slots) as usize)) {
+            drop_expired(seat.slot, window);
+            self.drop_if_idle(seat.slot, window);
+        }
+    }
+
+    fn drop_if_idle(&self, slot: &Slot, window: Window) -> bool {
+        let Some(idle) = slot.retire(window) else { return false };
+        self.registry.free(&idle);
+        self.keep_counts_of_dropped(&idle, window);
+        true
+    }
+
     fn sweep_at(&self, cursor: u64, window: Window, swept: &mut Swept) -> Option<u64> {
         let start = cursor - cursor % CURSORS_OF_A_SLOT;
         let slot = self.registry.seat_at((cursor / CURSORS_OF_A_SLOT) as usize)?.slot;
@@ -41,9 +71,7 @@ impl Engine {
                 }
             }
         }
-        if let Some(idle) = slot.retire(window) {
-            self.registry.free(&idle);
-            self.keep_counts_of_dropped(&idle, window);
+        if self.drop_if_idle(slot, window) {
             swept.principals += 1;
         }
         Some(start + CURSORS_OF_A_SLOT)

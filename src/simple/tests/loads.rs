@@ -1,6 +1,6 @@
-//! The filter's loss and memory under drawn loads, against a model that only counts keys.
+//! Loss and memory under long and uneven loads, against a model that only counts keys.
 
-use super::{random::Random, TestClock};
+use super::{random::Random, TestClock, LONGEST_MS};
 use crate::LayeredBloomFilter;
 use std::f64::consts::TAU;
 use std::ops::Range;
@@ -142,4 +142,16 @@ fn a_key_takes_30_bits_and_33_if_a_twentieth_more_come() {
         let bits = 8.0 * most_bytes as f64 / keys as f64;
         assert!(bits <= most_bits, "{bits} bits for each of {keys} keys");
     }
+}
+
+/// Each tenant comes once, and 95 % of the slots hold one whose key has not expired.
+#[test]
+fn expired_tenants_make_room_for_new_ones() {
+    let clock = TestClock::default();
+    let limiter = super::limiter::builder(&clock).max_tenants(5_000).key_limit(1).build().unwrap();
+    for tenant in 0..20_000 {
+        clock.pass(LONGEST_MS / 4_750);
+        assert!(limiter.check(tenant, 0).is_ok(), "tenant {tenant}");
+    }
+    assert!((4_750..=5_000).contains(&limiter.tenants()));
 }
