@@ -72,6 +72,10 @@ impl Engine {
         Usage { key_limit, live_keys: 0, tokens: quota.map(|quota| quota.capacity(window_ms)) }
     }
 
+    pub(crate) fn principal_count(&self) -> u32 {
+        self.registry.principal_count()
+    }
+
     pub(crate) fn memory_bytes(&self) -> u64 {
         if self.has_sole_principal() {
             return self.bytes_of_sole_principal();

@@ -229,4 +229,5 @@ fn no_call_of_a_full_limiter_looks_at_all_tenants() {
         assert!(steps_of(|| _ = limiter.check(0, key)) < 250);
     }
     assert!(steps_of(|| assert!(limiter.check("late", 0).is_err())) < 250);
+    assert_eq!(steps_of(|| assert_eq!(limiter.tenants(), 500)), 0);
 }

@@ -162,13 +162,10 @@ impl KeyLimiter {
         self.restored
     }
 
-    /// Counts the tenants, including idle ones that are not dropped yet. The time that this takes
-    /// grows with `max_tenants`.
+    /// Counts the tenants, including idle ones that are not dropped yet.
     #[must_use]
     pub fn tenants(&self) -> u64 {
-        let mut count = 0;
-        self.engine.for_each_principal(|_, _| count += 1);
-        count
+        self.engine.principal_count().into()
     }
 
     /// Returns the bytes that count against `max_memory_bytes` now.

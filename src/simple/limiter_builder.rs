@@ -55,7 +55,8 @@ impl KeyLimiterBuilder {
     /// as the memory limit allows, which is one for each 4 KiB.
     ///
     /// Each possible tenant takes 160 bytes from the start. An idle tenant makes room once its keys
-    /// have expired and its quota is full again.
+    /// have expired and its quota is full again. Allow 5 % more than the tenants that call within
+    /// four thirds of a window.
     #[must_use]
     pub fn max_tenants(mut self, tenants: u32) -> Self {
         self.max_tenants = Some(tenants);
