@@ -24,6 +24,18 @@ impl Engine {
         self.registry.find(name)
     }
 
+    /// Like [`contains`](Self::contains), for a principal that has no limits and is never dropped.
+    /// It need not read the tally, because each call writes the tally's last key before it answers.
+    #[inline]
+    pub(crate) fn has_written(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
+        let key = self.hashed(key);
+        let Some(seat) = self.registry.seat(id) else { return false };
+        seat.slot.load().as_deref().is_some_and(|principal| {
+            principal.keys.prefetch_layers(key.hash);
+            principal.keys.find(key, self.window(self.time.at(now_ms))) != Found::Absent
+        })
+    }
+
     /// Like one [`contains`](Self::contains) for each key, but their cache misses overlap.
     pub(crate) fn contains_many(&self, id: PrincipalId, keys: &[u64], now_ms: u64, answers: &mut [bool]) {
         let window = self.window(self.time.at(now_ms));

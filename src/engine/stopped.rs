@@ -1,7 +1,7 @@
 //! Stops a thread at each step of a call, and checks that all other calls still return.
 
 use crate::sync::{AtomicU64, Ordering::Relaxed};
-use crate::{Config, Decision, Engine, KeyLimiter, LayeredBloomFilter, PrincipalId, Quota};
+use crate::{Config, Decision, Engine, Key, KeyLimiter, LayeredBloomFilter, PrincipalId, Quota};
 use std::cell::{Cell, RefCell};
 use std::sync::{mpsc, Arc};
 use std::{thread, time::Duration};
@@ -230,4 +230,13 @@ fn no_call_of_a_full_limiter_looks_at_all_tenants() {
     }
     assert!(steps_of(|| assert!(limiter.check("late", 0).is_err())) < 250);
     assert_eq!(steps_of(|| assert_eq!(limiter.tenants(), 500)), 0);
+}
+
+#[test]
+fn a_lookup_in_a_filter_is_one_load_even_if_a_sweep_is_due() {
+    let filter = LayeredBloomFilter::new(1_000, Duration::from_millis(HOUR), 0.001).unwrap();
+    (0..1_000).for_each(|key| _ = filter.insert_at(Key::Integer(key), 0));
+    for (now_ms, is_live) in [(0, true), (HOUR, true), (3 * HOUR, false)] {
+        assert_eq!(steps_of(|| assert_eq!(filter.contains_at(Key::Integer(999), now_ms), is_live)), 1);
+    }
 }

@@ -83,7 +83,7 @@ impl LayeredBloomFilter {
     }
 
     /// Returns `true` if the key is in the filter, or is a false positive. This does not start the
-    /// key's window again.
+    /// key's window again. It is wait-free, and leaves it to inserts to free expired keys.
     #[must_use]
     #[inline]
     pub fn contains(&self, key: impl ToKey) -> bool {
@@ -92,8 +92,7 @@ impl LayeredBloomFilter {
 
     #[inline]
     pub(crate) fn contains_at(&self, key: Key<'_>, now_ms: u64) -> bool {
-        self.sweeper.step_if_due(&self.engine, now_ms);
-        self.engine.contains(OWNER, key.number(&self.engine), now_ms)
+        self.engine.has_written(OWNER, key.number(&self.engine), now_ms)
     }
 
     /// Returns the filter as bytes, for [`LayeredBloomFilterBuilder::restore`] in any language.

@@ -259,6 +259,7 @@ static void a_bloom_filter(void) {
     const uint64_t full = tollgate_bloom_filter_memory_bytes(filter);
     now = 3 * MINUTE;
     CHECK(!tollgate_bloom_filter_contains(filter, tollgate_integer(299999)));
+    CHECK(tollgate_bloom_filter_insert(filter, tollgate_integer(299999)));
     CHECK(tollgate_bloom_filter_memory_bytes(filter) < full);
     tollgate_bloom_filter_free(filter);
 }

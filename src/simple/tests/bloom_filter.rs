@@ -54,7 +54,7 @@ fn the_last_key_of_a_period_stays_for_the_whole_window() {
 }
 
 #[test]
-fn the_expected_keys_fit_into_the_least_limit_and_lookups_free_them() {
+fn the_expected_keys_fit_into_the_least_limit_and_an_insert_frees_them() {
     const KEYS: u64 = 360_000;
     let clock = TestClock::default();
     let error = builder(KEYS, &clock).max_memory_bytes(1 << 20).build().unwrap_err();
@@ -69,7 +69,7 @@ fn the_expected_keys_fit_into_the_least_limit_and_lookups_free_them() {
     }
     assert_eq!(filter.lost_keys(), 0);
     clock.pass(2 * WINDOW_MS);
-    assert!(!filter.contains(0));
+    assert!(!filter.contains(0) && filter.insert(0));
     assert_eq!(filter.memory_bytes(), empty_bytes);
 }
 

@@ -84,7 +84,10 @@ fn play(seed: u64) -> bool {
         if filter.lost_keys() > lost_before {
             last_loss = Some(step);
             println!("LOSS {:.2} {seed} {step}", load.limit as f64 / load.bytes(STEPS_OF_A_KEY, step));
-            assert!(MOST_OVERHEAD * load.bytes(STEPS_OF_A_KEY, step) > load.limit as f64, "needless loss, {context}");
+            assert!(
+                MOST_OVERHEAD * load.bytes(STEPS_OF_A_KEY, step) > load.limit as f64,
+                "needless loss, {context}"
+            );
         }
         if last_loss.is_none_or(|then| step - then > STEPS_OF_A_WINDOW) {
             let mut live = load.keys(STEPS_OF_A_WINDOW + 1, step).step_by(97);
