@@ -1,4 +1,6 @@
 //! Loss and memory under long and uneven loads, against a model that only counts keys.
+//!
+//! `TOLLGATE_LOADS` sets how many loads are drawn.
 
 use super::{random::Random, TestClock, LONGEST_MS};
 use crate::LayeredBloomFilter;
