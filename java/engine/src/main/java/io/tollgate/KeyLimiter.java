@@ -319,10 +319,7 @@ public final class KeyLimiter extends NativeObject {
         }
     }
 
-    /**
-     * Counts the tenants, including idle ones that are not dropped yet. The time that this takes
-     * grows with {@link Builder#maxTenants}.
-     */
+    /** Counts the tenants, including idle ones that are not dropped yet. */
     public long tenants() {
         ensureOpen();
         try {
