@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The gauge and the forecast raise the right alerts in ordinary {@link Weeks}. The system properties
+ * Gauge and forecast raise the right alerts in ordinary {@link Weeks}. The system properties
  * weeks.seed and weeks.seeds choose other weeks, as {@code make test-weeks} does.
  */
 class RandomWeeksTest {
