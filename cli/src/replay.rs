@@ -39,7 +39,7 @@ pub struct Arguments {
     /// Trace, sorted by time: CSV with the columns time_ms, principal and producer_id, or JSON
     /// objects with these fields; - is standard input
     trace: PathBuf,
-    /// Quota: new producer IDs per hour and principal; with none nobody is throttled
+    /// Quota: new producer IDs per hour for each user; with none nobody is throttled
     #[arg(long, default_value = "none", value_parser = rate_or_none)]
     rate: Vec<Option<f64>>,
     /// Longest time that a producer ID is remembered after its last use
@@ -48,13 +48,13 @@ pub struct Arguments {
     /// Number of parts of the window; producer IDs are forgotten one part at a time
     #[arg(long, default_value = "4")]
     layers: Vec<u32>,
-    /// Share of a window's quota that may come at once: 0 (evenly spaced) to 1 (all of it)
+    /// Fraction of a window's quota that may come at once: 0 (evenly spaced) to 1 (all of it)
     #[arg(long, default_value = "1")]
     burst: Vec<f64>,
     /// Old form of repeated options, such as layers=4,8 for --layers 4 --layers 8
     #[arg(long, hide = true, value_name = "OPTION=VALUES", num_args = 1..)]
     compare: Vec<String>,
-    /// Share of new producer IDs that may be taken for known ones, and so pass uncharged
+    /// Fraction of new producer IDs that may be mistaken for known ones, and so pass uncharged
     #[arg(long, default_value_t = 0.001)]
     false_positive_rate: f64,
     /// How long the broker keeps an idle producer ID (producer.id.expiration.ms); the IDs that it

@@ -34,7 +34,7 @@ const HOUR_MS: f64 = 3_600_000.0;
   tollgate size --rate 1000 --principals 200 --partitions 50 --heap 6G
   tollgate size --tenants 6000 --keys 1000")]
 pub struct Arguments {
-    /// Quota: new producer IDs per hour and principal (producer_ids_rate)
+    /// Quota: new producer IDs per hour for each user (producer_ids_rate)
     #[arg(long, required_unless_present_any = ["heap", "keys"], value_parser = rate)]
     rate: Option<f64>,
     /// The broker's heap as in -Xmx, such as 6G, to see from which size the agent packs, forgets or
@@ -47,10 +47,10 @@ pub struct Arguments {
     /// Number of parts of the window; producer IDs are forgotten one part at a time
     #[arg(long, requires = "rate", default_value_t = 4)]
     layers: u32,
-    /// Share of new producer IDs that may be taken for known ones, and so pass uncharged
+    /// Fraction of new producer IDs that may be mistaken for known ones, and so pass uncharged
     #[arg(long, requires = "rate", default_value_t = 0.001)]
     false_positive_rate: f64,
-    /// Share of a window's quota that may come at once: 0 (evenly spaced) to 1 (all of it)
+    /// Fraction of a window's quota that may come at once: 0 (evenly spaced) to 1 (all of it)
     #[arg(long, requires = "rate", default_value_t = 1.0)]
     burst: f64,
     #[command(flatten)]
@@ -69,10 +69,10 @@ pub struct Arguments {
 /// The load of the broker.
 #[derive(Args, Clone, Copy, Serialize)]
 pub struct Load {
-    /// Long-lived producers of each principal, beside the new ones
+    /// Long-lived producers of each user, in addition to the new ones
     #[arg(long, requires = "rate", default_value_t = 0)]
     pub active: u64,
-    /// Number of principals that use up their quota
+    /// Number of users that use up their quota
     #[arg(long, requires = "rate", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     pub principals: u64,
     /// Partitions on one broker that each producer writes to, replicas included

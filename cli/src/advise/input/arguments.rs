@@ -27,11 +27,11 @@ pub struct Arguments {
     /// All log directories of one broker, as in its setting log.dirs, or its server.properties
     #[arg(value_name = "LOG_DIR", required = true)]
     pub directories: Vec<PathBuf>,
-    /// CSV file that maps topics to principals, with lines such as orders,alice or payments-*,bob
-    /// [default: the quota must hold if all topics have one principal]
+    /// CSV file that maps topics to users, with lines such as orders,alice or payments-*,bob
+    /// [default: the quota must hold if all topics have one user]
     #[arg(long, value_name = "FILE.csv")]
     principals: Option<PathBuf>,
-    /// Treat the whole broker as one principal
+    /// Treat the whole broker as one user
     #[arg(long, conflicts_with = "principals")]
     one_principal: bool,
     /// Show the effect of this quota, too; can be repeated
@@ -61,7 +61,7 @@ pub struct Arguments {
     /// Read the records too, and check the checksum of each batch
     #[arg(long)]
     pub check_crc: bool,
-    /// Number of partitions to read at once [default: the number of processors]
+    /// Number of partitions to read at once [default: the number of CPUs]
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=256))]
     pub threads: Option<u64>,
     /// Memory for producer IDs and transactional IDs in MiB; if it is too small, the counts become
