@@ -96,7 +96,7 @@ fn a_file_of_the_other_type_is_named_and_kept() {
     fs::remove_file(&path).unwrap();
 }
 
-/// tests/compat/FORMATS.md lists the sample's keys. Never write it again.
+/// docs/formats.md lists the sample's keys. Never write it again.
 #[test]
 fn a_stored_file_keeps_its_keys_and_their_ages() {
     let clock = TestClock::default();

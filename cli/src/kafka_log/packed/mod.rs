@@ -2,7 +2,7 @@
 //! snapshot. A broker without the agent does not load them.
 //!
 //! The snapshot's [`Marker`] names a `file`, which may be the first of a `chain`.
-//! tests/compat/FORMATS.md has the format.
+//! docs/formats.md has the format.
 
 mod block;
 mod chain;

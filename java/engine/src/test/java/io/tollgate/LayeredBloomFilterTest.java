@@ -188,7 +188,7 @@ class LayeredBloomFilterTest {
         }
     }
 
-    /** tests/compat/FORMATS.md lists the sample's keys. */
+    /** docs/formats.md lists the sample's keys. */
     @Test
     void a_file_from_rust_has_the_same_keys() throws IOException {
         now = Instant.EPOCH;

@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The bytes of a block, in the heap and on disk. tests/compat/FORMATS.md specifies them, and
+ * The bytes of a block, in the heap and on disk. docs/formats.md specifies them, and
  * they are stored data: a change needs a new version of {@link PackedFile}.
  *
  * <p>Each number is the difference from what the numbers before it suggest, in as few bytes as that

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * The header of the agent's file beside a snapshot of Kafka. tests/compat/FORMATS.md specifies
+ * The header of the agent's file beside a snapshot of Kafka. docs/formats.md specifies
  * it. Each later release must read these versions.
  *
  * @param base null if the file is whole. Otherwise it has only what differs from that newer file
