@@ -68,11 +68,10 @@ final class HeldConnections {
         }
         int mutedMs = mute(user, client, waitMs, nowMs);
         if (mutedMs < waitMs && shortage.isNews(nowMs)) {
-            AgentLog.warn(
-                    "Tollgate shortens throttling: refused clients hold " + count(nowMs) + " connections, such as "
-                            + ClientGroup.nameOf(client) + " of user " + user + ". Further ones are still refused, but"
-                            + " muted only briefly, so they may use up their retries sooner. Let that client reuse its"
-                            + " producers");
+            AgentLog.warn("Tollgate shortens throttling: too many connections are refused at once, such as that of "
+                    + ClientGroup.nameOf(client) + " of user " + user + ". Further ones are still refused, but muted"
+                    + " only briefly, so they may use up their retries sooner. The line about the refusals names the"
+                    + " cause and the fix");
         }
         return new Throttle(tellClient ? waitMs : 0, mutedMs);
     }

@@ -277,7 +277,7 @@ final class ProduceGuard implements AutoCloseable {
         if (refuse.cause() == Cause.QUOTA) {
             throttles.add(user, produce.client(), nowMs);
         } else if (refuse.cause() == Cause.HEAP && produce.isTransactional()) {
-            waits.warnOfLoss(user, produce.client(), nowMs);
+            waits.warnOfLoss(user, produce.client(), heap::describeGauge, nowMs);
         }
     }
 

@@ -165,7 +165,7 @@ final class TransactionGuard {
         if (cause == Cause.QUOTA) {
             throttles.add(user, client, nowMs);
         } else {
-            waits.warnOfLoss(user, client, nowMs);
+            waits.warnOfLoss(user, client, heap::describeGauge, nowMs);
         }
         return true;
     }

@@ -10,6 +10,7 @@ import io.tollgate.kafka.report.Context;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * The quota for transactional producers. It makes them wait only for a small share of their
@@ -129,10 +130,11 @@ final class TransactionalWaits {
     }
 
     /** The heap's budget has refused a transactional producer. That wait has no limit. */
-    void warnOfLoss(String user, Client client, long nowMs) {
+    void warnOfLoss(String user, Client client, Supplier<String> gauge, long nowMs) {
         if (isDue(nextLossLineMs, nowMs)) {
-            AgentLog.warn("Tollgate refuses transactional producers of user " + user + " to save the heap, such as "
-                    + ClientGroup.nameOf(client) + ". If that client has another transaction open, Kafka may abort it"
+            AgentLog.warn("Tollgate refuses transactional producers of user " + user + " to save the heap: "
+                    + gauge.get() + ". If " + ClientGroup.nameOf(client)
+                    + " has another transaction open, Kafka may abort it"
                     + " for its timeout. Flink's exactly-once sink then loses records. Stop the client that adds"
                     + " most, or give the broker more heap");
         }

@@ -10,6 +10,7 @@ import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.steps.Refuser;
+import io.tollgate.kafka.heap.steps.StepMessages;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -117,6 +118,11 @@ public final class HeapGuard {
         if (plan.policy().isOn()) {
             coordinators.expectPartitions(plan, count);
         }
+    }
+
+    /** The gauge as a warning gives it. */
+    public String describeGauge() {
+        return StepMessages.gauge(planner.latest().gauge().percent());
     }
 
     long refusals() {

@@ -118,8 +118,8 @@ class GuardHeapTest extends ProduceRig {
         try (Lines lines = new Lines()) {
             flood();
             assertTrue(lines.soFar().stream()
-                    .anyMatch(line ->
-                            line.matches("Tollgate refuses transactional producers of user alice.*loses records.*")));
+                    .anyMatch(line -> line.matches("Tollgate refuses transactional producers of user alice"
+                            + "\\D*100 % of its limit.*loses records.*")));
         }
     }
 }

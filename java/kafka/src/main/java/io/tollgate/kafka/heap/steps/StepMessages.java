@@ -76,7 +76,7 @@ public final class StepMessages {
     }
 
     /** The first figure of each warning. */
-    static String gauge(long percent) {
+    public static String gauge(long percent) {
         return "producer state is at " + percent + " % of its limit";
     }
 
