@@ -13,9 +13,9 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 # The parts of the three levels: `make test`, `make test-ci` and `make test-all`. Each is a target
 # below. COMPUTES are parts that keep the processors busy. WAITS mostly wait for brokers, so they run
 # at the same time. ALONE are measurements and long tests, which run one by one at the end.
-TEST_COMPUTES := test-engine
+TEST_COMPUTES := test-rust
 TEST_WAITS := test-java
-CI_COMPUTES := lint docs test-rust lint-scripts lint-benches lint-clients test-rust-long test-loom test-search test-c-all tsan
+CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients test-rust-long test-loom test-search test-c-all tsan
 CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
@@ -33,14 +33,14 @@ help:
 help-all:
 	@$(DESCRIBE) Makefile
 	@printf '\nParts of the tests, each a target of its own\n'
-	@printf '%s\n' $(sort test-c $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
+	@printf '%s\n' $(sort test-c test-engine $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
 
 ## Every day
 
 check: ## Format, lints and cargo test, in about three minutes
 	@$(call parts,,lint test-rust)
 
-test: ## The engine, and the agent on real brokers, in about ten minutes
+test: ## The library, the tool, and the agent on real brokers, in about ten minutes
 	@scripts/check-tools
 	@$(call parts,$(TEST_COMPUTES),$(TEST_WAITS))
 
