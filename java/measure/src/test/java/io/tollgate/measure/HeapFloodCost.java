@@ -40,6 +40,8 @@ class HeapFloodCost {
     private static final short INIT_VERSION = 4;
     private static final short METADATA_VERSION = 9;
     private static final int PATIENCE_MS = 60_000;
+    /** README's claim. Runs on one machine give up to 1.3, so this leaves a margin for noise. */
+    private static final double LARGEST_RATIO = 1.5;
 
     private interface Flood {
         void send(long producers) throws IOException;
@@ -133,6 +135,7 @@ class HeapFloodCost {
         assertEquals(2L * shape.producers, guarded.producerIdCount());
         assertTrue(Guarded.total(guarded, "PackedEntries") > shape.producers);
         Probed.assertNothingLost(guarded);
+        assertTrue(guardedUs < LARGEST_RATIO * stockUs, shape.name + ": " + guardedUs + " µs against " + stockUs);
         return List.of(
                 shape.name, format("%.1f", stockUs), format("%.1f", guardedUs), format("%.2f", guardedUs / stockUs));
     }
