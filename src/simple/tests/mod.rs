@@ -5,6 +5,7 @@ mod key;
 mod limiter;
 mod loads;
 mod many;
+mod memory;
 #[path = "../../../tests/shared/random.rs"]
 mod random;
 mod saved;
