@@ -25,6 +25,7 @@ public final class BrokerBuilder {
     boolean keepsData;
     boolean asInProduction;
     BrokerProcess guest;
+    Tls tls;
     final List<String> launcher = new ArrayList<>();
     final List<String> jvmArguments = new ArrayList<>();
     final Map<String, String> properties = new LinkedHashMap<>();
@@ -154,6 +155,17 @@ public final class BrokerBuilder {
     public BrokerBuilder users(String... names) {
         users.addAll(List.of(names));
         return this;
+    }
+
+    /** Clients and other brokers log in over TLS. It needs {@link #users}. */
+    public BrokerBuilder tls(Tls tls) {
+        this.tls = tls;
+        properties.putAll(tls.brokerSettings());
+        return this;
+    }
+
+    boolean isController() {
+        return roles.contains("controller");
     }
 
     boolean servesClients() {

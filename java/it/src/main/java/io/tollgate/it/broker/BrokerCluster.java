@@ -31,9 +31,9 @@ import org.apache.kafka.common.errors.PreferredLeaderNotAvailableException;
 import org.apache.kafka.common.errors.RetriableException;
 
 /**
- * A KRaft cluster of real brokers. Each of the nodes 1 to n is broker and controller, in a process
- * of its own ({@link BrokerProcess}). Topics have n replicas, of which n - 1 must be in sync for
- * writes.
+ * A KRaft cluster of real brokers. Each node has a process of its own ({@link BrokerProcess}), and
+ * is broker and controller unless its builder names other roles. The brokers are the nodes 1 to n.
+ * Topics have n replicas, of which n - 1 must be in sync for writes.
  */
 public final class BrokerCluster implements AutoCloseable {
     /** The Kafka version that {@code make test-cluster KAFKA=...} asks for. */
@@ -44,7 +44,11 @@ public final class BrokerCluster implements AutoCloseable {
 
     private final List<BrokerProcess> nodes = new ArrayList<>();
 
-    private BrokerCluster() {}
+    private final int brokers;
+
+    private BrokerCluster(int brokers) {
+        this.brokers = brokers;
+    }
 
     /** Builds the nodes and starts them. */
     public static BrokerCluster start(int size, Function<Integer, BrokerBuilder> node)
@@ -60,23 +64,28 @@ public final class BrokerCluster implements AutoCloseable {
     }
 
     /**
-     * @param size 2 or more
+     * @param size all nodes: 2 or more brokers, and then any that are only controllers
      * @param node makes the builder for a node ID; the settings of the cluster are added to it
      */
     public static BrokerCluster build(int size, Function<Integer, BrokerBuilder> node) throws IOException {
+        List<BrokerBuilder> builders =
+                IntStream.rangeClosed(1, size).boxed().map(node).toList();
+        int brokers =
+                (int) builders.stream().filter(BrokerBuilder::servesClients).count();
         List<Integer> ports = new ArrayList<>();
         for (int id = 1; id <= size; id++) {
             ports.add(Ports.free());
         }
         String voters = IntStream.rangeClosed(1, size)
+                .filter(id -> builders.get(id - 1).isController())
                 .mapToObj(id -> id + "@127.0.0.1:" + ports.get(id - 1))
                 .collect(Collectors.joining(","));
         String clusterId = Uuid.randomUuid().toString();
-        String all = Integer.toString(size);
-        String most = Integer.toString(size - 1);
-        BrokerCluster cluster = new BrokerCluster();
+        String all = Integer.toString(brokers);
+        String most = Integer.toString(brokers - 1);
+        BrokerCluster cluster = new BrokerCluster(brokers);
         for (int id = 1; id <= size; id++) {
-            cluster.nodes.add(node.apply(id)
+            cluster.nodes.add(builders.get(id - 1)
                     .clusterId(clusterId)
                     .controllerPort(ports.get(id - 1))
                     .property("node.id", Integer.toString(id))
@@ -112,8 +121,9 @@ public final class BrokerCluster implements AutoCloseable {
         }
     }
 
+    /** The number of brokers. */
     public int size() {
-        return nodes.size();
+        return brokers;
     }
 
     /** @param id 1 to {@link #size()} */
@@ -121,12 +131,12 @@ public final class BrokerCluster implements AutoCloseable {
         return nodes.get(id - 1);
     }
 
-    /** Client settings for {@code user} that name all nodes. */
+    /** Client settings for {@code user} that name all brokers. */
     public Properties clientSettings(String user) {
         Properties properties = nodes.get(0).clientSettings(user);
         properties.put(
                 "bootstrap.servers",
-                nodes.stream().map(BrokerProcess::bootstrap).collect(Collectors.joining(",")));
+                nodes.stream().limit(brokers).map(BrokerProcess::bootstrap).collect(Collectors.joining(",")));
         return properties;
     }
 

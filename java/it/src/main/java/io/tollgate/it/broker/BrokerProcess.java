@@ -392,7 +392,15 @@ public final class BrokerProcess implements AutoCloseable {
     public Properties clientSettings(String user) {
         Properties properties = users.clientSettings(user);
         properties.put("bootstrap.servers", bootstrap());
+        if (settings.tls != null) {
+            properties.putAll(settings.tls.clientSettings());
+        }
         return properties;
+    }
+
+    /** A socket that is not connected yet. It speaks TLS if the broker does. */
+    public Socket newSocket() throws IOException {
+        return settings.tls == null ? new Socket() : settings.tls.newSocket();
     }
 
     /** An admin client of the broker's own user. */

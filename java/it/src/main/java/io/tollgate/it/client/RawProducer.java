@@ -52,7 +52,7 @@ public final class RawProducer implements AutoCloseable {
      */
     public record Answer(Errors error, int throttleMs) {}
 
-    private final Socket socket = new Socket();
+    private final Socket socket;
     private final DataInputStream in;
     private String clientId = "raw";
     private int correlation;
@@ -71,6 +71,7 @@ public final class RawProducer implements AutoCloseable {
 
     /** @param address the client's own, in 127.0.0.0/8; null for any */
     public RawProducer(BrokerProcess broker, String user, int answerTimeoutMs, String address) throws IOException {
+        socket = broker.newSocket();
         try {
             if (address != null) {
                 socket.bind(new InetSocketAddress(address, 0));
@@ -244,8 +245,9 @@ public final class RawProducer implements AutoCloseable {
 
     @Override
     public void close() {
-        try {
-            socket.close();
+        try (socket) {
+            // With TLS, a close waits this long for the broker, which may have muted the connection.
+            socket.setSoTimeout(1);
         } catch (IOException ignored) {
             // The connection is of no more use anyway.
         }
