@@ -49,11 +49,15 @@ class SmallFollowers {
     private static final List<Integer> FOLLOWERS = List.of(PACKS, FORGETS);
     private static final String TOPIC = "flooded";
 
-    private static final int SMALL_HEAP_MB = 128;
-    private static final String SMALL_SHARE = "0.002";
+    private static final int SMALL_HEAP_MB = Size.of(76, 128);
+    /** A budget of 262 KiB. */
+    private static final String SMALL_SHARE = Double.toString(0.256 / SMALL_HEAP_MB);
+    /** What the agent counts for an unpacked entry. */
     private static final int ENTRY_BYTES = 440;
-    /** Unpacked, these entries count as one small heap in CI, and as six for a release. */
-    private static final int FLOOD = Size.of(1, 6) * (SMALL_HEAP_MB << 20) / ENTRY_BYTES;
+    /** What an entry with one batch really takes in a stock broker. */
+    private static final int STOCK_ENTRY_BYTES = 264;
+    /** Unpacked, these entries alone fill a small heap: once in CI, and four times for a release. */
+    private static final int FLOOD = Size.of(1, 4) * (SMALL_HEAP_MB << 20) / STOCK_ENTRY_BYTES;
     /**
      * A batch of the flood has 76 bytes, so these fill the first segment and begin a second one.
      * The first has more producers than Kafka's own snapshot may hold on a follower.
@@ -98,6 +102,8 @@ class SmallFollowers {
             // Its budget holds the whole flood.
             return node.heapMb(4_096).asInProduction();
         }
+        // The active controller takes up to 40 MiB for its buffers.
+        node.roles("broker");
         // Few large fetches leave more of the machine to the flood.
         node.heapMb(SMALL_HEAP_MB).property("replica.fetch.min.bytes", "1000000");
         // For the time that it leads and nobody can fetch from it.
