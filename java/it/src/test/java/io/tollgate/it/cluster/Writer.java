@@ -46,6 +46,7 @@ final class Writer implements AutoCloseable {
     private int transactions;
     private boolean isAborting;
     private boolean isOpen;
+    private volatile boolean wasThrottled;
     private int messages;
     private int abortedMessages;
 
@@ -94,6 +95,8 @@ final class Writer implements AutoCloseable {
         if (kind == Kind.TRANSACTIONAL) {
             finish();
         }
+        // The client's metric covers only the last minute.
+        wasThrottled = wasThrottled();
     }
 
     private void send() throws InterruptedException, ExecutionException {
@@ -130,9 +133,9 @@ final class Writer implements AutoCloseable {
         return (long) Producers.metric(producer, "record-retry-total");
     }
 
-    /** Whether a broker told it to wait within the last minute. */
+    /** Whether a leader has ever told it to wait. A coordinator does not tell this client. */
     boolean wasThrottled() {
-        return Producers.metric(producer, "produce-throttle-time-max") > 0;
+        return wasThrottled || Producers.metric(producer, "produce-throttle-time-max") > 0;
     }
 
     @Override
