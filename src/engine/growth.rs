@@ -80,7 +80,7 @@ impl Engine {
         slot.growing.store(0, Relaxed);
     }
 
-    fn sizing_now(&self, has_quota: bool) -> Sizing {
+    pub(super) fn sizing_now(&self, has_quota: bool) -> Sizing {
         let period_bytes = self.budget.limit / (u64::from(self.config.layers()) + 1);
         let sizing =
             Sizing::clone(&self.sizing).with_free(self.budget.limit.saturating_sub(self.budget.used()));

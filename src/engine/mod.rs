@@ -13,6 +13,7 @@ use principal::Principal;
 use quotas::Quotas;
 use registry::{Registry, Rows};
 use shortage::Shortage;
+use sole::LossTimes;
 use time::EngineTime;
 use totals::LastingCounts;
 
@@ -71,6 +72,7 @@ pub struct Engine {
     /// The part of the memory that names and principals may take.
     names_budget: Budget,
     shortage: Shortage,
+    loss_times: LossTimes,
     /// On a cache line of its own, because each call reads it.
     time: CachePadded<EngineTime>,
     /// How many slots `sweep_for_room` has visited. Relaxed, because any value is safe.
@@ -112,6 +114,7 @@ impl Engine {
             quotas: Quotas::new(&config),
             names_budget: Budget::new(budget.limit / 2),
             shortage: Shortage::new(),
+            loss_times: LossTimes::new(),
             time: CachePadded::new(EngineTime::new(config.monotonic_clock())),
             config,
             budget,

@@ -9,7 +9,7 @@ use crate::sync::{AtomicU64, Ordering::Relaxed};
 const SEARCH_AGAIN_AFTER_MS: u64 = 1000;
 const NEVER: u64 = u64::MAX;
 
-/// The engine's time of the last search that failed. With a sole principal, that of its last loss.
+/// The engine's time of the last search that failed.
 pub(super) struct Shortage(AtomicU64);
 
 impl Shortage {
@@ -33,11 +33,7 @@ impl Shortage {
     }
 
     pub(super) fn is_fresh(&self, now_ms: u64) -> bool {
-        self.is_within(SEARCH_AGAIN_AFTER_MS, now_ms)
-    }
-
-    pub(super) fn is_within(&self, span_ms: u64, now_ms: u64) -> bool {
         let noted_ms = self.0.load(Relaxed);
-        noted_ms != NEVER && now_ms.saturating_sub(noted_ms) < span_ms
+        noted_ms != NEVER && now_ms.saturating_sub(noted_ms) < SEARCH_AGAIN_AFTER_MS
     }
 }

@@ -8,8 +8,42 @@
 use super::growth::LayerTry;
 use super::{Engine, Principal, PrincipalId};
 use crate::config::{BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
-use crate::filter::{Layer, Window};
+use crate::filter::{Layer, Losses, Window};
+use crate::sync::{AtomicU64, Ordering::Relaxed};
 use std::cell::Cell;
+
+const NEVER: u64 = u64::MAX;
+
+/// The latest run of losses, which ends after a window without one. It only guides the size of
+/// layers, so all orderings are relaxed.
+pub(super) struct LossTimes {
+    first_ms: AtomicU64,
+    last_ms: AtomicU64,
+}
+
+impl LossTimes {
+    pub(super) fn new() -> Self {
+        Self { first_ms: AtomicU64::new(NEVER), last_ms: AtomicU64::new(NEVER) }
+    }
+
+    fn note(&self, window: Window) {
+        if self.losses(window) == Losses::None {
+            self.first_ms.store(window.now_ms, Relaxed);
+        }
+        self.last_ms.store(window.now_ms, Relaxed);
+    }
+
+    fn losses(&self, window: Window) -> Losses {
+        let last_ms = self.last_ms.load(Relaxed);
+        if last_ms == NEVER || !window.is_live(last_ms) {
+            Losses::None
+        } else if last_ms.saturating_sub(self.first_ms.load(Relaxed)) < window.period_ms {
+            Losses::Recent
+        } else {
+            Losses::Lasting
+        }
+    }
+}
 
 impl Engine {
     pub(super) fn has_sole_principal(&self) -> bool {
@@ -28,10 +62,10 @@ impl Engine {
 
     pub(super) fn add_fitted_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
         let limit = self.budget.limit - self.bytes_beside_layers();
-        let is_losing = self.shortage.is_within(window.window_ms, window.now_ms);
+        let losses = self.loss_times.losses(window);
         let plan = |principal: &Principal| {
             let (start_ms, wanted) = self.next_layer(principal, window)?;
-            Some((start_ms, principal.keys.fit(wanted, limit, is_losing, window)))
+            Some((start_ms, principal.keys.fit(wanted, &self.sizing_now(false), limit, losses, window)))
         };
         let Some((start_ms, fit)) = self.registry.with(id, plan).flatten() else {
             return LayerTry::NotNeeded;
@@ -53,7 +87,7 @@ impl Engine {
         }
         if lost.get() > 0 {
             self.budget.count_lost(lost.get());
-            self.shortage.note(window.now_ms);
+            self.loss_times.note(window);
         }
         LayerTry::Added
     }

@@ -10,7 +10,7 @@
 
 use super::keys::Keys;
 use super::layer::{Layer, BYTES_BESIDE_BLOCKS};
-use super::shape::Shape;
+use super::shape::{Shape, Sizing};
 use super::window::Window;
 
 /// A growing period leaves this part of the memory free. Nor are its layers cut to less, because
@@ -19,6 +19,16 @@ const HEADROOM_DIVISOR: u64 = 32;
 /// A period may bring only a few keys, so its first layer may be tiny.
 const LEAST_FIRST_BYTES: u64 = 1024;
 
+/// Whether live keys were evicted within the window.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Losses {
+    None,
+    /// A single burst may have caused them.
+    Recent,
+    /// They have gone on for a period or more.
+    Lasting,
+}
+
 /// The next layer, and how many of the newest ones stay beside it.
 pub(crate) struct Fit {
     pub(crate) shape: Shape,
@@ -26,18 +36,33 @@ pub(crate) struct Fit {
 }
 
 impl Keys {
-    /// All layers together may take `limit` bytes. Expired ones never stay. `is_losing` says that
-    /// live keys were evicted within the window.
-    pub(crate) fn fit(&self, wanted: Shape, limit: u64, is_losing: bool, window: Window) -> Fit {
+    /// All layers together may take `limit` bytes. Expired ones never stay.
+    pub(crate) fn fit(
+        &self,
+        mut wanted: Shape,
+        sizing: &Sizing,
+        limit: u64,
+        losses: Losses,
+        window: Window,
+    ) -> Fit {
+        // A burst can lie in two periods. But evictions may have left fewer than three.
+        let lasting_keys = self.demand(window).lasting(match losses {
+            Losses::None => 3,
+            Losses::Recent => 2,
+            Losses::Lasting => 1,
+        });
+        if wanted.growth == 0 && lasting_keys > wanted.capacity {
+            wanted = sizing.first_shape(wanted.capacity, lasting_keys);
+        }
+        let is_steady = lasting_keys >= wanted.capacity / 2;
         let headroom = limit / HEADROOM_DIVISOR;
         let wanted_bytes = Layer::bytes_for(wanted);
-        // A burst can lie in two periods. But evictions may have left no third one.
-        let lasting_keys = self.demand(window).lasting(if is_losing { 2 } else { 3 });
-        let is_steady = lasting_keys >= wanted.capacity / 2;
+        // It evicts until `least` bytes are available, and leaves up to `spared` bytes free.
         let (least, spared) = match wanted.growth {
-            0 if is_steady && is_losing => (wanted_bytes, 0),
+            0 if is_steady && losses != Losses::None => (wanted_bytes, 0),
             0 if is_steady => (LEAST_FIRST_BYTES, headroom),
             0 => (LEAST_FIRST_BYTES, limit / 2),
+            _ if losses == Losses::Lasting => (wanted_bytes, 0),
             _ => (headroom, headroom),
         };
         let available_beside = |kept: &[Layer]| {

@@ -46,6 +46,7 @@ mod tallied;
 mod vector;
 mod window;
 
+pub(crate) use fit::Losses;
 pub(crate) use hash::{key_of, HashedKey};
 pub(crate) use keys::{Found, Keys};
 pub(crate) use layer::Layer;

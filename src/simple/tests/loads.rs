@@ -131,6 +131,20 @@ fn a_burst_that_has_fitted_stays_while_few_keys_follow() {
 }
 
 #[test]
+fn a_filter_that_stays_overloaded_makes_good_use_of_its_memory() {
+    const KEYS_PER_WINDOW: u64 = 500_000;
+    const LIMIT: u64 = 1 << 20;
+    let clock = TestClock::default();
+    let filter = filter(10_000, LIMIT, &clock);
+    for key in 0..3 * KEYS_PER_WINDOW {
+        filter.insert(key);
+        clock.pass(STEPS_OF_A_WINDOW as u64 * STEP_MS / KEYS_PER_WINDOW);
+    }
+    let held = 100 * (0..3 * KEYS_PER_WINDOW).step_by(100).filter(|key| filter.contains(key)).count();
+    assert!(2.0 * held as f64 * BYTES_PER_KEY > LIMIT as f64, "{held} keys");
+}
+
+#[test]
 fn a_key_takes_30_bits_and_33_if_a_twentieth_more_come() {
     const EXPECTED: u64 = 120_000;
     for (keys, most_bits) in [(EXPECTED, 30.0), (EXPECTED / 20 * 21, 33.0)] {
