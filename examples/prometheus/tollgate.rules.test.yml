@@ -208,7 +208,7 @@ tests:
           - exp_labels: { severity: warning, job: kafka, instance: absorbs }
             exp_annotations:
               summary: "Tollgate forgets producers that were idle for 22m 0s on absorbs"
-              description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be stored twice. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
+              description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be duplicated. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
 
   - name: mode pack in a heap of 1 GB
     interval: 1m

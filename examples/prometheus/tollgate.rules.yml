@@ -92,7 +92,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate forgets producers that were idle for {{ $value | humanizeDuration }} on {{ $labels.instance }}"
-          description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be stored twice. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
+          description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be duplicated. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
 
       - alert: TollgateRefusesNewProducers
         expr: increase(tollgate_heap_refused_requests_total[5m]) > 0 and on (job, instance) tollgate_mode{mode="enforce"}
@@ -110,7 +110,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Tollgate forgets active producers to protect the heap of {{ $labels.instance }}"
-          description: "This is the last resort. A batch that such a producer sends again may be stored twice or out of order. Search the broker's log for 'Tollgate forgets active producers': it names the topics. Stop the flood, or give the broker more heap: a follower needs as much as its leaders (docs/heap.md)."
+          description: "This is the last resort. A batch that such a producer sends again may be duplicated or written out of order. Search the broker's log for 'Tollgate forgets active producers': it names the topics. Stop the flood, or give the broker more heap: a follower needs as much as its leaders (docs/heap.md)."
 
       - alert: TollgateHeapUnprotected
         expr: >-
