@@ -21,7 +21,8 @@ pub fn reasons(census: &Census<'_>, clients: &Clients, rate: f64, is_heap_safe: 
     }
     if clients.leaks.is_empty() {
         reasons.push(
-            "No quota is needed now: the log shows no leak, and the agent protects the heap without a quota."
+            "No quota is needed now: the log shows no leak that a quota would slow, and the agent protects \
+             the heap without one."
                 .to_owned(),
         );
     } else if is_heap_safe {
