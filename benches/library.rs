@@ -137,7 +137,7 @@ fn login() -> Results {
     let oldest: Vec<_> = (0..key_count() as u64 / 4).collect();
     let (alone, beside) = oldest.split_at(oldest.len() * 2 / 3);
     let mut results = take_turns("login", alone, &mut [("single", &mut ours), ("papaya", &mut theirs)]);
-    sleep_in_other_threads();
+    sleep_in_other_threads(100);
     results.extend(take_turns(
         "login_beside_sleepers",
         beside,

@@ -171,7 +171,7 @@ fn new_keys() -> Results {
             ("fastbloom", &mut insert),
         ],
     );
-    sleep_in_other_threads();
+    sleep_in_other_threads(100);
     results.extend(take_turns(
         "new_beside_sleepers",
         &vec![(); key_count()],

@@ -93,11 +93,10 @@ impl Gate {
 
 /// Starts threads that use an engine once, and then sleep until the process ends. Whoever replaces
 /// a principal looks at each of them, in case it is reading the old one.
-pub fn sleep_in_other_threads() {
-    const SLEEPERS: usize = 100;
+pub fn sleep_in_other_threads(sleepers: usize) {
     let gate = Arc::new(Gate::new(roomy()));
-    let ready = Arc::new(Barrier::new(SLEEPERS + 1));
-    for _ in 0..SLEEPERS {
+    let ready = Arc::new(Barrier::new(sleepers + 1));
+    for _ in 0..sleepers {
         let (gate, ready) = (Arc::clone(&gate), Arc::clone(&ready));
         std::thread::spawn(move || {
             assert!(!gate.engine.contains(gate.alice, 0, gate.now));

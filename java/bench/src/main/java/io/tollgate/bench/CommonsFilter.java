@@ -41,7 +41,20 @@ final class CommonsFilter {
 
     /** Returns whether the key was new. */
     boolean insert(long key) {
+        return insert(key, clockMs.getAsLong());
+    }
+
+    /** Reads the clock and takes the lock once for all keys. */
+    synchronized boolean[] insertMany(long[] keys) {
         long nowMs = clockMs.getAsLong();
+        boolean[] areNew = new boolean[keys.length];
+        for (int i = 0; i < keys.length; i++) {
+            areNew[i] = insert(keys[i], nowMs);
+        }
+        return areNew;
+    }
+
+    private boolean insert(long key, long nowMs) {
         IndexExtractor indices = new EnhancedDoubleHasher(mix(key), mix(~key)).indices(shape);
         if (nowMs < nextLayerMs && newest.contains(indices)) {
             return false;

@@ -3,6 +3,7 @@ package io.tollgate.bench;
 import io.tollgate.LayeredBloomFilter;
 import java.util.function.LongPredicate;
 import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
@@ -32,6 +33,18 @@ public class FilterInsert extends Brief {
     @Threads(2)
     public boolean commonsTwoThreads(Peer state, SpreadCursor at) {
         return state.filter.insert(at.next(KEYS));
+    }
+
+    @Benchmark
+    @OperationsPerInvocation(Batch.KEYS)
+    public boolean[] tollgateMany(Ours state, Batch batch) {
+        return state.filter.insertMany(batch.next(KEYS));
+    }
+
+    @Benchmark
+    @OperationsPerInvocation(Batch.KEYS)
+    public boolean[] commonsMany(Peer state, Batch batch) {
+        return state.filter.insertMany(batch.next(KEYS));
     }
 
     @State(Scope.Benchmark)

@@ -6,6 +6,7 @@ import java.time.InstantSource;
 import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
@@ -23,12 +24,32 @@ public class FilterNew extends Brief {
         return state.filter.insert(state.keys++);
     }
 
+    @Benchmark
+    @OperationsPerInvocation(Batch.KEYS)
+    public boolean[] tollgateMany(Ours state) {
+        return state.filter.insertMany(state.nextBatch());
+    }
+
+    @Benchmark
+    @OperationsPerInvocation(Batch.KEYS)
+    public boolean[] commonsMany(Peer state) {
+        return state.filter.insertMany(state.nextBatch());
+    }
+
     /** The system's clock, and a further period for each layer's worth of keys. */
     @State(Scope.Thread)
     public abstract static class FastClock implements InstantSource {
         long keys;
 
         private final long start = System.nanoTime();
+        private final long[] batch = new long[Batch.KEYS];
+
+        long[] nextBatch() {
+            for (int i = 0; i < batch.length; i++) {
+                batch[i] = keys++;
+            }
+            return batch;
+        }
 
         @Override
         public long millis() {
@@ -50,8 +71,9 @@ public class FilterNew extends Brief {
             long kept = IntStream.rangeClosed(1, 1_000)
                     .filter(i -> !insert.test(first + i))
                     .count();
+            // A batch that ends in a period brings its earlier keys into that period, too.
             long overdue = IntStream.rangeClosed(1, 1_000)
-                    .filter(i -> !insert.test(first - i))
+                    .filter(i -> !insert.test(first - Batch.KEYS - i))
                     .count();
             if (kept < 1_000 || overdue > 20) {
                 throw new IllegalStateException(

@@ -1,0 +1,80 @@
+//! The peers of the limiter: governor for the quotas, and a map for the active keys. Both store a
+//! hash of tenant and key, so a look-up allocates nothing. Both may charge two threads for one key.
+
+use crate::clock::{since, WINDOW};
+use dashmap::DashMap;
+use foldhash::fast::RandomState as FastHash;
+use governor::{clock::DefaultClock, state::keyed::DashMapStateStore, RateLimiter};
+use std::hash::BuildHasher;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Instant;
+
+pub struct WithMoka {
+    hash: FastHash,
+    active: moka::sync::Cache<u64, (), FastHash>,
+    quotas: RateLimiter<u64, DashMapStateStore<u64, FastHash>, DefaultClock>,
+}
+
+impl WithMoka {
+    pub fn new(per_hour: u32, capacity: usize) -> Self {
+        let hash = FastHash::default();
+        let cache = moka::sync::Cache::builder().time_to_idle(WINDOW);
+        let quota = governor::Quota::per_hour(per_hour.try_into().unwrap());
+        Self {
+            active: cache.initial_capacity(capacity).build_with_hasher(hash.clone()),
+            quotas: RateLimiter::dashmap_with_hasher(quota, hash.clone()),
+            hash,
+        }
+    }
+
+    #[inline]
+    pub fn check(&self, tenant: &str, key: u64) -> bool {
+        let both = self.hash.hash_one((tenant, key));
+        if self.active.get(&both).is_some() {
+            return true;
+        }
+        let passes = self.quotas.check_key(&self.hash.hash_one(tenant)).is_ok();
+        if passes {
+            self.active.insert(both, ());
+        }
+        passes
+    }
+}
+
+/// It never removes an expired key, so its memory has no bound.
+pub struct WithDashMap {
+    hash: FastHash,
+    start: Instant,
+    /// The second in which each key expires.
+    active: DashMap<u64, AtomicU64, FastHash>,
+    quotas: RateLimiter<u64, DashMapStateStore<u64, FastHash>, DefaultClock>,
+}
+
+impl WithDashMap {
+    pub fn new(per_hour: u32, capacity: usize) -> Self {
+        let hash = FastHash::default();
+        let quota = governor::Quota::per_hour(per_hour.try_into().unwrap());
+        let active = DashMap::with_capacity_and_hasher(capacity, hash.clone());
+        // Touches each page, or the first keys would pay for the memory of all.
+        (0..capacity as u64 / 4).for_each(|key| _ = active.insert(key, AtomicU64::new(0)));
+        active.clear();
+        let quotas = RateLimiter::dashmap_with_hasher(quota, hash.clone());
+        Self { hash, start: Instant::now(), active, quotas }
+    }
+
+    #[inline]
+    pub fn check(&self, tenant: &str, key: u64) -> bool {
+        let now = since(self.start).as_secs();
+        let renewed = now + WINDOW.as_secs();
+        let both = self.hash.hash_one((tenant, key));
+        if let Some(expiry) = self.active.get(&both).filter(|expiry| now < expiry.load(Relaxed)) {
+            expiry.store(renewed, Relaxed);
+            return true;
+        }
+        let passes = self.quotas.check_key(&self.hash.hash_one(tenant)).is_ok();
+        if passes {
+            self.active.insert(both, AtomicU64::new(renewed));
+        }
+        passes
+    }
+}

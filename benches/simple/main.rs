@@ -1,0 +1,29 @@
+//! Measures `LayeredBloomFilter` and `KeyLimiter` as they are called, with the clock and the hash.
+
+mod clock;
+#[path = "../common/mod.rs"]
+mod common;
+mod filter;
+mod governors;
+mod limiter;
+mod rings;
+mod threads;
+mod timer;
+
+fn main() {
+    common::turns::compare(
+        "simple",
+        &[
+            ("filter", threads::filter),
+            ("filter_small", || filter::calls::<u64>("small", 10_000)),
+            ("filter_million", || filter::calls::<u64>("million", 1_000_000)),
+            ("filter_large", || filter::calls::<u64>("large", 10_000_000)),
+            ("filter_strings", || filter::calls::<String>("strings", 1_000_000)),
+            ("filter_memory", filter::memory),
+            ("filter_slowest", filter::slowest),
+            ("limiter", threads::limiter),
+            ("limiter_alone", || limiter::calls("alone", 0)),
+            ("limiter_sleepers", || limiter::calls("sleepers", 200)),
+        ],
+    );
+}
