@@ -34,8 +34,8 @@ fn a_page_without_markers_is_an_error_and_does_not_change() {
     assert_eq!(fs::read_to_string(directory.join("page.md")).unwrap(), "# A page\n");
 }
 
-/// The only row of the report, after rounds that each wrote this one file.
-fn row_after(file: &str, rounds: &[Value]) -> Value {
+/// The directory of the report, after rounds that each wrote this one file.
+fn report_after(file: &str, rounds: &[Value]) -> PathBuf {
     let directory = directory(file, &[]);
     for (number, results) in (1..).zip(rounds) {
         let round = directory.join(format!("bench/round-{number}"));
@@ -44,7 +44,12 @@ fn row_after(file: &str, rounds: &[Value]) -> Value {
     }
     let output = run(&["benchmarks"], &directory);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let report = fs::read(directory.join("bench/report.json")).unwrap();
+    directory
+}
+
+/// The only row of that report.
+fn row_after(file: &str, rounds: &[Value]) -> Value {
+    let report = fs::read(report_after(file, rounds).join("bench/report.json")).unwrap();
     let [row] = serde_json::from_slice(&report).unwrap();
     row
 }
@@ -79,6 +84,34 @@ fn a_slow_run_of_one_thread_does_not_hide_what_two_cost() {
     let row = row_after("contention.json", &[round(40.0), round(20.0)]);
     assert_eq!(row["ratio"], 1.5);
     assert_eq!(row["met"], false);
+}
+
+#[test]
+fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
+    let round = json!({
+        "bits/expected/tollgate": [32.0],
+        "bits/expected/fastbloom": [64.0],
+        "alone/first/tollgate": [200.0],
+        "alone/first/dashmap": [100.0],
+    });
+    let directory = report_after("simple.json", &[round.clone(), round]);
+    let chart = fs::read_to_string(directory.join("bench/benchmarks.svg")).unwrap();
+    for text in ["32.0 bits", "governor with DashMap", "Measured in 2 rounds"] {
+        assert!(chart.contains(text), "the chart lacks {text}");
+    }
+    let bar = |colour: &str, attribute: &str| -> f64 {
+        let line = chart.lines().find(|line| line.contains(colour)).unwrap();
+        line.split_once(attribute).unwrap().1.split('"').nth(1).unwrap().parse().unwrap()
+    };
+    let [blue, orange] = ["#0072B2", "#D55E00"];
+    assert!(bar(blue, "width") > 0.0);
+    assert_eq!(bar(blue, "width"), bar(orange, "width"));
+    assert_eq!(bar(blue, "x") + bar(blue, "width"), bar(orange, "x"));
+    assert!(!directory.join("docs").exists(), "rows are missing");
+
+    let report: Value =
+        serde_json::from_slice(&fs::read(directory.join("bench/report.json")).unwrap()).unwrap();
+    assert_eq!(report[0]["met"], false, "32 bits are too many, whatever the peer takes");
 }
 
 #[test]

@@ -3,13 +3,14 @@
 use std::process::Command;
 
 /// One sentence.
-pub fn describe(jvm: Option<String>) -> String {
+pub fn describe(rounds: usize, jvm: Option<String>) -> String {
     let cores = std::thread::available_parallelism().ok().map(|cores| cores.to_string());
     let last_cache = read("/sys/devices/system/cpu/cpu0/cache/index3/size");
     let [processor, cores, last_cache, rustc, jvm] = [processor(), cores, last_cache, rustc(), jvm]
         .map(|fact| fact.unwrap_or_else(|| "unknown".to_owned()));
     let architecture = std::env::consts::ARCH;
-    format!("Measured on {cores} cores of {processor} ({architecture}, L3 cache {last_cache}), with Rust {rustc} and {jvm}.")
+    let plural = if rounds == 1 { "" } else { "s" };
+    format!("Measured in {rounds} round{plural} on {cores} cores of {processor} ({architecture}, L3 cache {last_cache}), with Rust {rustc} and {jvm}.")
 }
 
 fn read(path: &str) -> Option<String> {

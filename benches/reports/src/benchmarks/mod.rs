@@ -1,7 +1,9 @@
-//! Writes the results of the benchmarks into docs/measurements.md and target/bench/report.json.
+//! Writes the results of the benchmarks into docs/measurements.md and docs/benchmarks.svg.
 //!
-//! If a row was not measured, the page stays as it is.
+//! If a row was not measured, both stay as they are. target/bench always gets report.json and the
+//! chart.
 
+mod chart;
 mod machine;
 mod ratio;
 mod results;
@@ -9,7 +11,7 @@ mod rows;
 
 use ratio::{least, Ratio};
 use results::Results;
-use rows::{Row, ROWS};
+use rows::{Row, Target, ROWS};
 use serde_json::{json, Value};
 use std::path::Path;
 use tollgate_cli::output;
@@ -31,9 +33,17 @@ impl Measured {
         Some(Self { row, ours: least(&ours), peers: least(&peers), ratio: Ratio::of(&ours, &peers) })
     }
 
+    /// The highest ratio that is aimed at.
+    fn target(&self) -> Option<f64> {
+        Some(match self.row.target? {
+            Target::Ratio(ratio) => ratio,
+            Target::Figure(figure) => figure / self.peers,
+        })
+    }
+
     /// `None` if there is no target.
     fn is_met(&self) -> Option<bool> {
-        Some(self.ratio.of_best <= self.row.target?)
+        Some(self.ratio.of_best <= self.target()?)
     }
 
     /// In the order of [`COLUMNS`].
@@ -51,14 +61,14 @@ impl Measured {
     }
 
     fn target_cell(&self) -> String {
-        let target = self.row.target.map_or_else(String::new, |most| format!("≤ {most}"));
+        let target = self.target().map_or_else(String::new, |most| format!("≤ {most:.2}"));
         let verdict = if self.is_met() == Some(false) { " **missed**" } else { "" };
         target + verdict
     }
 
     /// The row of report.json. `None` if there is no target.
     fn json(&self) -> Option<Value> {
-        let (target, met) = self.row.target.zip(self.is_met())?;
+        let (target, met) = self.target().zip(self.is_met())?;
         let name = format!("{}, against {}", self.row.name, self.row.peer);
         let Ratio { of_best, spread } = self.ratio;
         Some(json!({ "name": name, "ratio": of_best, "spread": spread, "target": target, "met": met }))
@@ -99,7 +109,9 @@ pub fn write() -> Result<(), String> {
     let targets: Vec<_> = measured.iter().filter_map(Measured::json).collect();
     output::write(&crate::target_dir().join("bench/report.json"), &format!("{:#}\n", json!(targets)))?;
 
-    let machine = machine::describe(results.jvm());
+    let machine = machine::describe(results.rounds(), results.jvm());
+    let chart = chart::svg(&measured, &machine);
+    output::write(&crate::target_dir().join("bench/benchmarks.svg"), &chart)?;
     let missing = ROWS.len() - measured.len();
     // A quick run only shows that the benchmarks work. Its numbers are not good enough for the
     // page.
@@ -111,6 +123,7 @@ pub fn write() -> Result<(), String> {
             "make bench",
             &format!("{on_page}\n{machine}\n"),
         )?;
+        output::write(Path::new("docs/benchmarks.svg"), &chart)?;
     }
     let count = |is_met| measured.iter().filter(|row| row.is_met() == Some(is_met)).count();
     let [met, missed] = [true, false].map(count);

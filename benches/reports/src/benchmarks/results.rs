@@ -43,6 +43,10 @@ impl Results {
         Self(folders.take_while(|folder| folder.is_dir()).map(Round::read).collect())
     }
 
+    pub fn rounds(&self) -> usize {
+        self.0.len()
+    }
+
     /// The version of Java that ran JMH.
     pub fn jvm(&self) -> Option<String> {
         let run = self.0.first()?.jmh.first()?;

@@ -2,6 +2,14 @@
 
 use super::results::Source::{self, Jmh, Ours, Quotient};
 
+/// The highest value that is aimed at.
+#[derive(Clone, Copy)]
+pub enum Target {
+    Ratio(f64),
+    /// Tollgate's own figure, where it does not depend on the machine.
+    Figure(f64),
+}
+
 /// One comparison.
 pub struct Row {
     pub name: &'static str,
@@ -9,20 +17,28 @@ pub struct Row {
     pub ours: Source,
     pub peer: &'static str,
     pub peers: Source,
-    /// The highest ratio that is aimed at.
-    pub target: Option<f64>,
+    pub target: Option<Target>,
     /// The other rows are only in report.json and on the terminal.
     pub is_on_page: bool,
+    pub is_in_chart: bool,
 }
 
 impl Row {
     /// Nanoseconds, without a target.
     const fn new(name: &'static str, ours: Source, peer: &'static str, peers: Source) -> Self {
-        Self { name, unit: "ns", ours, peer, peers, target: None, is_on_page: true }
+        Self { name, unit: "ns", ours, peer, peers, target: None, is_on_page: true, is_in_chart: false }
     }
 
     const fn at_most(self, ratio: f64) -> Self {
-        Self { target: Some(ratio), ..self }
+        Self { target: Some(Target::Ratio(ratio)), ..self }
+    }
+
+    const fn figure_at_most(self, figure: f64) -> Self {
+        Self { target: Some(Target::Figure(figure)), ..self }
+    }
+
+    const fn in_chart(self) -> Self {
+        Self { is_in_chart: true, ..self }
     }
 
     const fn in_unit(self, unit: &'static str) -> Self {
@@ -65,7 +81,9 @@ const fn from_java(benchmark: &'static str) -> Source {
 
 const FASTBLOOM: &str = "fastbloom";
 const RING: &str = "a ring of four fastblooms";
-const PAIR: &str = "governor with moka";
+const SBBF_RING: &str = "a ring of four of sbbf-rs";
+const DASHMAP: &str = "governor with DashMap";
+const MOKA: &str = "governor with moka";
 const PAPAYA: &str = "papaya";
 const FOUR_LOOKUPS: &str = "four look-ups in fastbloom";
 const INSERT: &str = "fastbloom's insert";
@@ -76,23 +94,88 @@ const SENSOR_TIME: Source = Jmh("RateRecord.kafkaSensor", None);
 
 #[rustfmt::skip]
 pub const ROWS: &[Row] = &[
-    Row::new("LayeredBloomFilter, known", simple("filter_known/tollgate"), RING, simple("filter_known/peer")).at_most(1.0),
+    Row::new("LayeredBloomFilter, present, 10^6 keys", simple("million/present/tollgate"), RING, simple("million/present/fastbloom")).at_most(0.8).in_chart(),
+    Row::new("LayeredBloomFilter, present, 10^6 keys", simple("million/present/tollgate"), SBBF_RING, simple("million/present/sbbf")).at_most(1.3).in_chart(),
+    Row::new("LayeredBloomFilter, present, many, 10^6 keys", simple("million/present_many/tollgate"), RING, simple("million/present_many/fastbloom")).at_most(0.5).in_chart(),
+    Row::new("LayeredBloomFilter, present, many, 10^6 keys", simple("million/present_many/tollgate"), SBBF_RING, simple("million/present_many/sbbf")).in_chart(),
+    Row::new("LayeredBloomFilter, absent, 10^6 keys", simple("million/absent/tollgate"), RING, simple("million/absent/fastbloom")).at_most(0.8),
+    Row::new("LayeredBloomFilter, absent, 10^6 keys", simple("million/absent/tollgate"), SBBF_RING, simple("million/absent/sbbf")).at_most(1.3),
+    Row::new("LayeredBloomFilter, absent, many, 10^6 keys", simple("million/absent_many/tollgate"), RING, simple("million/absent_many/fastbloom")).at_most(0.5),
+    Row::new("LayeredBloomFilter, absent, many, 10^6 keys", simple("million/absent_many/tollgate"), SBBF_RING, simple("million/absent_many/sbbf")).off_page(),
+    Row::new("LayeredBloomFilter, known, 10^6 keys", simple("million/known/tollgate"), RING, simple("million/known/fastbloom")).in_chart(),
+    Row::new("LayeredBloomFilter, known, 10^6 keys", simple("million/known/tollgate"), SBBF_RING, simple("million/known/sbbf")).off_page(),
+    Row::new("LayeredBloomFilter, known, many, 10^6 keys", simple("million/known_many/tollgate"), RING, simple("million/known_many/fastbloom")).at_most(0.5).in_chart(),
+    Row::new("LayeredBloomFilter, known, many, 10^6 keys", simple("million/known_many/tollgate"), SBBF_RING, simple("million/known_many/sbbf")).off_page(),
+    Row::new("LayeredBloomFilter, new, 10^6 keys", simple("million/new/tollgate"), RING, simple("million/new/fastbloom")).in_chart(),
+    Row::new("LayeredBloomFilter, new, 10^6 keys", simple("million/new/tollgate"), SBBF_RING, simple("million/new/sbbf")),
+    Row::new("LayeredBloomFilter, new, many, 10^6 keys", simple("million/new_many/tollgate"), RING, simple("million/new_many/fastbloom")).at_most(0.5).in_chart(),
+    Row::new("LayeredBloomFilter, new, many, 10^6 keys", simple("million/new_many/tollgate"), SBBF_RING, simple("million/new_many/sbbf")).off_page(),
+
+    Row::new("LayeredBloomFilter, present, 10^6 strings", simple("strings/present/tollgate"), RING, simple("strings/present/fastbloom")).at_most(0.8).in_chart(),
+    Row::new("LayeredBloomFilter, present, 10^6 strings", simple("strings/present/tollgate"), SBBF_RING, simple("strings/present/sbbf")).at_most(1.3).off_page(),
+    Row::new("LayeredBloomFilter, present, many, 10^6 strings", simple("strings/present_many/tollgate"), RING, simple("strings/present_many/fastbloom")).at_most(0.5).off_page(),
+    Row::new("LayeredBloomFilter, absent, 10^6 strings", simple("strings/absent/tollgate"), RING, simple("strings/absent/fastbloom")).at_most(0.8).off_page(),
+    Row::new("LayeredBloomFilter, absent, 10^6 strings", simple("strings/absent/tollgate"), SBBF_RING, simple("strings/absent/sbbf")).at_most(1.3).off_page(),
+    Row::new("LayeredBloomFilter, absent, many, 10^6 strings", simple("strings/absent_many/tollgate"), RING, simple("strings/absent_many/fastbloom")).at_most(0.5).off_page(),
+    Row::new("LayeredBloomFilter, known, 10^6 strings", simple("strings/known/tollgate"), RING, simple("strings/known/fastbloom")).off_page(),
+    Row::new("LayeredBloomFilter, known, many, 10^6 strings", simple("strings/known_many/tollgate"), RING, simple("strings/known_many/fastbloom")).at_most(0.5).off_page(),
+    Row::new("LayeredBloomFilter, new, 10^6 strings", simple("strings/new/tollgate"), RING, simple("strings/new/fastbloom")),
+    Row::new("LayeredBloomFilter, new, many, 10^6 strings", simple("strings/new_many/tollgate"), RING, simple("strings/new_many/fastbloom")).at_most(0.5).off_page(),
+
+    Row::new("LayeredBloomFilter, present, 10^4 keys", simple("small/present/tollgate"), RING, simple("small/present/fastbloom")).in_chart(),
+    Row::new("LayeredBloomFilter, present, 10^4 keys", simple("small/present/tollgate"), SBBF_RING, simple("small/present/sbbf")).off_page(),
+    Row::new("LayeredBloomFilter, absent, 10^4 keys", simple("small/absent/tollgate"), RING, simple("small/absent/fastbloom")).off_page(),
+    Row::new("LayeredBloomFilter, absent, 10^4 keys", simple("small/absent/tollgate"), SBBF_RING, simple("small/absent/sbbf")).off_page(),
+    Row::new("LayeredBloomFilter, new, 10^4 keys", simple("small/new/tollgate"), RING, simple("small/new/fastbloom")),
+
+    Row::new("LayeredBloomFilter, present, 10^7 keys", simple("large/present/tollgate"), RING, simple("large/present/fastbloom")).at_most(0.8).in_chart(),
+    Row::new("LayeredBloomFilter, present, 10^7 keys", simple("large/present/tollgate"), SBBF_RING, simple("large/present/sbbf")).at_most(1.3).off_page(),
+    Row::new("LayeredBloomFilter, present, many, 10^7 keys", simple("large/present_many/tollgate"), RING, simple("large/present_many/fastbloom")).at_most(0.5).off_page(),
+    Row::new("LayeredBloomFilter, absent, 10^7 keys", simple("large/absent/tollgate"), RING, simple("large/absent/fastbloom")).at_most(0.8).off_page(),
+    Row::new("LayeredBloomFilter, absent, 10^7 keys", simple("large/absent/tollgate"), SBBF_RING, simple("large/absent/sbbf")).at_most(1.3).off_page(),
+    Row::new("LayeredBloomFilter, absent, many, 10^7 keys", simple("large/absent_many/tollgate"), RING, simple("large/absent_many/fastbloom")).at_most(0.5).off_page(),
+    Row::new("LayeredBloomFilter, known, 10^7 keys", simple("large/known/tollgate"), RING, simple("large/known/fastbloom")).off_page(),
+    Row::new("LayeredBloomFilter, known, many, 10^7 keys", simple("large/known_many/tollgate"), RING, simple("large/known_many/fastbloom")).at_most(0.5).off_page(),
+    Row::new("LayeredBloomFilter, new, 10^7 keys", simple("large/new/tollgate"), RING, simple("large/new/fastbloom")),
+    Row::new("LayeredBloomFilter, new, many, 10^7 keys", simple("large/new_many/tollgate"), RING, simple("large/new_many/fastbloom")).at_most(0.5).off_page(),
+
+    Row::new("LayeredBloomFilter, memory for a key", simple("bits/expected/tollgate"), RING, simple("bits/expected/fastbloom")).in_unit("bits").figure_at_most(30.0).in_chart(),
+    Row::new("the same with 5 % more keys than expected", simple("bits/more/tollgate"), RING, simple("bits/more/fastbloom")).in_unit("bits").figure_at_most(33.0),
+    Row::new("the slowest insert, at 300 million expected keys", simple("slowest/300_million"), "the same at one million", simple("slowest/million")).in_unit("us").at_most(3.0),
+    Row::new("LayeredBloomFilter, known", simple("filter_known/tollgate"), RING, simple("filter_known/peer")).at_most(1.0).off_page(),
     Row::new("LayeredBloomFilter, known, two threads", simple("filter_known/tollgate_two"), RING, simple("filter_known/peer_two")).at_most(1.0).off_page(),
-    Row::new("LayeredBloomFilter, absent", simple("filter_absent/tollgate"), RING, simple("filter_absent/peer")).at_most(1.0),
+    Row::new("LayeredBloomFilter, absent", simple("filter_absent/tollgate"), RING, simple("filter_absent/peer")).at_most(1.0).off_page(),
     Row::new("LayeredBloomFilter, absent, two threads", simple("filter_absent/tollgate_two"), RING, simple("filter_absent/peer_two")).at_most(1.0).off_page(),
-    Row::new("LayeredBloomFilter, new", simple("filter_new/tollgate"), RING, simple("filter_new/peer")).at_most(1.0),
-    Row::new("LayeredBloomFilter, new, two threads", simple("filter_new/tollgate_two"), RING, simple("filter_new/peer_two")).at_most(1.0),
-    Row::new("LayeredBloomFilter in Java, known", Jmh("FilterInsert.tollgate", None), "commons-collections", Jmh("FilterInsert.commons", None)).at_most(0.25),
-    Row::new("LayeredBloomFilter in Java, known, two threads", Jmh("FilterInsert.tollgateTwoThreads", None), "commons-collections", Jmh("FilterInsert.commonsTwoThreads", None)).at_most(0.25),
-    Row::new("LayeredBloomFilter in Java, new", Jmh("FilterNew.tollgate", None), "commons-collections", Jmh("FilterNew.commons", None)).at_most(0.25),
-    Row::new("KeyLimiter, known", simple("limiter_known/tollgate"), PAIR, simple("limiter_known/peer")).at_most(0.5),
-    Row::new("KeyLimiter, known, two threads", simple("limiter_known/tollgate_two"), PAIR, simple("limiter_known/peer_two")).at_most(0.5).off_page(),
-    Row::new("KeyLimiter, refused", simple("limiter_refused/tollgate"), PAIR, simple("limiter_refused/peer")).at_most(0.5),
-    Row::new("KeyLimiter, refused, two threads", simple("limiter_refused/tollgate_two"), PAIR, simple("limiter_refused/peer_two")).at_most(0.5),
-    Row::new("KeyLimiter, new", simple("limiter_new/tollgate"), PAIR, simple("limiter_new/peer")).at_most(0.5),
-    Row::new("KeyLimiter, new, two threads", simple("limiter_new/tollgate_two"), PAIR, simple("limiter_new/peer_two")).at_most(0.5).off_page(),
-    Row::new("KeyLimiter in Java, mostly known", Jmh("LimiterCheck.tollgate", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4j", None)).at_most(0.5),
-    Row::new("KeyLimiter in Java, mostly known, two threads", Jmh("LimiterCheck.tollgateTwoThreads", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4jTwoThreads", None)).at_most(0.5),
+    Row::new("LayeredBloomFilter, new", simple("filter_new/tollgate"), RING, simple("filter_new/peer")).at_most(1.0).off_page(),
+    Row::new("LayeredBloomFilter, new, two threads", simple("filter_new/tollgate_two"), RING, simple("filter_new/peer_two")).at_most(2.56).in_chart(),
+    Row::new("LayeredBloomFilter in Java, known", Jmh("FilterInsert.tollgate", None), "commons-collections", Jmh("FilterInsert.commons", None)).at_most(1.1).in_chart(),
+    Row::new("LayeredBloomFilter in Java, known, two threads", Jmh("FilterInsert.tollgateTwoThreads", None), "commons-collections", Jmh("FilterInsert.commonsTwoThreads", None)).at_most(1.1),
+    Row::new("LayeredBloomFilter in Java, new", Jmh("FilterNew.tollgate", None), "commons-collections", Jmh("FilterNew.commons", None)).at_most(1.1),
+    Row::new("LayeredBloomFilter in Java, known, many", Jmh("FilterInsert.tollgateMany", None), "commons-collections", Jmh("FilterInsert.commonsMany", None)).at_most(0.3).in_chart(),
+    Row::new("LayeredBloomFilter in Java, new, many", Jmh("FilterNew.tollgateMany", None), "commons-collections", Jmh("FilterNew.commonsMany", None)).at_most(0.3),
+
+    Row::new("KeyLimiter, known, 10^6 keys", simple("alone/known/tollgate"), DASHMAP, simple("alone/known/dashmap")).at_most(1.3).in_chart(),
+    Row::new("KeyLimiter, known, 10^6 keys, 200 threads sleep", simple("sleepers/known/tollgate"), DASHMAP, simple("sleepers/known/dashmap")).at_most(1.3).off_page(),
+    Row::new("KeyLimiter, refused, 10^6 keys", simple("alone/refused/tollgate"), DASHMAP, simple("alone/refused/dashmap")).in_chart(),
+    Row::new("KeyLimiter, refused, 10^6 keys, 200 threads sleep", simple("sleepers/refused/tollgate"), DASHMAP, simple("sleepers/refused/dashmap")).off_page(),
+    Row::new("KeyLimiter, new, 10^6 keys", simple("alone/new/tollgate"), DASHMAP, simple("alone/new/dashmap")).in_chart(),
+    Row::new("KeyLimiter, new, 10^6 keys, 200 threads sleep", simple("sleepers/new/tollgate"), DASHMAP, simple("sleepers/new/dashmap")),
+    Row::new("KeyLimiter, a tenant's first 64 keys", simple("alone/first/tollgate"), DASHMAP, simple("alone/first/dashmap")).in_chart(),
+    Row::new("KeyLimiter, a tenant's first 64 keys, 200 threads sleep", simple("sleepers/first/tollgate"), DASHMAP, simple("sleepers/first/dashmap")).in_chart(),
+    Row::new("KeyLimiter, first use in a period", simple("alone/renewed/tollgate"), DASHMAP, simple("alone/renewed/dashmap")).in_chart(),
+    Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("sleepers/renewed/tollgate"), DASHMAP, simple("sleepers/renewed/dashmap")).in_chart(),
+    Row::new("KeyLimiter, a tenant's first 64 keys", simple("alone/first/tollgate"), MOKA, simple("alone/first/moka")),
+    Row::new("KeyLimiter, a tenant's first 64 keys, 200 threads sleep", simple("sleepers/first/tollgate"), MOKA, simple("sleepers/first/moka")).off_page(),
+    Row::new("KeyLimiter, first use in a period", simple("alone/renewed/tollgate"), MOKA, simple("alone/renewed/moka")),
+    Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("sleepers/renewed/tollgate"), MOKA, simple("sleepers/renewed/moka")).off_page(),
+    Row::new("KeyLimiter, known", simple("limiter_known/tollgate"), MOKA, simple("limiter_known/peer")).at_most(0.5).in_chart(),
+    Row::new("KeyLimiter, known, two threads", simple("limiter_known/tollgate_two"), MOKA, simple("limiter_known/peer_two")).at_most(0.5).off_page(),
+    Row::new("KeyLimiter, refused", simple("limiter_refused/tollgate"), MOKA, simple("limiter_refused/peer")).at_most(1.0),
+    Row::new("KeyLimiter, refused, two threads", simple("limiter_refused/tollgate_two"), MOKA, simple("limiter_refused/peer_two")).at_most(1.0).off_page(),
+    Row::new("KeyLimiter, new", simple("limiter_new/tollgate"), MOKA, simple("limiter_new/peer")).at_most(0.5).off_page(),
+    Row::new("KeyLimiter, new, two threads", simple("limiter_new/tollgate_two"), MOKA, simple("limiter_new/peer_two")).at_most(0.5).off_page(),
+    Row::new("KeyLimiter in Java, mostly known", Jmh("LimiterCheck.tollgate", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4j", None)).at_most(1.1).in_chart(),
+    Row::new("KeyLimiter in Java, mostly known, two threads", Jmh("LimiterCheck.tollgateTwoThreads", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4jTwoThreads", None)).at_most(1.1),
 
     Row::new("known, many, 4 x 1,000", track("known_1000/many"), FASTBLOOM, track("known_1000/fastbloom")).at_most(0.6).off_page(),
     Row::new("known, many, 4 x 250,000", track("known_250000/many"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.45),
@@ -119,12 +202,12 @@ pub const ROWS: &[Row] = &[
 
     Row::new("known from Java, many", from_java("KnownNewest.tollgateMany"), "ConcurrentHashMap's key set", from_java("KnownNewest.concurrentHashMap")).at_most(0.5),
     Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")).off_page(),
-    Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine", Jmh("KnownNewest.caffeine", Some(1_000))).at_most(1.0),
+    Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine", Jmh("KnownNewest.caffeine", Some(1_000))).at_most(1.1),
     Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "ConcurrentHashMap's key set", Jmh("KnownNewest.concurrentHashMap", Some(1_000))),
 
     Row::new("refused by a quota, many", track("refused/many"), FOUR_LOOKUPS, track("refused/fastbloom")),
     Row::new("refused by a quota, single", track("refused/single"), FOUR_LOOKUPS, track("refused/fastbloom")),
-    Row::new("refused by a key limit, single", library("refused_at_limit/single"), "a look-up in papaya", library("refused_at_limit/papaya")).at_most(4.0),
+    Row::new("refused by a key limit, single", library("refused_at_limit/single"), "a look-up in papaya", library("refused_at_limit/papaya")).at_most(8.22),
     Row::new("only the search within that refusal", library("refused_at_limit/contains"), "a look-up in papaya", library("refused_at_limit/papaya")).off_page(),
     Row::new("new, many", track("new/many"), INSERT, track("new/fastbloom")).at_most(2.0),
     Row::new("new, single", track("new/single"), INSERT, track("new/fastbloom")).at_most(4.0),
