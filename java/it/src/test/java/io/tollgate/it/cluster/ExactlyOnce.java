@@ -3,7 +3,7 @@ package io.tollgate.it.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Release;
+import io.tollgate.it.Ci;
 import io.tollgate.it.Size;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerCluster;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
  * <p>The least idle time is short, but longer than any client here takes to send a batch again. So
  * each acknowledged message must be in the log once and in order.
  */
-@Release
+@Ci
 class ExactlyOnce {
     private static final int NODES = 3;
     private static final int PARTITIONS_EACH = 4;

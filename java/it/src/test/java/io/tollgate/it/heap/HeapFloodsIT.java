@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.Ci;
+import io.tollgate.it.Release;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
@@ -85,7 +86,9 @@ class HeapFloodsIT {
         }
     }
 
+    /** In CI, ProductionCluster has such a flood and a bystander. */
     @Test
+    @Release
     void a_flood_of_transactional_ids_is_refused_and_a_neighbours_passes() throws Exception {
         String name = "x".repeat(30_000);
         try (BrokerProcess broker = broker("heap-ids").start();
