@@ -168,14 +168,23 @@ final class ForecastRun implements AutoCloseable {
         }
     }
 
-    /** With a quarter of the time left, the step must be in sight. */
+    /**
+     * With a quarter of the time left, the step must be in sight. The forecast is of the limit. The
+     * first refusal comes later, because a transactional client first uses up its pool.
+     */
     private void checkTimes(long stepMs) {
+        long limitMs = readings.stream()
+                .filter(it -> it.percent == 100)
+                .mapToLong(Reading::atMs)
+                .findFirst()
+                .orElse(stepMs);
+        assertTrue(limitMs > 0.9 * stepMs, "the limit came at " + limitMs + ", and the step only at " + stepMs);
         for (Reading reading : readings) {
             double leftMs = stepMs - reading.atMs;
             if (leftMs < stepMs / 4.0 && leftMs > stepMs / 5.0) {
                 assertTrue(reading.percent >= 70, reading + " raises no alert");
-                double factor = reading.inMs / leftMs;
-                assertTrue(factor > 1 / 1.5 && factor < 1.5, reading + ", but the step began at " + stepMs);
+                double factor = (double) reading.inMs / (limitMs - reading.atMs);
+                assertTrue(factor > 1 / 1.5 && factor < 1.5, reading + ", but the limit came at " + limitMs);
             }
         }
     }
