@@ -2,6 +2,7 @@ package io.tollgate.kafka.status;
 
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -25,7 +26,10 @@ final class Login {
     static Login read(Path file) {
         Properties settings = new Properties();
         try (Reader reader = Files.newBufferedReader(file)) {
+            skipByteOrderMark(reader);
             settings.load(reader);
+        } catch (CharacterCodingException e) {
+            throw new IllegalArgumentException(file + " must be saved as UTF-8");
         } catch (IOException | IllegalArgumentException e) {
             throw new IllegalArgumentException(
                     "cannot read " + file + " (" + e.getClass().getSimpleName() + ")");
@@ -40,6 +44,13 @@ final class Login {
             throw new IllegalArgumentException(file + " must set both username and password, or neither");
         }
         return new Login(settings);
+    }
+
+    private static void skipByteOrderMark(Reader reader) throws IOException {
+        reader.mark(1);
+        if (reader.read() != '\uFEFF') {
+            reader.reset();
+        }
     }
 
     /** RMI takes its TLS settings only from system properties. */
