@@ -21,6 +21,7 @@ final class TurnTaker implements AutoCloseable {
     private static final int PARTITIONS_OF_TURN = 2;
 
     private static final int MOST_PRODUCERS = 20_000;
+    private static final int BACKOFF_MS = 40;
     /** The flood leaves the turns to a client when that has been refused so often. */
     private static final int ENOUGH_REFUSALS = 2;
 
@@ -29,7 +30,7 @@ final class TurnTaker implements AutoCloseable {
     }
 
     private final BrokerProcess broker;
-    private final BatchSender sender;
+    private BatchSender sender;
     /** Far above the IDs that the broker gives to the clients. */
     private long nextId = 1_000_000;
 
@@ -68,7 +69,7 @@ final class TurnTaker implements AutoCloseable {
         long before = refusalsOfOthers();
         FutureTask<Void> turns = new FutureTask<>(() -> {
             while (isClientRunning && refusalsOfOthers() < before + ENOUGH_REFUSALS) {
-                // After a refusal, the broker reads the next request only when a turn is due.
+                // After a refused batch, the broker reads the next request only when a turn is due.
                 request.send();
             }
             return null;
@@ -95,7 +96,18 @@ final class TurnTaker implements AutoCloseable {
                 TransactionalIds.ask(sender.connection(), "flood-" + nextId++).errorCode();
         if (error == Errors.COORDINATOR_LOAD_IN_PROGRESS.code()) {
             ownRefusals++;
+            leaveMutedConnection();
         }
+    }
+
+    /**
+     * When earlier IDs leave the ledger, 30 new ones can pass at once. If the flood were muted then,
+     * all producers of a client could start without a refusal.
+     */
+    private void leaveMutedConnection() throws Exception {
+        sender.close();
+        Thread.sleep(BACKOFF_MS);
+        sender = new BatchSender(broker, "", "127.0.0.1");
     }
 
     private long refusalsOfOthers() throws Exception {
