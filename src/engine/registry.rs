@@ -27,7 +27,8 @@ pub(super) struct Registry {
     slot_bits: u32,
     names: Names<PrincipalId>,
     hints: Hints,
-    /// Relaxed, because it is only a count. Boxed and padded, because each call reads the other fields.
+    /// Relaxed, because it is only a count. Boxed and padded, because each call reads the other
+    /// fields.
     taken_slots: Box<CachePadded<AtomicU32>>,
 }
 

@@ -1,4 +1,5 @@
-//! Adds layers in an engine whose memory belongs to one principal, as a `LayeredBloomFilter`'s does.
+//! Adds layers in an engine whose memory belongs to one principal, as a `LayeredBloomFilter`'s
+//! does.
 //!
 //! The limit holds for the published value, and one swap both adds a layer and evicts for it. So a
 //! thread that loses the race has evicted nothing, and one that is stopped costs no key. In return,

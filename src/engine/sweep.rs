@@ -36,8 +36,8 @@ impl Engine {
         self.registry.principal_count() >= slots - slots / FEW_SLOTS_DIVISOR
     }
 
-    /// Frees what has expired in the next few slots, because the regular sweep may be a whole period
-    /// away. It copies no page.
+    /// Frees what has expired in the next few slots, because the regular sweep may be a whole
+    /// period away. It copies no page.
     #[cold]
     pub(super) fn sweep_for_room(&self, window: Window) {
         let slots = self.registry.slot_count() as u64;

@@ -42,7 +42,7 @@ const MOST_GROWTH: u64 = 8;
 /// A layer is *very large* from this part of the largest one. Its size decides what is evicted.
 const VERY_LARGE_DIVISOR: u64 = 4;
 
-/// If more keys keep coming than were expected, a period gets room for a sixteenth more again.
+/// If more keys keep coming than were expected, a period gets a margin of a sixteenth.
 const UNEXPECTED_MARGIN_DIVISOR: u64 = 16;
 
 /// Keys never come quite evenly.
@@ -274,7 +274,8 @@ impl Sizing {
         let very_large_blocks = self.most_blocks / VERY_LARGE_DIVISOR;
         let mut capacity = newest.capacity.saturating_mul(2);
         if self.is_expecting && growth == 1 {
-            // A few keys too many need only a small layer. Half as much again allows for a rising pace.
+            // A few keys too many need only a small layer. It gets 50 % extra, in case the pace
+            // rises.
             let most = capacity.max(with_margin(busiest).saturating_sub(newest.capacity));
             capacity = wanted.saturating_add(wanted / 2).clamp(newest.capacity / MOST_GROWTH, most);
         } else if newest.blocks >= self.most_blocks / 2 {

@@ -155,7 +155,9 @@ final class Report {
                 : String.format("%nThe log of the broker with Tollgate says:%n  %s%n", guarded.warning());
     }
 
-    /** @return what the command status said after the flood; an empty text if the broker had failed */
+    /**
+     * @return what the command status said after the flood; an empty text if the broker had failed
+     */
     static String status(RunResult guarded) {
         String status = guarded.afterFlood().status();
         return status.isEmpty()

@@ -116,7 +116,9 @@ class ClientLibraries {
                 .onClose(scarce::close);
     }
 
-    /** Another listener's limit lets this broker mute four connections, and twenty producers wait. */
+    /**
+     * Another listener's limit lets this broker mute four connections, and twenty producers wait.
+     */
     @TestFactory
     Stream<DynamicTest> beyond_the_muted_connections_each_client_delivers_and_pauses_between_retries()
             throws Exception {

@@ -14,7 +14,9 @@ import java.util.Map;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** A self-signed certificate for 127.0.0.1, which the brokers of a test share and its clients trust. */
+/**
+ * A self-signed certificate for 127.0.0.1, which the brokers of a test share and its clients trust.
+ */
 public final class Tls {
     private static final String ALIAS = "broker";
     private static final String PASSWORD = "keystore-secret";

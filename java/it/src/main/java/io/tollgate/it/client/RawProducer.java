@@ -246,7 +246,8 @@ public final class RawProducer implements AutoCloseable {
     @Override
     public void close() {
         try (socket) {
-            // With TLS, a close waits this long for the broker, which may have muted the connection.
+            // With TLS, a close waits this long for the broker, which may have muted the
+            // connection.
             socket.setSoTimeout(1);
         } catch (IOException ignored) {
             // The connection is of no more use anyway.

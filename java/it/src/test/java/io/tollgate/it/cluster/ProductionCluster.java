@@ -46,7 +46,8 @@ import org.junit.jupiter.api.io.TempDir;
  * A cluster as people run it: a controller, and three brokers in two racks with SASL over TLS and
  * ACLs. The agent has its default budget. One user leaks producers and transactional IDs until the
  * brokers refuse it, and another commits transactions. The brokers go through a rolling restart
- * without a quota, and through another with one. CI has one, and sets the quota in the course of it.
+ * without a quota, and through another with one. CI has only one rolling restart, and sets the
+ * quota before the last broker restarts.
  */
 @Ci
 class ProductionCluster {

@@ -56,7 +56,9 @@ class SmallFollowers {
     private static final int ENTRY_BYTES = 440;
     /** What an entry with one batch really takes in a stock broker. */
     private static final int STOCK_ENTRY_BYTES = 264;
-    /** Unpacked, these entries alone fill a small heap: once in CI, and four times for a release. */
+    /**
+     * Unpacked, these entries alone fill a small heap: once in CI, and four times for a release.
+     */
     private static final int FLOOD = Size.of(1, 4) * (SMALL_HEAP_MB << 20) / STOCK_ENTRY_BYTES;
     /**
      * A batch of the flood has 76 bytes, so these fill the first segment and begin a second one.

@@ -101,8 +101,8 @@ final class TurnTaker implements AutoCloseable {
     }
 
     /**
-     * When earlier IDs leave the ledger, 30 new ones can pass at once. If the flood were muted then,
-     * all producers of a client could start without a refusal.
+     * When earlier IDs leave the ledger, 30 new ones can pass at once. If the flood were muted
+     * then, all producers of a client could start without a refusal.
      */
     private void leaveMutedConnection() throws Exception {
         sender.close();

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Runs the commands of docs/out-of-memory.md or docs/guide.md, in a directory that looks like Kafka's. */
+/**
+ * Runs the commands of docs/out-of-memory.md or docs/guide.md, in a directory that looks like
+ * Kafka's.
+ */
 final class IncidentPage {
     /** The parts of the page, in its order. Each has a test that runs all its commands. */
     enum Part {

@@ -186,7 +186,10 @@ class HeapAlertsIT {
         };
     }
 
-    /** Against the IDs that this test has sent in five minutes. Prometheus extrapolates a little. */
+    /**
+     * Compares the rate with the IDs that this test has sent in five minutes. Prometheus
+     * extrapolates a little.
+     */
     private boolean isPace(double perHour) {
         long since = System.nanoTime() - TimeUnit.MINUTES.toNanos(5);
         long sent = newIdNanos.stream().filter(nanos -> nanos > since).count();

@@ -10,7 +10,9 @@ import java.util.regex.Pattern;
 
 /** The tables of attributes in docs/metrics.md. */
 record MetricsPage(Map<String, Row> ofBoth, Map<String, Row> ofSums) {
-    /** @param metric its name in Prometheus, or null; rows of {@code ofBoth} leave out the prefix */
+    /**
+     * @param metric its name in Prometheus, or null; rows of {@code ofBoth} leave out the prefix
+     */
     record Row(String type, String metric, boolean usersOnly) {}
 
     private static final Pattern ROW = Pattern.compile(

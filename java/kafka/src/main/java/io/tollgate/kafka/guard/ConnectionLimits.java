@@ -3,8 +3,8 @@ package io.tollgate.kafka.guard;
 import java.util.Map;
 
 /**
- * How many connections refusals and delays may hold. They get a sixteenth of the heap, and a quarter
- * of each limit that other clients need, too.
+ * How many connections refusals and delays may hold. They get a sixteenth of the heap, and a
+ * quarter of each limit that other clients need, too.
  */
 record ConnectionLimits(long total, long perAddress) {
     /** A connection with its TLS buffers, as KIP-1015 gives it. */
@@ -33,7 +33,10 @@ record ConnectionLimits(long total, long perAddress) {
         return key.equals("max.connections") || key.startsWith("listener.name.") && key.endsWith(".max.connections");
     }
 
-    /** 0 shuts out a listener or the unlisted addresses, so it says nothing about a connected client. */
+    /**
+     * Ignores a limit of 0. It blocks clients altogether, so it cannot apply to one that is
+     * connected.
+     */
     private static long limit(Object value) {
         String text = String.valueOf(value).trim();
         long limit = text.matches("\\+?[0-9]{1,10}") ? Long.parseLong(text) : 0;

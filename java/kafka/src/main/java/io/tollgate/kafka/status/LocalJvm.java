@@ -15,8 +15,8 @@ import javax.management.remote.JMXServiceURL;
 /**
  * A JVM on this Linux machine, reached by attaching to it.
  *
- * <p>It is found in /proc. The JDK's own list lacks the JVMs of other users and those without shared
- * performance data, and {@link ProcessHandle} cuts off a command line as long as Kafka's.
+ * <p>It is found in /proc. The JDK's own list lacks the JVMs of other users and those without
+ * shared performance data, and {@link ProcessHandle} cuts off a command line as long as Kafka's.
  */
 record LocalJvm(long pid) implements Target {
     private static final String USE_ADDRESS = "Give the broker's JMX address: status HOST:PORT.";

@@ -379,7 +379,9 @@ final class FloodRun implements AutoCloseable {
         }
     }
 
-    /** Each address takes up to a seventh of what it finds, and may hold a sixth of what is left. */
+    /**
+     * Each address takes up to a seventh of what it finds, and may hold a sixth of what is left.
+     */
     private boolean mayHaveDrainedAddresses() {
         int addresses = flooders.stream().mapToInt(Flooder::addresses).sum();
         double left = POOL_OF_ADDRESSES * budgetBytes / scenario.mostReplicas() * Math.pow(6.0 / 7, addresses);

@@ -12,7 +12,10 @@ import javax.management.MBeanInfo;
 record FakeBean(Function<String, Object> values) implements DynamicMBean {
     static final String NAME = "kafka.server:type=ProducerIds";
 
-    /** @param changes to a healthy broker, such as {@code HeapStep=2 Mode=pack}; no value removes one */
+    /**
+     * @param changes to a healthy broker, such as {@code HeapStep=2 Mode=pack}; no value removes
+     * one
+     */
     static Map<String, Object> attributes(String changes) {
         Map<String, Object> attributes = new HashMap<>(Map.of("HeapFix", "Reuse the producer"));
         String healthy = "Version=1.2.3 Mode=enforce PartsOffNames=none HeapLimitPercent=4 HeapStep=0"

@@ -16,7 +16,9 @@ record Run(int exitStatus, String output) {
         return among(List.of(), arguments);
     }
 
-    /** The command sees only these processes, because the machine may run other people's brokers. */
+    /**
+     * The command sees only these processes, because the machine may run other people's brokers.
+     */
     static Run among(List<Process> processes, String... arguments) throws InterruptedException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
