@@ -63,7 +63,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
     });
     let past = Past { entries: &scan.history, ids: &coordinator.history, budget };
     let forecast = Forecast::new(&census, &coordinator, &past);
-    let recommendation = Recommendation::new(&census, forecast.is_heap_safe());
+    let recommendation = Recommendation::new(&census, &forecast);
     let candidates = match &recommendation {
         Some(recommended) => impact::try_quotas(&census, recommended, &arguments.rates)?,
         None => Vec::new(),

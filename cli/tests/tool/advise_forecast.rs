@@ -172,7 +172,7 @@ fn a_new_transactional_id_for_each_event_is_a_leak_that_ends_in_refusals() {
     ] {
         assert!(text.contains(said), "{said}: {text}");
     }
-    assert!(!text.contains("refuse nobody"), "{text}");
+    assert!(!text.contains("refuse nobody") && !text.contains("no leak"), "{text}");
 }
 
 #[test]

@@ -89,6 +89,24 @@ fn a_quota_is_offered_only_for_a_heap_in_danger_and_with_its_risk() {
 }
 
 #[test]
+fn the_advice_on_quotas_agrees_with_the_summary_about_a_likely_leak() {
+    // 220 producers in eight seconds are too few to be certain, but they leave 11,000 entries.
+    let log = LogDir::new(directory("likely"), 1);
+    for partition in 0..50 {
+        log.segment(&format!("orders-{partition}"), 0, &leak(0, 219 * 35, 35));
+    }
+    for (arguments, quota) in [
+        (&["--heap", "512m"][..], "A quota: none offered"),
+        (&[], "A quota: none offered"),
+        (&["--heap", "64G"], "A quota: not needed"),
+    ] {
+        let text = advice::text(&log, arguments);
+        assert_says(&text, &["Leak: likely.", quota, "A leak is likely", "counts them all as normal load"]);
+        assert!(!text.contains("no leak"), "{text}");
+    }
+}
+
+#[test]
 fn a_deployment_at_the_end_of_a_log_is_no_flood() {
     let old = (0..=24).map(|hour| batch(9_000, 5, START_MS + hour * HOUR_MS));
     let deployed = (0..900).map(|id| batch(id, 0, START_MS + 24 * HOUR_MS));

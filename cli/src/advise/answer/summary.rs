@@ -218,7 +218,11 @@ impl Answer {
 
     fn quota(&self) -> Option<String> {
         let recommended = self.recommendation.as_ref()?;
-        if recommended.leaks.is_empty() && self.agent.is_some() && !self.forecast.is_heap_safe() {
+        let may_be_in_danger = match self.agent {
+            Some(_) => !self.forecast.is_heap_safe(),
+            None => self.forecast.suspects_leak(),
+        };
+        if recommended.leaks.is_empty() && may_be_in_danger {
             return Some(
                 "none offered, because the log does not show which producers are safe to throttle."
                     .to_owned(),

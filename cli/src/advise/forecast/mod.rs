@@ -164,6 +164,11 @@ impl Forecast {
         self.harm_in_ms().is_none() && self.log_peak_fills_heap == Some(false) && self.past_step == Step::None
     }
 
+    /// Goes by the growth alone, so it finds leaks that the quota cannot tell from normal load.
+    pub fn suspects_leak(&self) -> bool {
+        self.growing_topic.is_some() || self.has_growing_ids
+    }
+
     fn name_leak(&mut self, census: &Census<'_>, since_s: u32) {
         let mut new_ids: BTreeMap<(u32, bool), u64> = BTreeMap::new();
         for producer in census.scan.producers.iter().filter(|it| it.is_new() && it.first_data_s >= since_s) {

@@ -11,6 +11,7 @@ use serde::Serialize;
 use self::clients::{Application, Clients};
 use self::reasons::reasons;
 use crate::advise::census::Census;
+use crate::advise::forecast::Forecast;
 use crate::text::duration;
 
 const LEAST_RATE: f64 = 10.0;
@@ -50,7 +51,7 @@ pub struct Recommendation {
 
 impl Recommendation {
     /// `None` if there was no producer ID.
-    pub fn new(census: &Census<'_>, is_heap_safe: bool) -> Option<Self> {
+    pub fn new(census: &Census<'_>, forecast: &Forecast) -> Option<Self> {
         if census.all.counts.producer_ids == 0 {
             return None;
         }
@@ -59,7 +60,7 @@ impl Recommendation {
             0 => DEFAULT_RATE,
             needed => round_up(LEAST_RATE.max(needed as f64)),
         };
-        let mut reasons = reasons(census, &clients, producer_ids_rate, is_heap_safe);
+        let mut reasons = reasons(census, &clients, producer_ids_rate, forecast);
         let window_ms = window(&census.all.transactional_pauses, &mut reasons);
         let leak = |it: &Application| Leak {
             topic: census.scan.topics[it.topic].clone(),
@@ -70,7 +71,7 @@ impl Recommendation {
             producer_ids_rate,
             window_ms,
             burst: (1_000 * HOUR_MS / window_ms) as f64 / 1_000.0,
-            is_needed: !clients.leaks.is_empty() && !is_heap_safe,
+            is_needed: !clients.leaks.is_empty() && !forecast.is_heap_safe(),
             leaking_topics: clients.leaks.iter().map(|it| census.scan.topics[it.topic].clone()).collect(),
             leaks: clients.leaks.iter().map(leak).collect(),
             leaking_principals: clients.leaks.iter().map(|it| census.principal_of[it.topic]).collect(),

@@ -3,13 +3,14 @@
 use super::clients::{Application, Clients};
 use crate::advise::census::period::Period;
 use crate::advise::census::Census;
+use crate::advise::forecast::Forecast;
 use crate::budget::{switched_off, ONLY_PACKS};
 use crate::text::{count, duration, number, share, thousands};
 
 /// Topics of each kind that get a reason of their own. The others are counted.
 const MOST_TOPICS: usize = 5;
 
-pub fn reasons(census: &Census<'_>, clients: &Clients, rate: f64, is_heap_safe: bool) -> Vec<String> {
+pub fn reasons(census: &Census<'_>, clients: &Clients, rate: f64, forecast: &Forecast) -> Vec<String> {
     let mut reasons = Vec::new();
     if let Some(setting) = census.budget_off {
         reasons.push(format!(
@@ -19,15 +20,7 @@ pub fn reasons(census: &Census<'_>, clients: &Clients, rate: f64, is_heap_safe: 
     } else if census.only_packs {
         reasons.push(ONLY_PACKS.to_owned());
     }
-    if clients.leaks.is_empty() {
-        reasons.push(
-            "No quota is needed now: the log shows no leak that a quota would slow, and the agent protects \
-             the heap without one."
-                .to_owned(),
-        );
-    } else if is_heap_safe {
-        reasons.push("No quota is needed now: the leak does not endanger this heap.".to_owned());
-    }
+    reasons.extend(why_not_offered(clients, forecast).map(str::to_owned));
     reasons.extend(too_short(&census.period));
     reasons.extend(gaps(census));
     reasons.extend(assumed_users(census, clients));
@@ -43,6 +36,21 @@ pub fn reasons(census: &Census<'_>, clients: &Clients, rate: f64, is_heap_safe: 
         );
     }
     reasons
+}
+
+fn why_not_offered(clients: &Clients, forecast: &Forecast) -> Option<&'static str> {
+    if !clients.leaks.is_empty() {
+        forecast.is_heap_safe().then_some("No quota is needed now: the leak does not endanger this heap.")
+    } else if forecast.suspects_leak() {
+        Some(
+            "A leak is likely, but the log does not show which producers are safe to throttle. So this quota \
+             counts them all as normal load. Fix the client instead.",
+        )
+    } else {
+        Some(
+            "No quota is needed now: the log shows no leak, and the agent protects the heap without a quota.",
+        )
+    }
 }
 
 fn too_short(period: &Period) -> Option<String> {
