@@ -206,7 +206,7 @@ fn read(arguments: &Arguments, mut simulation: Simulation) -> Result<Answer, Str
     }
     if trace.principals().len() > MOST_PRINCIPALS as usize {
         notes.push(format!(
-            "Only {} principals had a quota of their own. The others shared one.",
+            "Only {} users had a quota of their own. The others shared one.",
             thousands(MOST_PRINCIPALS.into())
         ));
     }
@@ -255,7 +255,7 @@ impl Answer {
         report.paragraph(format!(
             "{} of {}, {} to {} UTC",
             count(self.events, "event"),
-            count(self.principals, "principal"),
+            count(self.principals, "user"),
             time(self.from_ms as i64),
             time(self.to_ms as i64)
         ));
@@ -273,12 +273,12 @@ impl Answer {
     fn single(&self, report: &mut Report, outcome: &Outcome) {
         let Setting { rate_per_hour, window_ms, layers, .. } = outcome.setting;
         let quota = rate_per_hour.map_or("No quota".to_owned(), |rate| {
-            format!("A quota of {} new producer IDs per hour and principal", number(rate))
+            format!("A quota of {} new producer IDs per hour for each user", number(rate))
         });
         report.heading(format!("{quota}, window {}, {layers} layers", duration(window_ms)));
         let of_events = |n: u64| format!("{} ({})", thousands(n), share(n, self.events));
         let (ids, principals) =
-            (count(outcome.throttled_ids, "ID"), count(outcome.principals_throttled, "principal"));
+            (count(outcome.throttled_ids, "ID"), count(outcome.principals_throttled, "user"));
         report.table(Table::facts([
             ("known", of_events(outcome.known)),
             ("new and admitted", of_events(outcome.admitted)),
@@ -296,7 +296,7 @@ impl Answer {
             ],
         ));
         if !outcome.worst.is_empty() {
-            report.heading("Principals that are throttled most");
+            report.heading("Users that are throttled most");
             let mut table = Table::new(1, &["", "events throttled", "IDs throttled", "IDs admitted"]);
             for worst in &outcome.worst {
                 let numbers = [worst.throttled, worst.throttled_ids, worst.admitted].map(thousands);
@@ -321,7 +321,7 @@ fn compare(report: &mut Report, outcomes: &[Outcome]) {
         "admitted",
         "events throttled",
         "IDs",
-        "principals",
+        "users",
         "taken for known",
         "charged again",
         "memory",

@@ -184,7 +184,7 @@ impl Costs {
     fn report(&self, report: &mut Report) {
         let whole = |value: f64| thousands(value.round() as u64);
         report.paragraph(format!(
-            "A quota of {} new producer IDs per hour and principal",
+            "A quota of {} new producer IDs per hour for each user",
             number(self.rate_per_hour)
         ));
         let (burst, all) = (whole(self.burst_pids), whole(2.0 * self.burst_pids));
@@ -205,9 +205,9 @@ impl Costs {
                 one_layer.as_str(),
                 format!("{} for {}", bytes(self.layer_bytes as f64), count(self.layer_pids, "ID")),
             ),
-            ("one principal", bytes(self.principal_bytes as f64)),
+            ("one user", bytes(self.principal_bytes as f64)),
             (
-                "all principals",
+                "all users",
                 format!(
                     "{} for {}",
                     bytes(self.all_principals_bytes as f64),
@@ -223,7 +223,7 @@ impl Costs {
                 ),
             ),
         ]));
-        report.heading("Heap of a broker in the worst case: all principals use up their quota");
+        report.heading("Heap of a broker in the worst case: all users use up their quota");
         report.table(Table::facts([
             ("leaders", format!("{} (--leaders)", thousands(self.load.leaders))),
             (

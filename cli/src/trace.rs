@@ -265,7 +265,7 @@ mod tests {
             ("1796063100000000,a,1", "time_ms = '1796063100000000': must be milliseconds since 1970"),
             ("5,a,-1", "producer_id = '-1': must be a whole number"),
             ("5,,1", "principal = '': must be a name"),
-            ("5,a,b,1", "has 4 fields, the header has 3: a principal with a comma needs quotes"),
+            ("5,a,b,1", "has 4 fields, the header has 3: a name with a comma needs quotes"),
             ("5,\"a,1", "has an open quote"),
             ("4,a,1", "time_ms = 4: is earlier than 5 in the line before: sort the trace by time"),
             (&long, "is longer than 65536 bytes"),

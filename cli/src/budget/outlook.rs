@@ -30,7 +30,7 @@ pub struct Thresholds {
 
 pub const ONLY_PACKS: &str =
     "With producer.id.quota.mode=pack in server.properties, a running agent only packs, so \
-    the state can outgrow the heap. All beyond packing holds only in mode enforce.";
+    the state can outgrow the heap. Only mode enforce forgets or refuses producers.";
 
 /// Says that this `setting` switches the budget off.
 pub fn switched_off(setting: &str) -> String {
@@ -67,7 +67,7 @@ impl Thresholds {
             count(self.partitions_per_id, "partition")
         );
         let mut table = Table::facts([
-            ("budget", heap_size(budget.budget_bytes as f64)),
+            ("heap budget", heap_size(budget.budget_bytes as f64)),
             (
                 "packs, and loses nothing, from",
                 format!(
@@ -85,7 +85,7 @@ impl Thresholds {
             ("forgets active producers from", entries(budget.last_resort_entries)),
             (
                 "leaves in Kafka's snapshots",
-                format!("at most {}, for a start without the agent", entries(budget.snapshot_entries)),
+                format!("at most {}, for a restart without the agent", entries(budget.snapshot_entries)),
             ),
         ]);
         if let Some((entries, rate)) = worst_case.and_then(|it| it.entries.zip(it.new_entries_per_hour)) {
@@ -101,7 +101,7 @@ impl Thresholds {
         }
         if budget.transactional_id_bytes > 0 && self.switched_off_by.is_none() {
             report.paragraph(format!(
-                "Transactional IDs take {}, and the agent can neither pack nor forget them. So its steps can come \
+                "Transactional IDs take {}, and the agent can neither pack nor forget them. So it can act \
                  earlier than the table says.",
                 heap_size(budget.transactional_id_bytes as f64)
             ));
@@ -117,7 +117,7 @@ impl Thresholds {
         ));
         if budget.broker_heap_bytes / 2 <= cleaner_bytes {
             report.paragraph(
-                "That buffer takes half of this heap or more. Make it smaller, to leave room for producers.",
+                "That buffer takes half of this heap or more. Make it smaller, to leave more heap for producers.",
             );
         }
     }

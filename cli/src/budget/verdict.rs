@@ -54,7 +54,7 @@ impl Verdict {
                 let refused = if is_too_fast {
                     "new ones only if the heap is nearly full"
                 } else if self.refuses_bursts {
-                    "new ones only if many principals use their burst at once"
+                    "new ones only if many users use their burst at once"
                 } else {
                     "nobody"
                 };
@@ -62,12 +62,12 @@ impl Verdict {
                 format!("That is over the budget even when packed: the agent keeps idle producers for about {kept}. It refuses {refused}.")
             }
             Step::Refuse => format!(
-                "That is too fast: the agent refuses new producers of the clients that add most entries. It keeps \
+                "That is too fast: the agent refuses new producers from the heaviest clients. It keeps \
                  idle producers for {min_idle}."
             ),
             Step::LastResort => format!(
                 "That is too much for this heap: the agent also forgets producers that were used within {min_idle}. \
-                 Their retries can then be stored twice. Give the broker more heap."
+                 Their retries can then write duplicates. Give the broker more heap."
             ),
         })
     }

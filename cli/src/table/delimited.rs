@@ -138,7 +138,7 @@ impl Delimited {
             filled <= width && (self.named == self.shape.needed || Some(fields) == self.first_row_width);
         let cause = if fields > width && !is_padded {
             let separator = SEPARATORS.iter().find(|(byte, _)| *byte == self.fields.separator);
-            format!("a principal with a {} needs quotes", separator.map_or("", |(_, name)| name))
+            format!("a name with a {} needs quotes", separator.map_or("", |(_, name)| name))
         } else if fields < self.named && !self.shape.is_handwritten {
             "a field is missing".to_owned()
         } else {

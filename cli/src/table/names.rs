@@ -33,7 +33,7 @@ impl Names {
         self.bytes += name.len();
         if self.all.len() == MOST_NAMES || self.bytes > MOST_BYTES {
             return Err(format!(
-                "principal = {}: at most {} principals with {} MiB of names can be read: does this column have the users?",
+                "principal = {}: at most {} users with {} MiB of names can be read: does this column have the users?",
                 quoted(&name),
                 thousands(MOST_NAMES as u64),
                 MOST_BYTES >> 20
@@ -54,7 +54,7 @@ impl Names {
     pub fn note(&self) -> Option<String> {
         let (pair, all) = self.similar.as_ref()?;
         Some(format!(
-            "{pair} look alike, but are different principals, as in Kafka ({}).",
+            "{pair} look alike, but are different users, as in Kafka ({}).",
             count(*all, "such pair")
         ))
     }

@@ -157,7 +157,7 @@ fn the_text_report_has_the_numbers_of_the_json() {
         "median 0, busiest hour 182",
         "58 times (median pause 10m, longest 10m)",
         " clicks ! ",
-        "Optional quota: 10 new producer IDs per hour and principal",
+        "Optional quota: 10 new producer IDs per hour for each user",
         "    producer.id.quota.default.rate=10\n",
     ] {
         assert!(text.contains(part), "{part}\n{text}");

@@ -168,7 +168,7 @@ fn a_new_transactional_id_for_each_event_is_a_leak_that_ends_in_refusals() {
     for said in [
         "Leak: likely. Transactional IDs keep growing",
         "The log does not show racks.",
-        "It would refuse new transactional IDs in about 17h (step 2).",
+        "It would refuse new transactional IDs in about 17h.",
     ] {
         assert!(text.contains(said), "{said}: {text}");
     }

@@ -124,7 +124,7 @@ fn a_flood_of_a_few_minutes_is_refused_unless_it_is_over() {
     );
     // The tool counts by whole seconds, and the flood lasts for 100.
     assert!(answer["agent"]["new_entries_per_hour"].as_u64().unwrap().abs_diff(360_000) <= 3_600, "{answer}");
-    assert!(text.contains("It would refuse new producers of the clients that add most already"), "{text}");
+    assert!(text.contains("It would refuse new producers from the heaviest clients already"), "{text}");
 
     let over = flood(AT_MS - 58 * MINUTE_MS);
     let (answer, text) = advise_with_small_share(&over, &["--heap", "8m"]);

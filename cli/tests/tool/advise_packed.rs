@@ -185,7 +185,7 @@ fn a_removal_forgets_only_what_neither_the_snapshot_nor_the_log_brings_back() {
     );
     let text = advice::text(&log, &AT);
     assert!(
-        text.contains("has been idle for 40m.") && text.contains("exact only after a clean stop"),
+        text.contains("has been idle for 40m.") && text.contains("exact only after a clean shutdown"),
         "{text}"
     );
 

@@ -230,21 +230,15 @@ fn each_step_of_the_agent_has_its_time() {
 
     let slow = log("slow", &leak(0, 20 * MINUTE_MS, 1_000));
     assert_eq!(minutes(&slow), json!([0, 33, null, null]));
-    assert_says(
-        &said(&slow),
-        &["It would forget idle producers in about 34m (step 1). It would refuse nobody."],
-    );
+    assert_says(&said(&slow), &["It would forget idle producers in about 34m. It would refuse nobody."]);
 
     let fast = log("fast", &leak(0, 3 * MINUTE_MS, 100));
     assert_eq!(minutes(&fast), json!([0, 2, 7, null]));
-    assert_says(&said(&fast), &["that add most in about 8m (step 2)."]);
+    assert_says(&said(&fast), &["heaviest clients in about 8m."]);
 
     let busy = log("busy", &(0..9_000).map(|id| batch(id, 7, START_MS)).collect::<Vec<_>>());
     assert_eq!(minutes(&busy), json!([0, 0, null, 0]));
-    assert_says(
-        &said(&busy),
-        &["would be full already.", "It would forget active producers already (step 3)."],
-    );
+    assert_says(&said(&busy), &["would be full already.", "It would forget active producers already."]);
 }
 
 proptest! {

@@ -16,7 +16,7 @@ const FIRST: &str = "__transaction_state-0";
 const ONGOING: u8 = 1;
 const COMPLETE_COMMIT: u8 = 4;
 const BUFFER: u64 = 5 << 20;
-/// With this, a heap of 64 MiB has room for 9.33 MiB.
+/// With this, a heap of 64 MiB leaves them 9.33 MiB.
 const SMALL_CLEANER: &str = "log.cleaner.dedupe.buffer.size=2097152";
 
 struct Said {
@@ -133,7 +133,7 @@ fn too_many_ids_get_the_least_heap_and_the_longest_expiration_that_fit() {
     assert_eq!(said.starts(), [false, false]);
     said.assert_says(&[
         "The transactional IDs do not fit",
-        "They need 14.54 MiB while they load, and this heap has room for 9.33 MiB.",
+        "They need 14.54 MiB while they load, and this heap leaves them 9.33 MiB.",
         "Start the broker with at least -Xmx72m.",
         "transactional.id.expiration.ms=21600000",
         "transaction.remove.expired.transaction.cleanup.interval.ms=10000",
@@ -292,7 +292,7 @@ fn an_odd_batch_is_named_with_its_cause_and_the_others_are_counted() {
         let said = advise(&log, "", &[]);
         assert_eq!((said.status, &said.ids["ids"]), (Some(status), &json!(ids)), "{cause}");
         said.assert_says(&[cause, &format!("00000.log at byte {}", good.bytes().len())]);
-        assert_eq!(said.text.contains("a start may need more heap"), status == 2, "{}", said.text);
+        assert_eq!(said.text.contains("a restart may need more heap"), status == 2, "{}", said.text);
     }
 }
 

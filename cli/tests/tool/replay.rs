@@ -72,9 +72,9 @@ fn one_setting_gives_a_table() {
     let directory = directory("replay-table");
     let text = stdout(replay(&csv(&directory), &["--rate", "20", "--window", "40m"]));
     for line in [
-        "6,580 events of 3 principals, 2026-11-30 18:25 to 2026-12-02 18:24 UTC",
-        "A quota of 20 new producer IDs per hour and principal, window 40m, 4 layers",
-        "Principals that are throttled most",
+        "6,580 events of 3 users, 2026-11-30 18:25 to 2026-12-02 18:24 UTC",
+        "A quota of 20 new producer IDs per hour for each user, window 40m, 4 layers",
+        "Users that are throttled most",
     ] {
         assert!(text.lines().any(|printed| printed == line), "{line}\n{text}");
     }
@@ -254,7 +254,7 @@ fn the_example_of_the_help_runs() {
     let program = Path::new(env!("CARGO_BIN_EXE_tollgate")).parent().unwrap();
     let path = format!("{}:{}", program.display(), std::env::var("PATH").unwrap());
     let text = stdout(Command::new("sh").args(["-c", example]).env("PATH", path).output().unwrap());
-    assert!(text.contains(" throttled                     1 (50.0 %): 1 ID of 1 principal\n"), "{text}");
+    assert!(text.contains(" throttled                     1 (50.0 %): 1 ID of 1 user\n"), "{text}");
 }
 
 #[cfg(unix)]

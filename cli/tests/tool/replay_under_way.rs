@@ -37,7 +37,7 @@ fn long_a_trace_longer_than_memory_streams() {
     let output = child.wait_with_output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).unwrap();
-    assert!(text.starts_with("2,000,000 events of 1 principal"), "{text}");
+    assert!(text.starts_with("2,000,000 events of 1 user"), "{text}");
     // A window has about fifteen thousand IDs. Two million would take a hundred megabytes.
     assert!(kilobytes < 32_000, "{kilobytes} kB");
 }

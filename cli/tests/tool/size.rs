@@ -15,7 +15,7 @@ fn stdout(output: Output) -> String {
 fn the_table_answers_an_operators_questions() {
     let text = stdout(run(&["--rate", "1000", "--principals", "200", "--partitions", "50"]));
     for line in [
-        "A quota of 1,000 new producer IDs per hour and principal",
+        "A quota of 1,000 new producer IDs per hour for each user",
         " at once, after a quiet time      1,000 from one address, 2,000 from all",
         " then one more every              3s 600ms",
         " a producer ID is remembered for  45m to 1h after its last use",
@@ -28,7 +28,7 @@ fn the_table_answers_an_operators_questions() {
 #[test]
 fn a_rate_is_taken_as_it_is_printed() {
     let text = stdout(run(&["--rate", "1,000"]));
-    assert!(text.starts_with("A quota of 1,000 new producer IDs per hour and principal\n"), "{text}");
+    assert!(text.starts_with("A quota of 1,000 new producer IDs per hour for each user\n"), "{text}");
     assert_eq!(text, stdout(run(&["--rate", "1000"])));
     let output = run(&["--rate", "abc"]);
     assert_eq!(output.status.code(), Some(1));
@@ -119,7 +119,7 @@ fn the_worst_case_of_a_quota_is_compared_with_the_budget() {
         (
             "--rate 5500000",
             "forget_idle",
-            "about 21m. It refuses new ones only if many principals use their burst",
+            "about 21m. It refuses new ones only if many users use their burst",
         ),
         ("--rate 11000000", "forget_idle", "about 15m. It refuses new ones only if the heap is nearly full"),
         ("--rate 16500000", "refuse", "the agent refuses new producers"),

@@ -96,7 +96,7 @@ fn a_message_names_the_line_the_value_and_the_cause() {
         ("time,user,producer_id,User\n1,a,1,b", "t, line 2: has principal twice, 'a' and 'b'"),
         (
             "time;producer_id;user;note\n1;1;a;\n1;2;a;b;",
-            "t, line 3: has 5 fields, the header has 4: a principal with a semicolon",
+            "t, line 3: has 5 fields, the header has 4: a name with a semicolon",
         ),
         (&object.replace("1}", "1.001}"), "t, line 1: producer_id = '1.001000': must be a whole number"),
         (&object.replace("\"a\"", "null"), "t, line 1: principal = '': must be a name"),

@@ -97,6 +97,6 @@ pub fn charts(census: &Census<'_>, principals: &[usize], rate: Option<f64>) -> V
         *held += change;
         Some(*held)
     });
-    let held = Line { name: "all principals".to_owned(), points: points(held.collect()) };
+    let held = Line { name: "all users".to_owned(), points: points(held.collect()) };
     vec![new, Chart::over_time("Producer IDs that the broker kept", vec![held])]
 }

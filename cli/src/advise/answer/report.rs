@@ -119,7 +119,7 @@ impl Answer {
     }
 
     fn tables(&self, report: &mut Report) {
-        report.heading("Principals with the most new producer IDs");
+        report.heading("Users or topics with the most new producer IDs");
         let mut table =
             Table::new(1, &["", "new", "median hour", "busiest hour", "gone within a minute", "kept"]);
         for PrincipalRow { name, has_leak, counts } in self.principals.iter().take(ROWS) {
@@ -135,7 +135,7 @@ impl Answer {
         }
         report.table(table);
         if self.principals.iter().take(ROWS).any(|row| row.has_leak) {
-            report.paragraph("! marks principals that create producers and soon throw them away.");
+            report.paragraph("! marks those whose clients create producers and soon throw them away.");
         }
         report.heading("Partitions that keep the most producer IDs");
         let mut table = Table::new(1, &["", "kept", "heap", "new", "busiest hour", "transactional"]);
@@ -151,13 +151,13 @@ impl Answer {
         }
         report.table(table);
         if self.principals.len().max(self.partitions.len()) > ROWS {
-            report.paragraph("Use --json to see all principals and partitions.");
+            report.paragraph("Use --json to see all rows.");
         }
     }
 
     fn recommended(&self, report: &mut Report, recommended: &Recommendation) {
         let rate = number(recommended.producer_ids_rate);
-        report.heading(format!("Optional quota: {rate} new producer IDs per hour and principal"));
+        report.heading(format!("Optional quota: {rate} new producer IDs per hour for each user"));
         report.list(recommended.reasons.clone());
         let purpose = if recommended.is_needed { "To set it" } else { "To set it as a precaution" };
         report.paragraph(format!(
@@ -170,7 +170,7 @@ impl Answer {
     fn throttled(&self, report: &mut Report) {
         report.heading("What it would have throttled");
         let has_pool = self.candidates.iter().any(|it| it.throttled_ids_as_one_principal.is_some());
-        let mut head = vec!["quota", "IDs throttled", "of new IDs", "principals"];
+        let mut head = vec!["quota", "IDs throttled", "of new IDs", "users"];
         head.extend(has_pool.then_some("IDs with one user"));
         head.push("broker heap at worst");
         let mut table = Table::new(0, &head);

@@ -148,7 +148,7 @@ impl Answer {
         let text = match self.forecast.heap_full_in_ms {
             Some(in_ms) => format!("the heap of {} would be full {}.", heap_size(heap as f64), when(in_ms)),
             None if self.forecast.log_peak_fills_heap == Some(true) => format!(
-                "the log's own peak, {} at {} UTC, would fill the heap of {}. That happens again if the load returns.",
+                "the past peak, {} at {} UTC, would fill the heap of {}. That happens again if the load returns.",
                 heap_size(self.forecast.log_peak.heap_bytes as f64),
                 time(self.forecast.log_peak.at_ms),
                 heap_size(heap as f64)
@@ -170,28 +170,28 @@ impl Answer {
         let mut sentences = vec![match forecast.packs_in_ms {
             Some(in_ms) => format!("it would pack entries {}, which loses nothing.", when(in_ms)),
             None if agent.verdict.packs == Some(true) => {
-                "it would pack entries at the log's own peak, which loses nothing.".to_owned()
+                "it would pack entries at the past peak, which loses nothing.".to_owned()
             }
             None => "the entries stay within its budget, so it would pack none.".to_owned(),
         }];
         if agent.thresholds.only_packs {
             sentences.push(ONLY_PACKS.to_owned());
         }
-        for (in_ms, step, what) in [
-            (forecast.forgets_idle_in_ms, 1, "forget idle producers"),
-            (forecast.refuses_entries_in_ms, 2, "refuse new producers of the clients that add most"),
-            (forecast.refuses_transactional_ids_in_ms, 2, "refuse new transactional IDs"),
-            (forecast.forgets_active_in_ms, 3, "forget active producers"),
+        for (in_ms, what) in [
+            (forecast.forgets_idle_in_ms, "forget idle producers"),
+            (forecast.refuses_entries_in_ms, "refuse new producers from the heaviest clients"),
+            (forecast.refuses_transactional_ids_in_ms, "refuse new transactional IDs"),
+            (forecast.forgets_active_in_ms, "forget active producers"),
         ] {
-            sentences.extend(in_ms.map(|in_ms| format!("It would {what} {} (step {step}).", when(in_ms))));
+            sentences.extend(in_ms.map(|in_ms| format!("It would {what} {}.", when(in_ms))));
         }
         sentences.extend(match agent.verdict.step {
             Some(Step::None) => Some("It would forget and refuse nobody.".to_owned()),
             Some(Step::ForgetIdle) if forecast.forgets_idle_in_ms.is_none() => {
-                Some("At the log's own peak, it would at least forget idle producers (step 1).".to_owned())
+                Some("At the past peak, it would at least forget idle producers.".to_owned())
             }
             Some(Step::Refuse) if forecast.refuses_in_ms.is_none() => {
-                Some("At the log's own peak, it would refuse new transactional IDs (step 2).".to_owned())
+                Some("At the past peak, it would refuse new transactional IDs.".to_owned())
             }
             Some(Step::ForgetIdle) => Some("It would refuse nobody.".to_owned()),
             Some(Step::LastResort) => Some("Give the broker more heap.".to_owned()),

@@ -13,7 +13,7 @@ const SHAPE: Shape = Shape {
     columns: &[&["topic"], &["principal", "user"]],
     needed: 2,
     is_handwritten: true,
-    rule: "must be a topic and a principal, such as orders,alice; a topic may end in *",
+    rule: "must be a topic and a user, such as orders,alice; a topic may end in *",
     piped: "tollgate advise LOG_DIR --principals /dev/stdin",
 };
 const MOST_RULES: usize = 100_000;
@@ -155,7 +155,7 @@ mod tests {
         {
             let message = read(test, text).err().unwrap();
             assert!(
-                message.starts_with(&format!("FILE, line {line}: must be a topic and a principal")),
+                message.starts_with(&format!("FILE, line {line}: must be a topic and a user")),
                 "{message}"
             );
         }

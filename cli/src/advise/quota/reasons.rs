@@ -91,7 +91,7 @@ fn gaps(census: &Census<'_>) -> Vec<String> {
 fn assumed_users(census: &Census<'_>, clients: &Clients) -> Option<String> {
     let text = if !census.is_named.contains(&true) {
         "A log does not name users, so the tables above show topics in their place. The quota assumes that all \
-         clients are one user, as on a broker without logins. If they are not, say who writes what with --principals."
+         clients are one user, as on a broker without authentication. If they are not, say who writes what with --principals."
     } else if clients.unnamed.quota() > 0 {
         "The list of --principals leaves out topics with producers. The quota assumes that one user writes to all of them, \
          besides its own."
@@ -105,7 +105,7 @@ fn basis(census: &Census<'_>, clients: &Clients, rate: f64) -> String {
     let (need, rate) = (clients.most(), number(rate));
     if need.quota() == 0 {
         return format!(
-            "The log does not show what an ordinary principal needs. So {rate} is only a guess: the agent protects \
+            "The log does not show what an ordinary user needs. So {rate} is only a guess: the agent protects \
              the heap without a quota, too."
         );
     }

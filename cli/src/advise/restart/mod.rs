@@ -290,7 +290,7 @@ impl Restart {
         }
         report.heading("What a restart needs");
         report.paragraph(format!(
-            "A start at {} UTC without the agent keeps {} of {} entries on disk: {} of heap.",
+            "A restart at {} UTC without the agent keeps {} of {} entries on disk: {} of heap.",
             time(self.on_disk.at_ms),
             thousands(self.entries),
             thousands(self.on_disk.entries_on_disk),
@@ -298,7 +298,7 @@ impl Restart {
         ));
         if self.on_disk.packed_entries > 0 {
             report.paragraph(format!(
-                "It forgets the packed entries, {} more. A start with the agent loads them, in any mode.",
+                "It forgets the packed entries, {} more. A restart with the agent loads them, in any mode.",
                 thousands(self.on_disk.packed_entries)
             ));
         }
@@ -317,10 +317,10 @@ impl Restart {
             report.paragraph(match &self.budget_off {
                 None => with_agent.text(),
                 Some(setting) if self.on_disk.packed_entries > 0 => {
-                    format!("{} But it does during this start. {}", switched_off(setting), with_agent.text())
+                    format!("{} But it does at startup. {}", switched_off(setting), with_agent.text())
                 }
                 Some(setting) => {
-                    format!("{} So a start with it is like one without it.", switched_off(setting))
+                    format!("{} So a restart with it is like one without it.", switched_off(setting))
                 }
             });
             report.heading("A restart without the agent");
@@ -347,7 +347,7 @@ impl Restart {
             (Some(true), _) => report.paragraph("They fit into the heap. No setting has to change."),
             (Some(false), Some(expiration_ms)) => self.shorter_expiration(report, expiration_ms),
             (Some(false), None) if self.entries_can_fit => {
-                report.paragraph("No producer.id.expiration.ms makes enough room for the transactional IDs.");
+                report.paragraph("No producer.id.expiration.ms frees enough heap for the transactional IDs.");
             }
             (Some(false), None) => self.larger_heap(report),
         }
@@ -379,7 +379,7 @@ impl Restart {
     }
 
     fn shorter_expiration(&self, report: &mut Report, expiration_ms: u64) {
-        report.paragraph("They take too much of the heap. For this start, add this to server.properties:");
+        report.paragraph("They take too much of the heap. For this restart, add this to server.properties:");
         report.code(format!("producer.id.expiration.ms={expiration_ms}"));
         if self.wait_ms > 0 {
             let wait = duration(self.wait_ms);
@@ -388,7 +388,7 @@ impl Restart {
         }
         report.paragraph(
             "The broker then forgets producers that are idle for that long. Remove the line when it is healthy. \
-             A value that was stored with kafka-configs can win over this line (docs/out-of-memory.md).",
+             A dynamic config can override this line (docs/out-of-memory.md).",
         );
     }
 

@@ -33,18 +33,18 @@ impl Removal {
     pub fn report(&self, report: &mut Report) {
         let mut text = match self.youngest_idle_ms {
             Some(idle_ms) => format!(
-                "The youngest producer that a removal of the agent would forget has been idle for {}. That goes by \
+                "The youngest producer that removing the agent would forget has been idle for {}. That goes by \
                  the timestamps of the records, which the clients choose.",
                 duration(idle_ms / 1_000 * 1_000)
             ),
-            None if self.has_gaps => "The tool found no producer that a removal of the agent would forget.".to_owned(),
-            None => "A removal of the agent would forget no producer.".to_owned(),
+            None if self.has_gaps => "The tool found no producer that removing the agent would forget.".to_owned(),
+            None => "Removing the agent would forget no producer.".to_owned(),
         };
         if self.has_gaps {
             text += " The tool has not seen all packed entries, and the others may be in use.";
         }
         if !self.is_stopped_cleanly {
-            text += " This is exact only after a clean stop, and the broker is running or has crashed.";
+            text += " This is exact only after a clean shutdown, but the broker is running or has crashed.";
         }
         report.paragraph(text);
     }

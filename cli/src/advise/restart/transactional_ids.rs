@@ -107,7 +107,7 @@ impl TransactionalIds {
         }
         if self.has_gaps {
             report.paragraph(
-                "A part of __transaction_state could not be read, so a start may need more heap than this report says.",
+                "A part of __transaction_state could not be read, so a restart may need more heap than this report says.",
             );
         }
     }
@@ -117,7 +117,7 @@ impl TransactionalIds {
         report.heading("The transactional IDs do not fit");
         let smaller = advice.broker_heap_bytes_with_agent.filter(|heap| *heap < advice.broker_heap_bytes);
         report.paragraph(format!(
-            "They need {} while they load, and this heap has room for {}. Start the broker with at least -Xmx{}m{}.",
+            "They need {} while they load, and this heap leaves them {}. Start the broker with at least -Xmx{}m{}.",
             heap_size(self.peak_heap_bytes as f64),
             heap_size(room_bytes as f64),
             advice.broker_heap_bytes / MIB,
@@ -130,7 +130,7 @@ impl TransactionalIds {
             Cure::Expiration => "Go back to the old heap only when this command says that they fit. \
                                  docs/out-of-memory.md has the steps."
                 .to_owned(),
-            Cure::Compaction => "Kafka has deleted enough of them, but a start loads each one until it reads its \
+            Cure::Compaction => "Kafka has deleted enough of them, but at startup it keeps each one until it reads its \
                                  deletion. Keep the larger heap until __transaction_state is compacted \
                                  (docs/out-of-memory.md)."
                 .to_owned(),
@@ -150,7 +150,7 @@ impl TransactionalIds {
 fn report_expiration(report: &mut Report, expiration_ms: u64) {
     report.paragraph(
         "You can keep that heap. To get back to this one, stop the client that creates the IDs, and add this to \
-         server.properties for that start:",
+         server.properties before the restart:",
     );
     report.code(format!("transactional.id.expiration.ms={expiration_ms}\n{CLEANUP}"));
     report.paragraph(format!(

@@ -91,9 +91,9 @@ fn finding(Broken { path, fault: (kind, at, why) }: Broken, own: &Path, marker: 
     };
     let start = match kind {
         FindingKind::Unreadable | FindingKind::UnknownPackedFileVersion => {
-            "If the agent can't read the file either, a start"
+            "If the agent can't read the file either, a restart"
         }
-        _ => "A start with the agent",
+        _ => "A restart with the agent",
     };
     let has_place = !matches!(kind, FindingKind::Unreadable | FindingKind::MissingPackedFile);
     Finding {
