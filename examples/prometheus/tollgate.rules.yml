@@ -19,7 +19,7 @@ groups:
 
       # The next two alerts need only the exporter, and no agent. An entry takes up to 440 bytes,
       # less what packing saves. They leave out brokers whose heap the agent bounds: it limits the
-      # packed state itself, and keeps the rest below 2.5 budgets. In mode pack, the second is
+      # packed state itself, and keeps the rest below 2.5 times the budget. In mode pack, the second is
       # silent while the packed entries fit into the budget.
       - alert: TollgateProducerIdsFillHeap
         expr: >-
@@ -35,7 +35,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Producer IDs take up to {{ $value | humanizePercentage }} of the heap of {{ $labels.instance }}"
-          description: "Tollgate does not bound them on this broker. Then a restart alone does not help: the broker loads them again. Follow docs/out-of-memory.md."
+          description: "Tollgate does not bound them on this broker. A restart alone does not help: the broker loads them again. Follow docs/out-of-memory.md."
 
       - alert: TollgateProducerIdsGrowing
         expr: >-
@@ -51,7 +51,7 @@ groups:
           unless on (job, instance) (
             tollgate_packed_bytes < tollgate_heap_budget_bytes
             and on (job, instance) tollgate_mode{mode="pack"})
-        # Twice the range, so that one step is no alert: a broker starts, or gets more partitions.
+        # Twice the range, so that one jump is no alert: a broker starts, or gets more partitions.
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -65,10 +65,10 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate keeps {{ $value | humanize }} entries of producers packed on {{ $labels.instance }}"
-          description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search the broker's log for 'Tollgate packs producers': it names the topics and clients. Let each create one producer and reuse it. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md)."
+          description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search server.log for 'Tollgate packs producers': it names the topics and clients. Let each create one producer and reuse it. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md)."
 
       - alert: TollgateExpectsHarm
-        # From step 2 on, the time is 0, and other alerts fire. From 40 % of the limit, the alert
+        # During refusals, the time is 0, and other alerts fire. From 40 % of the limit, the alert
         # outlasts its forecast and a restart, because a job that pauses there is no all-clear.
         expr: >-
           (tollgate_heap_next_step_seconds >= 0 < 3 * 86400
@@ -81,8 +81,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "Producer state on {{ $labels.instance }} reaches Tollgate's next step {{ if lt $value 0.0 }}if it grows again{{ else }}in {{ $value | humanizeDuration }}{{ end }}"
-          description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search the broker's log for 'Tollgate expects': it names the step, the application and the fix (docs/troubleshooting.md)."
+          summary: "Producer state on {{ $labels.instance }} reaches its next threshold {{ if lt $value 0.0 }}if it grows again{{ else }}in {{ $value | humanizeDuration }}{{ end }}"
+          description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search server.log for 'Tollgate expects': it says which, and names the application and the fix (docs/troubleshooting.md)."
 
       - alert: TollgateForgetsIdleProducers
         expr: >-
@@ -92,25 +92,25 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate forgets producers that were idle for {{ $value | humanizeDuration }} on {{ $labels.instance }}"
-          description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a batch that is sent again after such a pause may be duplicated. Search the broker's log for 'Tollgate forgets idle producers': it names the clients that add most. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
+          description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a retry after such a pause can write a duplicate. Search server.log for 'Tollgate forgets idle producers': it names the heaviest clients. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
 
       - alert: TollgateRefusesNewProducers
         expr: increase(tollgate_heap_refused_requests_total[5m]) > 0 and on (job, instance) tollgate_mode{mode="enforce"}
         labels: { severity: critical }
         annotations:
           summary: "Tollgate refuses new producers to protect the heap of {{ $labels.instance }}"
-          description: "Producer state grows too fast for the heap, although Tollgate packs what it can. Messages of the refused ones fail after delivery.timeout.ms. Search the broker's log for 'Tollgate refuses new producers': it names the client and the fix for its kind of state. Or give the broker more heap (docs/heap.md)."
+          description: "Producer state grows too fast for the heap, although Tollgate packs what it can. Messages of refused producers fail after delivery.timeout.ms. Search server.log for 'Tollgate refuses new producers': it names the client and the fix for its kind of state. Or give the broker more heap (docs/heap.md)."
 
       - alert: TollgateForgetsActiveProducers
-        # The step also shows what a start forgot before the first scrape. The counter also shows a
-        # step that ended between two scrapes.
+        # HeapStep also shows what was forgotten at startup, before the first scrape. The counter
+        # also shows an eviction that ended between two scrapes.
         expr: >-
           (tollgate_heap_step == 3 or increase(tollgate_forgotten_early_entries_total[15m]) > 0)
           and on (job, instance) tollgate_mode{mode="enforce"}
         labels: { severity: critical }
         annotations:
           summary: "Tollgate forgets active producers to protect the heap of {{ $labels.instance }}"
-          description: "This is the last resort. A batch that such a producer sends again may be duplicated or written out of order. Search the broker's log for 'Tollgate forgets active producers': it names the topics. Stop the flood, or give the broker more heap: a follower needs as much as its leaders (docs/heap.md)."
+          description: "This is the last resort. Any retry of such a producer can write a duplicate or reorder messages. Search server.log for 'Tollgate forgets active producers': it names the topics. Stop the flood, or give the broker more heap: a follower needs as much as its leaders (docs/heap.md)."
 
       - alert: TollgateHeapUnprotected
         expr: >-
@@ -122,7 +122,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate's heap budget has no effect on {{ $labels.instance }}"
-          description: "Producer state can fill this heap. Set producer.id.quota.mode to enforce, and producer.id.quota.heap.share above 0. If they are, search the broker's log for 'Tollgate does not bound the heap'."
+          description: "Producer state can fill this heap. Set producer.id.quota.mode to enforce, and producer.id.quota.heap.share above 0. If they are, search server.log for 'Tollgate does not bound the heap'."
 
       - alert: TollgateNotRunning
         # Only brokers have the second metric. The agent does nothing on a controller.
@@ -131,7 +131,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Tollgate is not running on {{ $labels.instance }}"
-          description: "Producer state can fill the heap of this broker, and its quotas are not enforced. The broker's log says why: search it for 'Tollgate'. If it has no such line, the agent is not loaded: look at KAFKA_OPTS."
+          description: "Producer state can fill the heap of this broker, and its quotas are not enforced. server.log says why: search it for 'Tollgate'. If it has no such line, the agent is not loaded: look at KAFKA_OPTS."
 
       - alert: TollgatePartOff
         expr: tollgate_parts_off > 0
@@ -139,14 +139,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A part of Tollgate does not work on {{ $labels.instance }}"
-          description: "The metric tollgate_parts_off_names says which. Search the broker's log since its start for 'ERROR Tollgate': the line says what that means. Most often this Kafka version needs a newer Tollgate release (docs/troubleshooting.md)."
+          description: "The metric tollgate_parts_off_names says which. Search server.log since the last startup for 'ERROR Tollgate': the line says what that means. Most often this Kafka version needs a newer Tollgate release (docs/troubleshooting.md)."
 
       - alert: TollgateInternalErrors
         expr: increase(tollgate_faults_total[15m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "Tollgate has internal errors on {{ $labels.instance }}"
-          description: "Some requests may pass without a quota check. Nobody is refused for it. Report the stack trace that follows 'Tollgate internal error' in the broker's log."
+          description: "Some requests may pass without a quota check. Nobody is refused for it. Report the stack trace that follows 'Tollgate internal error' in server.log."
 
       - alert: TollgateUserThrottled
         expr: rate(tollgate_user_throttled_requests_total[5m]) > 0 and on (job, instance) tollgate_mode{mode="enforce"}
@@ -154,7 +154,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate throttles {{ $labels.user }} on {{ $labels.instance }}: too many new producer IDs"
-          description: "Its quota has been used up for 15 minutes. Messages that waited longer than delivery.timeout.ms have failed. If the application makes a producer per message, fix the application. Otherwise raise the quota: the broker's log has the command."
+          description: "Its quota has been used up for 15 minutes. Messages that waited longer than delivery.timeout.ms have failed. If the application makes a producer per message, fix the application. Otherwise raise the quota: server.log has the command."
 
       - alert: TollgateUserNearQuota
         expr: tollgate_user_admitted_producer_ids_per_hour > 0.8 * tollgate_user_quota_producer_ids_per_hour
@@ -172,13 +172,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate ignores the quotas of {{ $value }} users on {{ $labels.instance }}"
-          description: "There is no room for them, so these users have the default quota. Raise producer.id.quota.max.users or producer.id.quota.max.memory.bytes, half of which is for users. Or remove the producer_ids_rate of users that are gone."
+          description: "Too many users have a quota of their own, so these users have the default quota. Raise producer.id.quota.max.users or producer.id.quota.max.memory.bytes, half of which is for users. Or remove the producer_ids_rate of users that are gone."
 
       - alert: TollgateTooManyUsers
         expr: increase(tollgate_overflow_lookups_total[15m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "Tollgate has no room for more users on {{ $labels.instance }}"
+          summary: "Tollgate cannot track more users on {{ $labels.instance }}"
           description: "Further users have no quota. Raise producer.id.quota.max.users or producer.id.quota.max.memory.bytes, half of which is for users."
 
       - alert: TollgateMemoryFull
@@ -194,7 +194,7 @@ groups:
         labels: { severity: info }
         annotations:
           summary: "Tollgate forgets producer IDs too soon on {{ $labels.instance }}"
-          description: "More than a tenth of the admitted producer IDs had been forgotten less than a layer period before, so they were charged again. Double producer.id.quota.window.size.seconds."
+          description: "More than a tenth of the admitted producer IDs had been forgotten shortly before, so they were charged again. Double producer.id.quota.window.size.seconds."
 
       - alert: TollgateFalsePositives
         expr: tollgate_false_positive_ratio > 0.01
