@@ -15,8 +15,8 @@ record MetricsPage(Map<String, Row> ofBoth, Map<String, Row> ofSums) {
      */
     record Row(String type, String metric, boolean usersOnly) {}
 
-    private static final Pattern ROW = Pattern.compile(
-            "\\| `(\\w+)` \\| ([\\w.]+)(?:, [^|]+)? \\| (?:`(\\w+)`|none)([^|]*) \\| [^|]+ \\| [^|]+ \\|");
+    private static final Pattern ROW =
+            Pattern.compile("\\| `(\\w+)` \\| ([\\w.]+)(?:, [^|]+)? \\| (?:`(\\w+)`|none)([^|]*) \\| [^|]+ \\|");
 
     static MetricsPage read() throws IOException {
         String page = Files.readString(BuildTree.repository().resolve("docs/metrics.md"));
