@@ -246,6 +246,10 @@ test-java-all: engine-jni cli reports broker-jars old-broker-jars
 		'-Dit.tags=$(or $(LEVELS),any() | none())' $(LEAVE_OUT)
 	$(if $(KAFKA),,target/release/tollgate-reports part docs/measurements.md 'make test-java-all' < java/it/target/versions.md)
 
+# What the tests of test-java and LivesIT reach, in target/coverage/java. Takes about ten minutes.
+coverage-java: engine-jni broker-jars
+	scripts/coverage-java
+
 # These classes make the calls that differ between Kafka's versions. The other targets run them on
 # the two ends, and this one on each generation between them.
 EACH_GENERATION := HeapVersionsIT,EachVersionIT,TransactionalIdsIT,TelemetryIT,LivesIT

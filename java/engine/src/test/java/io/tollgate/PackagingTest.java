@@ -115,7 +115,8 @@ class PackagingTest {
     }
 
     private static List<String> java(Path home, String... arguments) throws Exception {
-        List<String> command = new ArrayList<>();
+        // An image has no module for Java agents, such as JaCoCo.
+        List<String> command = new ArrayList<>(List.of("env", "-u", "JAVA_TOOL_OPTIONS"));
         command.add(home.resolve("bin/java").toString());
         command.addAll(List.of(arguments));
         return NativeLibraryTest.run(command);

@@ -252,8 +252,12 @@ public final class BrokerProcess implements AutoCloseable {
 
     /** Ends the broker with SIGKILL: no shutdown, no snapshot. */
     public void kill() {
+        endQuietly("KILL");
+    }
+
+    private void endQuietly(String signal) {
         try {
-            end("KILL");
+            end(signal);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -285,7 +289,8 @@ public final class BrokerProcess implements AutoCloseable {
     /** Ends the broker and deletes its data, unless it was built to keep them; its logs stay. */
     @Override
     public void close() {
-        kill();
+        // JaCoCo writes its counts in a shutdown hook.
+        endQuietly(Boolean.getBoolean("it.coverage") ? "TERM" : "KILL");
         if (zooKeeper != null) {
             zooKeeper.signal("KILL");
         }

@@ -23,7 +23,8 @@ public final class QuickStart {
 
     /** Other JDKs get no archive, because an archive fits only the JDK that wrote it. */
     static List<String> options(Path java, String kafkaVersion) throws IOException, InterruptedException {
-        return java.equals(OWN_JAVA) ? List.of(FIRST_COMPILER_ONLY, "-XX:SharedArchiveFile=" + archive(kafkaVersion))
+        return java.equals(OWN_JAVA)
+                ? List.of(FIRST_COMPILER_ONLY, "-XX:SharedArchiveFile=" + archive(kafkaVersion))
                 : List.of(FIRST_COMPILER_ONLY);
     }
 
@@ -31,11 +32,20 @@ public final class QuickStart {
      * The first call for a version runs a broker to write the archive, which takes some seconds.
      */
     private static synchronized Path archive(String kafkaVersion) throws IOException, InterruptedException {
-        Path archive = BuildTree.itTarget().resolve("broker-" + kafkaVersion + "/classes-" + Runtime.version() + ".jsa");
-        if (!Files.exists(archive) || BuildTree.brokerJars(kafkaVersion).stream().anyMatch(jar -> isNewer(jar, archive))) {
-            Path part = archive.resolveSibling("classes-" + ProcessHandle.current().pid());
-            try (BrokerProcess broker = BrokerProcess.builder("classes").kafka(kafkaVersion).asInProduction()
-                    .jvmArgument(FIRST_COMPILER_ONLY).jvmArgument("-XX:ArchiveClassesAtExit=" + part).start()) {
+        Path archive =
+                BuildTree.itTarget().resolve("broker-" + kafkaVersion + "/classes-" + Runtime.version() + ".jsa");
+        if (!Files.exists(archive)
+                || BuildTree.brokerJars(kafkaVersion).stream().anyMatch(jar -> isNewer(jar, archive))) {
+            Path part =
+                    archive.resolveSibling("classes-" + ProcessHandle.current().pid());
+            try (BrokerProcess broker = BrokerProcess.builder("classes")
+                    .kafka(kafkaVersion)
+                    .asInProduction()
+                    // A JVM with a Java agent, such as JaCoCo, writes no archive.
+                    .launcher("env", "-u", "JAVA_TOOL_OPTIONS")
+                    .jvmArgument(FIRST_COMPILER_ONLY)
+                    .jvmArgument("-XX:ArchiveClassesAtExit=" + part)
+                    .start()) {
                 broker.createTopic("any", 1);
                 broker.stop();
             }
