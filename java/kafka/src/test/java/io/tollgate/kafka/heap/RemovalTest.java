@@ -139,4 +139,48 @@ class RemovalTest extends Simulation {
         assertFalse(last.isSplit());
         assertEquals(5, last.entriesInSnapshot());
     }
+
+    /** Such a partition gets a new estimate only after several marks of its idle clock. */
+    @Test
+    void it_does_not_grow_while_a_steady_flood_fills_a_large_partition() throws IOException {
+        int perSecond = 10_000;
+        broker.close();
+        SimulatedBroker large = new SimulatedBroker(
+                new FakeMachine(128 << 20, () -> 1), settings(Map.of("producer.id.quota.min.idle.ms", "16000")));
+        FakeLog log = large.addPartition("flooded", 1).get(0);
+        log.directory = Files.createDirectory(folder.resolve("flooded"));
+        long mostSaidMs = 0;
+        for (int second = 0; second < 20; second++) {
+            for (int i = 0; i < perSecond; i++) {
+                large.append(log, large.newProducerId());
+            }
+            large.advance(SECOND);
+            mostSaidMs = Math.max(mostSaidMs, large.budget.removal.idleMs());
+        }
+        large.close();
+        Path file = log.directory.resolve("%020d.snapshot".formatted(log.endOffset));
+        large.budget.events().closed(log.in(large.budget));
+        large.budget.snapshots().write(log.in(large.budget), file, false);
+        long trueMs = SECOND * (1 + SplitSnapshot.open(file).entriesInSnapshot() / perSecond);
+        assertTrue(mostSaidMs <= trueMs && mostSaidMs >= trueMs / 5, "said " + mostSaidMs + " for " + trueMs);
+    }
+
+    @Test
+    void a_full_disk_at_shutdown_leaves_the_split_snapshot_and_the_log_says_so() throws IOException {
+        FakeLog log = onDisk("quiet");
+        fill(log, 0, 5);
+        log.producers().pack(5);
+        budget.shares.set(onDisk("gone"), 0, 10 * UNPACKED);
+        SplitSnapshot split = snapshot(log);
+        budget.shares.set(logs.get(1), 0, 0);
+
+        machine.freeBytes = () -> 0;
+        broker.close();
+        budget.snapshots().closing(log.in(budget));
+        assertTrue(split.isSameAs(log.in(budget).folder().snapshotAt(5)));
+        assertEquals(
+                1,
+                lines("Tollgate cannot put more producers into the latest snapshot")
+                        .size());
+    }
 }

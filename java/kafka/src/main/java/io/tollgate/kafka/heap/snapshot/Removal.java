@@ -20,7 +20,8 @@ public final class Removal {
     /** An estimate walks a log's unpacked entries with its lock, so a large log gets fewer. */
     private static final int ENTRIES_FOR_A_MS_OF_PAUSE = 10;
 
-    private record Estimate(List<PackedEntry> youngest, long dueMs) {}
+    /** Its idle time does not grow, because a leak may push out younger entries meanwhile. */
+    private record Estimate(long idleMs, long dueMs) {}
 
     private final Planner planner;
     private final TrackedLogs logs;
@@ -50,9 +51,7 @@ public final class Removal {
             TrackedLog log = one.getKey();
             Estimate estimate = estimate(log, one.getValue(), nowMs);
             next.put(log, estimate);
-            for (PackedEntry entry : estimate.youngest) {
-                leastMs = Math.min(leastMs, log.idleMs(entry));
-            }
+            leastMs = Math.min(leastMs, estimate.idleMs);
         }
         estimates = next;
         if (leastMs != Long.MAX_VALUE) {
@@ -69,9 +68,9 @@ public final class Removal {
             return before;
         }
         Size size = log.size();
-        return new Estimate(
-                log.leftOut().youngest(Math.max(0, room - size.openTransactions())),
-                nowMs + size.unpackedEntries() / ENTRIES_FOR_A_MS_OF_PAUSE);
+        List<PackedEntry> youngest = log.leftOut().youngest(Math.max(0, room - size.openTransactions()));
+        long leastMs = youngest.stream().mapToLong(log::idleMs).min().orElse(Long.MAX_VALUE);
+        return new Estimate(leastMs, nowMs + size.unpackedEntries() / ENTRIES_FOR_A_MS_OF_PAUSE);
     }
 
     public long idleMs() {
