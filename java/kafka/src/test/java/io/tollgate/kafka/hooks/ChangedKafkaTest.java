@@ -15,9 +15,16 @@ import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
+import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.log.Lines;
+import io.tollgate.kafka.pack.Entries;
+import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.pack.Selection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,6 +115,27 @@ class ChangedKafkaTest {
     }
 
     @Test
+    void after_an_internal_error_kafka_writes_the_snapshot_with_the_open_transactions() throws Exception {
+        new ChangedKafka(Snapshots.class.getName(), "writeSplit", call("freeze", "gone"))
+                .run(Inside.class, "failToWrite", folder);
+        assertLossIsLogged("it could not write them");
+    }
+
+    @Test
+    void after_an_internal_error_kafka_loads_its_snapshot_into_an_empty_map() throws Exception {
+        new ChangedKafka(SnapshotLoads.class.getName(), "readSnapshot", call("reserveBuffer", "gone"))
+                .run(Inside.class, "failToLoad", folder);
+        assertLossIsLogged("it could not read them");
+    }
+
+    private void assertLossIsLogged(String why) {
+        List<String> said = lines.soFar();
+        assertTrue(
+                said.stream().anyMatch(line -> line.startsWith("Tollgate has lost packed") && line.contains(why)),
+                said.toString());
+    }
+
+    @Test
     void entries_with_twenty_batches_are_counted_packed_and_all_seen_by_a_new_reader() throws Exception {
         new ChangedKafka(ENTRY, "addBatchMetadata", constant(5, 20)).run(Inside.class, "packTwentyBatches", folder);
         assertEquals(List.of(), lines.soFar());
@@ -187,6 +215,33 @@ class ChangedKafkaTest {
             ProducerStateManager.writeSnapshot(
                     folder.resolve("00000000000000000010.snapshot").toFile(), Map.of(-1L, entryOf(link)), false);
             manager(folder).truncateAndReload(0, 10, NOW_MS);
+        }
+
+        static void failToWrite(Path folder) throws IOException {
+            ProducerStateManager manager = manager(folder);
+            manager.loadProducerEntry(entryOf(Entries.open(0, 0)));
+            Managers.logOf(manager).state().producers().addPacked(Entries.plainOnes(1, 20_000));
+            manager.updateMapEndOffset(30_000);
+            // As if the failed write had got far.
+            Files.write(folder.resolve("00000000000000030000.snapshot"), new byte[1 << 20]);
+            manager.takeSnapshot();
+            assertEquals(20_001, manager.activeProducers().size());
+
+            ProducerStateManager restarted = manager(folder);
+            restarted.truncateAndReload(0, 30_000, NOW_MS);
+            assertEquals(0, restarted.firstUndecidedOffset().orElseThrow());
+            assertTrue(restarted.lastEntry(20_000).isPresent());
+        }
+
+        static void failToLoad(Path folder) throws IOException {
+            Frozen entries =
+                    new Frozen(List.of(Entries.open(0, 0)), PackedEntries.EMPTY.with(Entries.plainOnes(1, 500)));
+            new PackedFolder(() -> folder)
+                    .write(folder.resolve("00000000000000001000.snapshot"), new Selection(entries, 1), 1, false);
+            ProducerStateManager manager = manager(folder);
+            manager.truncateAndReload(0, 1_000, NOW_MS);
+            assertEquals(0, manager.firstUndecidedOffset().orElseThrow());
+            assertEquals(1, manager.activeProducers().size());
         }
 
         static void packTwentyBatches(Path folder) throws IOException {

@@ -118,7 +118,7 @@ public final class SnapshotLoads {
                     readPacked(file.getParent(), snapshot, load);
                 }
                 readSnapshot(snapshot, load);
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | LinkageError e) {
                 load.discard();
                 throw e;
             }
