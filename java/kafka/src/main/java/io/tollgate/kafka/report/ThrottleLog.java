@@ -285,7 +285,8 @@ public final class ThrottleLog {
             String whom = hasUncountedUsers
                     ? "at least " + (users + 1) + " more users"
                     : users == 1 ? "1 more user" : users + " more users";
-            write(whom + " (" + requests + " requests in the last minute)");
+            String counted = requests == 1 ? "1 request" : requests + " requests";
+            write(whom + " (" + counted + " in the last minute)");
         }
     }
 

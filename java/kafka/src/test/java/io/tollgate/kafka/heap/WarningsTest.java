@@ -112,4 +112,16 @@ class WarningsTest extends Simulation {
             assertTrue(line.contains(part), part + " is not in: " + line);
         }
     }
+
+    @Test
+    void a_single_refusal_is_in_the_singular() {
+        List<FakeLog> flooded = topic("flooded", 4);
+        for (int producers = 0; produce("leak", 1, flooded); producers++) {
+            assertTrue(producers < BUDGET, "nobody is refused");
+            broker.advance(10);
+        }
+        idle(HOUR);
+        String line = lines("Tollgate no longer refuses").get(0);
+        assertTrue(line.contains(": 1 request in "), line);
+    }
 }

@@ -178,6 +178,17 @@ class ThrottleLogTest {
     }
 
     @Test
+    void one_further_user_with_one_request_is_in_the_singular() {
+        for (int i = 0; i <= 2 * ThrottleLog.LINES; i++) {
+            log.add("user-" + i, 0);
+        }
+        log.tick(MINUTE);
+        assertEquals(
+                "Tollgate throttled 1 more user (1 request in the last minute)",
+                lines.soFar().get(2 * ThrottleLog.LINES));
+    }
+
+    @Test
     void the_number_of_named_users_is_bounded_and_others_are_counted() {
         for (int i = 0; i < 50 * USERS; i++) {
             log.add("user-" + i, 0);

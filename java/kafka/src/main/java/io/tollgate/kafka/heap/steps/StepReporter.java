@@ -16,24 +16,26 @@ import java.util.Map;
 public final class StepReporter {
     /** Each has its value of the JMX attribute HeapStep. Those that harm nobody have 0. */
     enum Step {
-        PACK(0, Capability.PACK, "pack", "producers", "entries"),
-        EXPIRE_SENSORS(0, Capability.PACK, "expire", "idle sensors of client quotas", "sensors"),
-        FORGET_IDLE(1, Capability.FORGET, "forget", "idle producers", "entries"),
-        REFUSE(2, Capability.REFUSE, "refuse", "new producers", "requests"),
-        LAST_RESORT(3, Capability.FORGET, "forget", "active producers", "entries");
+        PACK(0, Capability.PACK, "pack", "producers", "entry", "entries"),
+        EXPIRE_SENSORS(0, Capability.PACK, "expire", "idle sensors of client quotas", "sensor", "sensors"),
+        FORGET_IDLE(1, Capability.FORGET, "forget", "idle producers", "entry", "entries"),
+        REFUSE(2, Capability.REFUSE, "refuse", "new producers", "request", "requests"),
+        LAST_RESORT(3, Capability.FORGET, "forget", "active producers", "entry", "entries");
 
         private final int number;
         private final Capability needs;
         private final String verb;
         private final String whom;
         private final String unit;
+        private final String units;
 
-        Step(int number, Capability needs, String verb, String whom, String unit) {
+        Step(int number, Capability needs, String verb, String whom, String unit, String units) {
             this.number = number;
             this.needs = needs;
             this.verb = verb;
             this.whom = whom;
             this.unit = unit;
+            this.units = units;
         }
     }
 
@@ -148,9 +150,9 @@ public final class StepReporter {
     /** With the gauge, because the end of a step is no all-clear. */
     private void end(Step step, UnderWay underWay, Policy policy) {
         String lasted = StepMessages.time(Math.max(1_000, underWay.neededMs - underWay.sinceMs));
+        String counted = underWay.count + " " + (underWay.count == 1 ? step.unit : step.units);
         String ended = underWay.heldBackBy == null
-                ? "Tollgate no longer " + step.verb + "s " + step.whom + ": " + underWay.count + " " + step.unit
-                        + " in " + lasted
+                ? "Tollgate no longer " + step.verb + "s " + step.whom + ": " + counted + " in " + lasted
                 : underWay.heldBackBy.would() + " no longer " + step.verb + " " + step.whom + ", after " + lasted;
         String now = ". Now " + StepMessages.gauge(situation.gauge().percent());
         AgentLog.info(policy.isOn() ? ended + now : ended);
