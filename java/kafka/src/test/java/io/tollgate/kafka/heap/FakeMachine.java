@@ -46,6 +46,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     volatile boolean isStarting;
     int measurements;
+    /** Whether this Kafka keeps its transactional IDs in an unknown way. */
+    boolean hasUnknownCoordinator;
     /** Whether the agent gets real threads, which wait by the real clock. */
     boolean hasThreads;
 
@@ -170,7 +172,10 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     }
 
     @Override
-    public Count count() {
+    public Count count() throws NoSuchFieldException {
+        if (hasUnknownCoordinator) {
+            throw new NoSuchFieldException("transactionMetadataCache");
+        }
         // In Kafka, each partition of a transaction belongs to an ID.
         return new Count(coordinated, Math.max(transactionalIds, Long.signum(partitionBytes)));
     }

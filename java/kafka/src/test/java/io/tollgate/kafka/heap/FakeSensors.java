@@ -13,6 +13,8 @@ final class FakeSensors implements QuotaSensors {
 
     /** 0 on a broker without a quota by client ID. */
     int bytesEach;
+    /** Whether this Kafka keeps them in an unknown way. */
+    boolean areUnknown;
 
     /** The least recently used first. */
     private final Map<Object, Long> usedMs = new LinkedHashMap<>(16, 0.75f, true);
@@ -36,7 +38,10 @@ final class FakeSensors implements QuotaSensors {
     }
 
     @Override
-    public void watch(LongConsumer change) {
+    public void watch(LongConsumer change) throws NoSuchFieldException {
+        if (areUnknown) {
+            throw new NoSuchFieldException("sensors");
+        }
         this.change = change;
     }
 

@@ -132,4 +132,17 @@ class NamingTest extends Simulation {
             }
         }));
     }
+
+    @Test
+    void a_user_whose_clients_were_crowded_out_is_named_with_its_new_producer_ids() {
+        start(8, EXPORT, wide);
+        // The counts by bytes keep a name for each kind of state, so they are full first.
+        for (int user = 0; user < 4; user++) {
+            Sender sender = Sender.of("x".repeat(500_000) + user, 3);
+            start(1, sender, narrow);
+            broker.init(sender, newProducerId());
+        }
+        String line = until(PACKS, second -> write(narrow.get(0), newProducerId()));
+        assertHas("user shared \\(\\d+ %; 8 new producer IDs in", line);
+    }
 }

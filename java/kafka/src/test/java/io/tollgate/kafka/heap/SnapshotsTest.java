@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -274,5 +276,29 @@ class SnapshotsTest {
         disk.write(0, 1);
         disk.roll();
         assertTrue(disk.entriesInSnapshot() < ENTRIES / 2 && Files.isRegularFile(disk.packedFile));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "0002" + "00000000" + "00000000"})
+    void an_empty_snapshot_or_one_of_a_later_version_is_left_to_kafka(String hex) throws IOException {
+        Files.write(disk.snapshot, HexFormat.of().parseHex(hex));
+        assertNull(budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot));
+    }
+
+    @Test
+    void expired_entries_between_all_others_cost_none_of_those() throws IOException {
+        int entries = 4 * ENTRIES;
+        for (int id = 0; id < entries; id++) {
+            disk.log.append(id, id % 2 == 0 ? 1 : 1_000);
+        }
+        disk.log.producers().pack(entries);
+        assertTrue(budget.snapshots().write(disk.log.in(budget), disk.snapshot, false));
+        disk.log.clear();
+        disk.log.expirationMs = 500;
+        synchronized (disk.log) {
+            budget.loads().begin(disk.log.in(budget), 1_000).read(disk.snapshot);
+        }
+        assertEquals(entries / 2, disk.log.entries());
+        assertTrue(disk.log.producerIds().stream().allMatch(id -> id % 2 == 1));
     }
 }

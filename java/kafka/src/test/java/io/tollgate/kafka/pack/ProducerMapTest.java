@@ -3,14 +3,17 @@ package io.tollgate.kafka.pack;
 import static io.tollgate.kafka.pack.Entries.NOW_MS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.pack.LastBatches.LastBatch;
 import io.tollgate.kafka.pack.PackedEntries.Range;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -23,6 +26,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     private long copiesUntilFault = Long.MAX_VALUE;
     private boolean hasRoom = true;
     private int packedBeforeUnpacking;
+    private List<Long> forgottenBeforeUnpacking = List.of();
     private IntSupplier mostListed = () -> Integer.MAX_VALUE;
 
     @Override
@@ -42,6 +46,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     public boolean willUnpack() {
         assertFalse(Thread.holdsLock(map));
         map.pack(packedBeforeUnpacking);
+        map.removePacked(forgottenBeforeUnpacking);
         return hasRoom;
     }
 
@@ -230,5 +235,35 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
             map.endExpiry();
             assertEquals(NOW_MS - timeMs >= expirationMs ? Set.of() : Set.of(1L), map.keySet(), "time " + timeMs);
         }
+    }
+
+    @Test
+    void the_keys_contain_an_entry_that_a_shortened_walk_leaves_out() {
+        mostListed = () -> 0;
+        map.addPacked(Entries.plainOnes(0, 10));
+        assertTrue(map.keySet().contains(3L));
+        assertFalse(map.keySet().contains(10L));
+        assertEquals(0, map.unpackedCount());
+    }
+
+    @Test
+    void a_walk_keeps_the_contract_of_an_iterator() {
+        mostListed = () -> 1;
+        map.addPacked(Entries.plainOnes(0, 2));
+        Iterator<Long> ids = map.keySet().iterator();
+        assertThrows(IllegalStateException.class, ids::remove);
+        ids.next();
+        ids.remove();
+        assertThrows(IllegalStateException.class, ids::remove);
+        assertThrows(NoSuchElementException.class, ids::next);
+        assertEquals(1, map.size());
+    }
+
+    @Test
+    void an_entry_that_is_forgotten_during_its_look_up_is_absent() {
+        map.addPacked(Entries.plainOnes(0, 10));
+        forgottenBeforeUnpacking = List.of(3L);
+        assertNull(map.get(3L));
+        assertEquals(9, map.size());
     }
 }

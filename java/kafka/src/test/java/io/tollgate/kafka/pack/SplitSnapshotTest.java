@@ -136,4 +136,45 @@ class SplitSnapshotTest {
                 "a newer Tollgate has written it: it has version 3, and this release reads versions 1 to 2",
                 whyUnusable(snapshot));
     }
+
+    @Test
+    void version_0_is_damage_and_no_later_version() throws IOException {
+        Path snapshot = write(7, Entries.plainOnes(0, 300), 10);
+        byte[] bytes = Files.readAllBytes(file(7, "tollgate"));
+        bytes[5] = 0;
+        Files.write(file(7, "tollgate"), bytes);
+        assertEquals("it has version 0", whyUnusable(snapshot));
+    }
+
+    @Test
+    void a_file_that_is_its_own_base_does_not_hang_a_load() throws IOException {
+        Path snapshot = write(7, Entries.plainOnes(0, 300), 10);
+        FileId id = SplitSnapshot.open(snapshot).fileId();
+        Path path = file(7, "tollgate");
+        Files.write(path, new PackedFile(path, 2, id, id, 0, 0, 0, 0).header().array());
+        assertEquals("its base is not newer than itself", whyUnusable(snapshot));
+    }
+
+    @Test
+    void nor_does_a_file_that_is_cut_short_after_its_header_was_read() throws IOException {
+        write(7, Entries.plainOnes(0, 300), 10);
+        PackedFile file = PackedFile.open(file(7, "tollgate"));
+        Files.write(file.path(), file.header().array());
+        assertThrows(DamagedException.class, file::check);
+    }
+
+    @Test
+    void a_snapshot_keeps_its_entries_if_the_last_step_of_replacing_it_fails() throws Exception {
+        List<PackedEntry> entries = Entries.plainOnes(0, 300);
+        Path path = write(7, entries, 10);
+        SplitSnapshot old = SplitSnapshot.open(path);
+        Selection larger = new Selection(new Frozen(entries, PackedEntries.EMPTY), 100);
+        // No file can be renamed over a directory.
+        Path aside = Files.move(path, folder.resolve("aside"));
+        Files.createDirectory(path);
+        assertThrows(IOException.class, () -> new PackedFolder(() -> folder).replace(old, larger, 1));
+        Files.move(aside, path, StandardCopyOption.REPLACE_EXISTING);
+        assertEquals(entries, Stored.load(path));
+        assertTrue(Files.notExists(Listing.temporary(folder)));
+    }
 }

@@ -301,9 +301,26 @@ class TidyingTest implements Tidying.Log {
         tidy();
         assertEquals(Entries.plainOnes(0, 100), load(offset));
         nowMs += DAY_MS;
+        Files.setLastModifiedTime(file, FileTime.fromMillis(nowMs));
+        tidy();
+        assertEquals(bytes.capacity(), Files.size(file), "a new file is not searched for expired entries");
+        nowMs += DAY_MS;
         tidy();
         assertEquals(PackedFile.HEADER_BYTES, Files.size(file));
         assertEquals(List.of(), load(offset));
+    }
+
+    @Test
+    void a_directory_that_kafka_has_just_renamed_is_no_error() throws Exception {
+        directory = Files.createDirectory(directory.resolve("orders-0"));
+        flood(1_000);
+        snapshot();
+        Path renamed = Files.move(directory, directory.resolveSibling("orders-0-delete"));
+        folder.sync(endOffset);
+        tidy();
+        assertEquals(1, folder.segmentsToRecover());
+        directory = renamed;
+        assertNothingIsLost();
     }
 
     /** The tidying runs all the time on a thread of its own, as on a broker. */
