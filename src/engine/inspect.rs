@@ -1,8 +1,8 @@
 //! What the types in src/simple read from their engine, beside its public calls.
 
-use super::{decide::PREFETCHED_KEYS, Engine, Principal, PrincipalId};
+use super::{Engine, Principal, PrincipalId};
 use crate::decision::Refusal;
-use crate::filter::Found;
+use crate::filter::{Found, LOOKUP_GROUP};
 
 /// Where a name stands against its limits.
 pub(crate) struct Usage {
@@ -27,13 +27,20 @@ impl Engine {
     /// Like [`contains`](Self::contains), for a principal that has no limits and is never dropped.
     /// It need not read the tally, because each call writes the tally's last key before it answers.
     #[inline]
-    pub(crate) fn has_written(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
-        let key = self.hashed(key);
+    pub(crate) fn has_written(&self, id: PrincipalId, key: u64, read_clock_ms: impl FnOnce() -> u64) -> bool {
+        let hashed = self.hashed(key);
         let Some(seat) = self.registry.seat(id) else { return false };
-        seat.slot.load().as_deref().is_some_and(|principal| {
-            principal.keys.prefetch_layers(key.hash);
-            principal.keys.find(key, self.window(self.time.at(now_ms))) != Found::Absent
-        })
+        let loaded = seat.slot.load();
+        let Some(principal) = loaded.as_deref() else { return false };
+        principal.keys.prefetch_layers(hashed.hash);
+        // The clock takes about as long as the cache misses, so the two overlap.
+        let window = self.window(self.time.at(read_clock_ms()));
+        let Some(recorded_ms) = principal.keys.recorded_ms(hashed) else { return false };
+        if window.is_live(recorded_ms) {
+            return true;
+        }
+        // The time is later than the value, so a newer value may have renewed the key meanwhile.
+        seat.slot.load().as_deref().is_some_and(|newer| newer.keys.find(hashed, window) != Found::Absent)
     }
 
     /// Like one [`contains`](Self::contains) for each key, but their cache misses overlap.
@@ -41,11 +48,8 @@ impl Engine {
         let window = self.window(self.time.at(now_ms));
         answers.fill(false);
         self.registry.peek(id, |principal| {
-            for (index, (&key, answer)) in keys.iter().zip(answers).enumerate() {
-                if let Some(&later) = keys.get(index + PREFETCHED_KEYS) {
-                    principal.keys.prefetch(self.hashed(later).hash);
-                }
-                *answer = principal.keys.find(self.hashed(key), window) != Found::Absent;
+            for (keys, answers) in keys.chunks(LOOKUP_GROUP).zip(answers.chunks_mut(LOOKUP_GROUP)) {
+                principal.keys.are_live(keys, self.config.seed(), window, answers);
             }
         });
     }

@@ -51,15 +51,21 @@ impl Blocks {
         self.with_spare_words().len() / WORDS
     }
 
+    /// A loop takes this slice once, so that it need not find the first line for each key.
     #[inline(always)]
-    pub(super) fn at(&self, index: usize) -> Block<'_> {
+    pub(super) fn all(&self) -> &[[AtomicU64; WORDS]] {
         let words = self.with_spare_words();
         let skipped = (words.as_ptr().addr().wrapping_neg() / size_of::<u64>()) & SPARE_WORDS;
-        Block(words[skipped + index * WORDS..].first_chunk().expect("the layer has this block"))
+        words[skipped..].as_chunks().0
+    }
+
+    #[inline(always)]
+    pub(super) fn at(&self, index: usize) -> Block<'_> {
+        Block(&self.all()[index])
     }
 
     pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = Block<'_>> {
-        (0..self.len()).map(|index| self.at(index))
+        self.all().iter().map(Block)
     }
 }
 

@@ -167,7 +167,7 @@ impl Keys {
     }
 
     #[inline(always)]
-    fn recorded_in_table_ms(&self, hash: KeyHash) -> Option<u64> {
+    pub(super) fn recorded_in_table_ms(&self, hash: KeyHash) -> Option<u64> {
         self.table.as_ref()?.recorded_ms(hash)
     }
 

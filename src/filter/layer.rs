@@ -175,9 +175,13 @@ impl Layer {
 
     #[inline(always)]
     pub(super) fn place_of(&self, hash: KeyHash) -> Place {
+        Place { block: self.block_of(hash, self.blocks.len()), bits: hash.bits }
+    }
+
+    #[inline(always)]
+    fn block_of(&self, hash: KeyHash, blocks: usize) -> usize {
         let salted = u128::from(hash.block.wrapping_mul(self.salt));
-        let block = (salted * self.blocks.len() as u128) >> 64;
-        Place { block: block as usize, bits: hash.bits }
+        ((salted * blocks as u128) >> 64) as usize
     }
 
     /// Reads one cache line. Wait-free.
@@ -195,14 +199,37 @@ impl Layer {
     #[inline(never)]
     pub(super) fn count_contained<const GROUP: usize>(&self, keys: &[u64], seed: u64) -> usize {
         // All blocks are on their way before the first one is tested.
-        let wanted = &mut [(self.blocks.at(0), 0); GROUP][..keys.len()];
+        let all = self.blocks.all();
+        let wanted = &mut [(Block(&all[0]), 0); GROUP][..keys.len()];
         for (wanted, &key) in wanted.iter_mut().zip(keys) {
-            let place = self.place_of(KeyHash::new(key, seed));
-            let block = self.blocks.at(place.block);
+            let hash = KeyHash::new(key, seed);
+            let block = Block(&all[self.block_of(hash, all.len())]);
             vector::prefetch(block);
-            *wanted = (block, place.bits);
+            *wanted = (block, hash.bits);
         }
         wanted.iter().position(|&(block, bits)| !block.contains(bits)).unwrap_or(keys.len())
+    }
+
+    /// Keeps those of up to `GROUP` indexes into `hashes` whose keys the layer lacks. Wait-free.
+    #[inline(never)]
+    pub(super) fn keep_missing<'a, const GROUP: usize>(
+        &self,
+        hashes: &[KeyHash],
+        indexes: &'a mut [u8],
+    ) -> &'a mut [u8] {
+        let all = self.blocks.all();
+        let blocks = &mut [Block(&all[0]); GROUP][..indexes.len()];
+        for (block, &index) in blocks.iter_mut().zip(&*indexes) {
+            *block = Block(&all[self.block_of(hashes[usize::from(index)], all.len())]);
+            vector::prefetch(*block);
+        }
+        let mut kept = 0;
+        for (position, block) in blocks.iter().enumerate() {
+            let index = indexes[position];
+            indexes[kept] = index;
+            kept += usize::from(!block.contains(hashes[usize::from(index)].bits));
+        }
+        &mut indexes[..kept]
     }
 
     /// Whether the layer would contain a key after its `neighbours` in the block were set.

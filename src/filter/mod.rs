@@ -3,6 +3,7 @@
 //! | file | holds |
 //! |---|---|
 //! | keys | what a principal remembers at one moment, and how a key is found in it |
+//! | lookup | lookups that record nothing |
 //! | record | where a key is recorded, and how it ends |
 //! | tallied | keys that came without a swap, and are not counted here yet |
 //! | ring | when layers are added and dropped |
@@ -21,7 +22,7 @@
 //! | hash | a key's place in a layer |
 //! | window | what an age means |
 //!
-//! The first eight files implement `Keys`. The others are its parts, and do not import it.
+//! The first nine files implement `Keys`. The others are its parts, and do not import it.
 //!
 //! All are plain values, except the bits and counts of a layer, and the words of a table.
 
@@ -33,6 +34,7 @@ mod keys;
 mod layer;
 mod layers;
 mod live;
+mod lookup;
 mod pages;
 mod pending;
 mod record;
@@ -50,6 +52,7 @@ pub(crate) use fit::Losses;
 pub(crate) use hash::{key_of, HashedKey};
 pub(crate) use keys::{Found, Keys};
 pub(crate) use layer::Layer;
+pub(crate) use lookup::LOOKUP_GROUP;
 pub(crate) use pending::MOST_PENDING;
 pub(crate) use record::{Destination, Overfill};
 pub(crate) use saved::SavedKeys;

@@ -87,12 +87,12 @@ impl LayeredBloomFilter {
     #[must_use]
     #[inline]
     pub fn contains(&self, key: impl ToKey) -> bool {
-        key.with_key(|key| self.contains_at(key, self.clock.now_ms()))
+        key.with_key(|key| self.contains_at(key, || self.clock.now_ms()))
     }
 
     #[inline]
-    pub(crate) fn contains_at(&self, key: Key<'_>, now_ms: u64) -> bool {
-        self.engine.has_written(OWNER, key.number(&self.engine), now_ms)
+    pub(crate) fn contains_at(&self, key: Key<'_>, read_clock_ms: impl FnOnce() -> u64) -> bool {
+        self.engine.has_written(OWNER, key.number(&self.engine), read_clock_ms)
     }
 
     /// Returns the filter as bytes, for [`LayeredBloomFilterBuilder::restore`] in any language.

@@ -132,7 +132,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_contains<'frame>(
         let mut key_buffer = KeyBuffer::new();
         let key = key_buffer.read(env, &key_bytes, key)?;
         Ok(match replaced_time(now_ms) {
-            Some(now_ms) => filter.contains_at(key, now_ms),
+            Some(now_ms) => filter.contains_at(key, || now_ms),
             None => filter.contains(key),
         })
     })
