@@ -1,71 +1,57 @@
 //! The memory of a layer's bits.
 //!
-//! A large layer asks the allocator for zeroed memory, which the system supplies page by page at
-//! first use. Rust's allocator would write the zeros itself if it had to align them to a cache
-//! line. So a layer takes plain words, and skips those before the first whole line.
+//! A layer asks the allocator for zeroed memory. If it is large, the system supplies that page by
+//! page at first use. Rust's allocator would write the zeros itself if it had to align them to a
+//! cache line. So a layer takes plain words, and skips those before the first whole line.
 
 use super::block::{Block, WORDS};
 use crate::sync::{Arc, AtomicU64};
+use yoke::Yoke;
 
 /// The most words to skip. A model checker's atomics have another size, and need no alignment.
 const SPARE_WORDS: usize = if cfg!(tollgate_loom) { 0 } else { WORDS - 1 };
 
-/// Clones share their bits.
+type Line = [AtomicU64; WORDS];
+
+/// The whole lines, and the words that own them. So a lookup follows one pointer, and need not find
+/// the first line. Clones share their bits.
 #[derive(Clone)]
-pub(super) enum Blocks {
-    /// Saves each lookup a pointer, which is a cache miss among many principals.
-    Small(Arc<[AtomicU64]>),
-    #[cfg(not(tollgate_loom))]
-    Large(Arc<Box<[AtomicU64]>>),
+pub(super) struct Blocks(Yoke<&'static [Line], Arc<Box<[AtomicU64]>>>);
+
+#[cfg(not(tollgate_loom))]
+fn zeroed(words: usize) -> Box<[AtomicU64]> {
+    bytemuck::try_zeroed_slice_box(words).unwrap_or_else(|()| {
+        let layout = std::alloc::Layout::array::<AtomicU64>(words);
+        std::alloc::handle_alloc_error(layout.expect("a layer fits into the address space"))
+    })
+}
+
+#[cfg(tollgate_loom)]
+fn zeroed(words: usize) -> Box<[AtomicU64]> {
+    (0..words).map(|_| AtomicU64::new(0)).collect()
 }
 
 impl Blocks {
     pub(super) fn empty(count: usize) -> Self {
-        let words = count * WORDS + SPARE_WORDS;
-        #[cfg(not(tollgate_loom))]
-        {
-            /// Allocators serve less than 128 KiB from used memory, and write its zeros anyway.
-            const LEAST_LARGE_BLOCKS: usize = 2048;
-            if count >= LEAST_LARGE_BLOCKS {
-                let Ok(zeroed) = bytemuck::try_zeroed_slice_box(words) else {
-                    let layout = std::alloc::Layout::array::<AtomicU64>(words);
-                    std::alloc::handle_alloc_error(layout.expect("a layer fits into the address space"));
-                };
-                return Self::Large(Arc::new(zeroed));
-            }
-        }
-        Self::Small((0..words).map(|_| AtomicU64::new(0)).collect())
-    }
-
-    #[inline(always)]
-    fn with_spare_words(&self) -> &[AtomicU64] {
-        match self {
-            Self::Small(words) => words,
-            #[cfg(not(tollgate_loom))]
-            Self::Large(words) => words,
-        }
+        let words = Arc::new(zeroed(count * WORDS + SPARE_WORDS));
+        Self(Yoke::attach_to_cart(words, |words| {
+            let skipped = (words.as_ptr().addr().wrapping_neg() / size_of::<u64>()) & SPARE_WORDS;
+            words[skipped..].as_chunks().0
+        }))
     }
 
     #[inline(always)]
     pub(super) fn len(&self) -> usize {
-        self.with_spare_words().len() / WORDS
-    }
-
-    /// A loop takes this slice once, so that it need not find the first line for each key.
-    #[inline(always)]
-    pub(super) fn all(&self) -> &[[AtomicU64; WORDS]] {
-        let words = self.with_spare_words();
-        let skipped = (words.as_ptr().addr().wrapping_neg() / size_of::<u64>()) & SPARE_WORDS;
-        words[skipped..].as_chunks().0
+        self.0.get().len()
     }
 
     #[inline(always)]
     pub(super) fn at(&self, index: usize) -> Block<'_> {
-        Block(&self.all()[index])
+        Block(&self.0.get()[index])
     }
 
     pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = Block<'_>> {
-        self.all().iter().map(Block)
+        self.0.get().iter().map(Block)
     }
 }
 

@@ -20,7 +20,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 /// The false-positive rate is measured on at most 64 KiB. A model checker would explore each load.
 const SAMPLED_BLOCKS: usize = if cfg!(tollgate_loom) { 0 } else { 1024 };
-/// A layer's `Info`, its place in a list, the counts of their `Arc`s, spare words, and a tally.
+/// A layer's `Info`, its place in a list, the counts of its `Arc`s, and spare words. The 32 bytes
+/// of a principal's list and tally do not count: with more, an old snapshot might no longer fit.
 pub(super) const BYTES_BESIDE_BLOCKS: u64 = 256;
 
 /// The bits of a place that a block reads: six for each of eight words.
@@ -175,13 +176,9 @@ impl Layer {
 
     #[inline(always)]
     pub(super) fn place_of(&self, hash: KeyHash) -> Place {
-        Place { block: self.block_of(hash, self.blocks.len()), bits: hash.bits }
-    }
-
-    #[inline(always)]
-    fn block_of(&self, hash: KeyHash, blocks: usize) -> usize {
         let salted = u128::from(hash.block.wrapping_mul(self.salt));
-        ((salted * blocks as u128) >> 64) as usize
+        let block = (salted * self.blocks.len() as u128) >> 64;
+        Place { block: block as usize, bits: hash.bits }
     }
 
     /// Reads one cache line. Wait-free.
@@ -199,13 +196,12 @@ impl Layer {
     #[inline(never)]
     pub(super) fn count_contained<const GROUP: usize>(&self, keys: &[u64], seed: u64) -> usize {
         // All blocks are on their way before the first one is tested.
-        let all = self.blocks.all();
-        let wanted = &mut [(Block(&all[0]), 0); GROUP][..keys.len()];
+        let wanted = &mut [(self.blocks.at(0), 0); GROUP][..keys.len()];
         for (wanted, &key) in wanted.iter_mut().zip(keys) {
-            let hash = KeyHash::new(key, seed);
-            let block = Block(&all[self.block_of(hash, all.len())]);
+            let place = self.place_of(KeyHash::new(key, seed));
+            let block = self.blocks.at(place.block);
             vector::prefetch(block);
-            *wanted = (block, hash.bits);
+            *wanted = (block, place.bits);
         }
         wanted.iter().position(|&(block, bits)| !block.contains(bits)).unwrap_or(keys.len())
     }
@@ -217,15 +213,14 @@ impl Layer {
         hashes: &[KeyHash],
         indexes: &'a mut [u8],
     ) -> &'a mut [u8] {
-        let all = self.blocks.all();
-        let blocks = &mut [Block(&all[0]); GROUP][..indexes.len()];
-        for (block, &index) in blocks.iter_mut().zip(&*indexes) {
-            *block = Block(&all[self.block_of(hashes[usize::from(index)], all.len())]);
-            vector::prefetch(*block);
+        let wanted = &mut [(self.blocks.at(0), 0); GROUP][..indexes.len()];
+        for (wanted, &index) in wanted.iter_mut().zip(&*indexes) {
+            let block = self.blocks.at(self.place_of(hashes[usize::from(index)]).block);
+            vector::prefetch(block);
+            *wanted = (block, index);
         }
         let mut kept = 0;
-        for (position, block) in blocks.iter().enumerate() {
-            let index = indexes[position];
+        for &(block, index) in &*wanted {
             indexes[kept] = index;
             kept += usize::from(!block.contains(hashes[usize::from(index)].bits));
         }
