@@ -51,6 +51,12 @@ impl Engine {
         self.sizing.is_expecting()
     }
 
+    /// A filter shows neither ghost hits nor the rate of new keys, so nobody has to count them.
+    #[inline]
+    pub(super) fn shows_statistics(&self) -> bool {
+        !self.has_sole_principal()
+    }
+
     /// The bytes that count against the limit.
     pub(super) fn bytes_of_sole_principal(&self) -> u64 {
         let layers = self.registry.peek(PrincipalId::OVERFLOW, |principal| principal.keys.layer_bytes());
