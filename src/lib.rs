@@ -1,6 +1,7 @@
 // The page links to files that rustdoc does not have. The first definition of a label counts.
 //! [engine]: engine_guide
 //! [rates]: rate
+//! [speed]: #other-pages "docs/measurements.md"
 //! [examples]: #other-pages "examples/README.md"
 //!
 #![doc = include_str!("../docs/library.md")]
