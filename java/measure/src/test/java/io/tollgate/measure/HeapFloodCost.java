@@ -54,7 +54,7 @@ class HeapFloodCost {
     void both_floods_are_packed() throws Exception {
         Shape clients = new Shape("each producer connects, and asks for its ID", "0.005", 30_000);
         Shape wide = new Shape("20 new producers in each request of one connection", "0.05", 600_000);
-        List<String> head = List.of("processor time for a producer, µs", "stock", "guarded", "ratio");
+        List<String> head = List.of("CPU time for a producer, µs", "stock", "guarded", "ratio");
         PART.writeTable(List.of(head, ofClients(clients), ofOneConnection(wide)));
     }
 

@@ -93,7 +93,7 @@ class HeapMillion {
     }
 
     private static List<List<String>> table(Times stock, Times guarded) {
-        List<String> head = new ArrayList<>(List.of("median processor ms (by the clock)"));
+        List<String> head = new ArrayList<>(List.of("median CPU time (elapsed), ms"));
         for (Work work : Work.values()) {
             head.add(work.description);
         }

@@ -71,7 +71,7 @@ class HookCost {
 
     private static String table(List<Row> rows) {
         List<List<String>> cells = new ArrayList<>();
-        cells.add(List.of("processor time of a request, ns", "hook, mean", "hook, p99", "Kafka, mean", "share"));
+        cells.add(List.of("CPU time of a request, ns", "hook, mean", "hook, p99", "Kafka, mean", "share"));
         for (Row row : rows) {
             cells.add(List.of(
                     row.shape().description(),

@@ -63,7 +63,7 @@ class StartCost {
             add.accept("start, s", (System.nanoTime() - start) / 1e9);
             try (Jmx jmx = broker.openJmx()) {
                 add.accept(
-                        "its processor time, s",
+                        "its CPU time, s",
                         (Long) jmx.attribute("java.lang:type=OperatingSystem", "ProcessCpuTime") / 1e9);
                 add.accept(HEAP, jmx.live().withoutBytesMb());
                 CompositeData code = (CompositeData) jmx.attribute("java.lang:type=Memory", "NonHeapMemoryUsage");
