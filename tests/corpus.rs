@@ -11,6 +11,8 @@ mod input;
 mod random;
 #[path = "../fuzz/bodies/restore.rs"]
 mod restore;
+#[path = "../fuzz/bodies/simple_abi.rs"]
+mod simple_abi;
 
 use random::Random;
 use std::path::Path;
@@ -39,4 +41,16 @@ fn abi_random_calls() {
         let data: Vec<u8> = (0..length).map(|_| random.below(256) as u8).collect();
         abi::abi(&data);
     }
+}
+
+#[test]
+fn random_calls_of_the_filter_and_the_limiter() {
+    let mut created = 0;
+    for seed in 0..400 {
+        let mut random = Random::new(seed);
+        let data: Vec<u8> = (0..2_000).map(|_| random.below(256) as u8).collect();
+        let result = std::panic::catch_unwind(|| simple_abi::simple_abi(&data));
+        created += u32::from(result.unwrap_or_else(|_| panic!("seed {seed}")));
+    }
+    assert!(created >= 80, "only {created} inputs have valid settings");
 }

@@ -5,5 +5,10 @@
 mod input;
 #[path = "../bodies/abi.rs"]
 mod abi;
+#[path = "../bodies/simple_abi.rs"]
+mod simple_abi;
 
-libfuzzer_sys::fuzz_target!(|data: &[u8]| abi::abi(data));
+libfuzzer_sys::fuzz_target!(|data: &[u8]| {
+    abi::abi(data);
+    simple_abi::simple_abi(data);
+});
