@@ -58,7 +58,12 @@ mod tests {
     #[test]
     fn no_count_is_lost_by_threads_that_come_and_go() {
         let counts = KnownCounts::new(2);
-        let work = || (0..500).for_each(|n| counts.add(n % 2, 1));
+        // A thread that ended early would hand its row on, and none would have to share one.
+        let all_have_counted = std::sync::Barrier::new(20);
+        let work = || {
+            (0..500).for_each(|n| counts.add(n % 2, 1));
+            all_have_counted.wait();
+        };
         (0..20).for_each(|_| std::thread::scope(|scope| (0..20).for_each(|_| _ = scope.spawn(work))));
         assert_eq!((counts.of(0), counts.of(1), counts.total()), (100_000, 100_000, 200_000));
     }
