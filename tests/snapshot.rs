@@ -542,3 +542,14 @@ fn bytes_give_the_same_key_after_a_restore_and_another_one_in_another_engine() {
     assert_ne!(engine.key_of(b"phone"), engine.key_of(b"phone\0"));
     assert_ne!(engine.key_of(b"phone"), Engine::new(config(2)).key_of(b"phone"));
 }
+
+#[test]
+fn a_later_version_is_not_called_damaged() {
+    let mut bytes = lived_in().snapshot(HOUR);
+    bytes[8..12].copy_from_slice(&99_u32.to_le_bytes());
+    let (body, checksum) = bytes.split_last_chunk_mut().unwrap();
+    *checksum = xxhash_rust::xxh3::xxh3_64(body).to_le_bytes();
+    let error = Engine::restore(builder().build().unwrap(), &bytes, HOUR).err().unwrap();
+    assert_eq!(error, SnapshotError::Version(99));
+    assert!(error.to_string().starts_with("snapshot version 99: this library reads versions "), "{error}");
+}

@@ -823,6 +823,36 @@ static int a_key_limiter(void) {
     return 0;
 }
 
+static int a_full_engine(void) {
+    const tollgate_status full = TOLLGATE_STATUS_FULL;
+    char error[160] = "";
+    uint32_t alice = 0;
+    uint64_t key = 0, refused = 0;
+    tollgate_engine *engine = NULL;
+    tollgate_config *config = tollgate_config_new();
+    CHECK(tollgate_config_set_max_principals(config, 1) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_config_set_max_memory_bytes(config, 1 << 20) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_config_free(config);
+    /* This name takes nearly half of the memory, so that fewer keys fill the rest. */
+    static char name[500000];
+    memset(name, 'x', sizeof name);
+    CHECK(tollgate_set_default_key_limit(engine, 100000, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_set_unlimited(engine, name, sizeof name, 0) == TOLLGATE_STATUS_OK);
+
+    CHECK(tollgate_set_quota(engine, NAME("bob"), 1, 1, 0, error, sizeof error) == full && error[0] != 0);
+    CHECK(tollgate_set_unlimited(engine, NAME("bob"), 0) == full);
+    CHECK(tollgate_set_key_limit(engine, NAME("bob"), 1, 0) == full);
+    while (kind(tollgate_track(engine, alice, key, 0)) == TOLLGATE_KIND_ADMITTED) {
+        key++;
+    }
+    CHECK(tollgate_refusal(engine, alice, NULL, key, 0) == TOLLGATE_REASON_MEMORY);
+    CHECK(tollgate_read_refused_for_memory(engine, &refused) == TOLLGATE_STATUS_OK && refused == 1);
+    tollgate_engine_free(engine);
+    return 0;
+}
+
 int main(void) {
     tollgate_engine *engine = NULL, *other = NULL;
     tollgate_config *config = tollgate_config_new();
@@ -833,7 +863,7 @@ int main(void) {
                  snapshots() || nulls(engine) || limiters() || wrong_times() || a_late_clock() ||
                  a_monotonic_clock(true) || a_monotonic_clock(false) || many_keys() || key_limits() ||
                  keys_of_bytes() || waits() || rates() || buckets() || estimators() || a_bloom_filter() ||
-                 many_keys_of_a_filter() || failed_restores_of_a_filter() || a_key_limiter();
+                 many_keys_of_a_filter() || failed_restores_of_a_filter() || a_key_limiter() || a_full_engine();
     tollgate_engine_free(engine);
     tollgate_engine_free(other);
     if (failed) {

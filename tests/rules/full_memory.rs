@@ -301,3 +301,49 @@ fn the_snapshot_of_a_full_memory_opens_whole() {
     let (after, _) = Engine::restore(before.config().clone(), &before.snapshot(0), 0).unwrap();
     assert_eq!(after.stats(after.intern("alice", 0), 0).unwrap().live_pids, keys);
 }
+
+/// Leaves only a few bytes free. A table takes most, and the quota of the returned name the rest.
+fn fill_memory(engine: &Engine, now: u64) -> String {
+    engine.set_key_limit("large", Some(60_000), now).unwrap();
+    assert_eq!(passed(engine, engine.intern("large", now), 0..60_000, now), 60_000);
+    let name = "x".repeat((MEBIBYTE - engine.totals(now).memory_bytes) as usize - 300);
+    engine.set_quota(&name, None, now).unwrap();
+    name
+}
+
+#[test]
+fn a_tenant_without_memory_for_a_table_keeps_its_set_and_grows_later() {
+    let engine = engine(small(1_000));
+    let alice = engine.intern("alice", 0);
+    let filler = fill_memory(&engine, 0);
+    assert_eq!(admitted(&engine, alice, 0..100, 0), 64);
+    assert_eq!(engine.refusal(alice, None, 64, 0), Some(Refusal::Memory));
+    assert_eq!(passed(&engine, alice, 0..64, PERIOD), 64);
+    engine.clear_quota(&filler, PERIOD);
+    assert_eq!(admitted(&engine, alice, 0..100, PERIOD), 36);
+}
+
+#[test]
+fn keys_that_came_before_the_limit_pass_without_memory_for_a_table() {
+    let engine = engine(small(0).default_key_limit(None).false_positive_rate(1e-6));
+    let alice = engine.intern("alice", 0);
+    assert_eq!(admitted(&engine, alice, 0..500, 0), 500);
+    engine.set_key_limit("alice", Some(1_000), 0).unwrap();
+    fill_memory(&engine, 0);
+    for key in 0..500 {
+        assert_eq!(engine.track(alice, key, PERIOD), Decision::Known);
+    }
+    assert_eq!(engine.stats(alice, PERIOD).unwrap().live_pids, 500);
+    assert_eq!(admitted(&engine, alice, 500..501, PERIOD), 0, "there was memory");
+}
+
+#[test]
+fn no_live_layer_is_evicted_if_expired_ones_free_enough() {
+    let engine = engine(small(0).default_key_limit(None));
+    let [idle, busy] = ["idle", "busy"].map(|name| engine.intern(name, 0));
+    admitted(&engine, idle, 0..3_000, 0);
+    admitted(&engine, busy, 0..3_000, 2 * PERIOD);
+    fill_memory(&engine, 2 * PERIOD);
+    assert_ne!(engine.intern("new", HOUR), PrincipalId::OVERFLOW);
+    assert!((0..3_000).all(|key| engine.contains(busy, key, HOUR)));
+}

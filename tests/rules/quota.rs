@@ -165,3 +165,18 @@ fn the_wait_behind_others_comes_true() {
     engine.sweep(3 * HOUR);
     assert_eq!(engine.wait_ms(alice, 0, 3 * HOUR), None);
 }
+
+#[test]
+fn the_wait_behind_others_comes_true_with_the_windowed_limiter() {
+    let engine = engine(builder().limiter(Limiter::Windowed).default_quota(quota(3.0, 1.0)));
+    let alice = engine.intern("alice", 0);
+    for pid in 0..3 {
+        assert_eq!(engine.track(alice, pid, pid * HOUR / 4), Decision::Admitted);
+    }
+    let now = HOUR / 2;
+    let foretold = [0, 1, 2].map(|ahead| now + engine.wait_ms(alice, ahead, now).unwrap());
+    for (pid, at) in (10..).zip(foretold) {
+        assert_eq!(admitted(&engine, alice, pid..pid + 1, at - 1), 0);
+        assert_eq!(admitted(&engine, alice, pid..pid + 1, at), 1);
+    }
+}

@@ -1,6 +1,7 @@
 //! Both types against exact models. These tests are inside the crate, where the seed is fixed.
 
 mod bloom_filter;
+mod errors;
 mod key;
 mod limiter;
 mod loads;

@@ -1,0 +1,55 @@
+//! What a program gets to handle, and what it may write to its log.
+
+use super::{limiter::builder, TestClock, WINDOW};
+use crate::{ConfigError, KeyLimiter, LayeredBloomFilter, Quota};
+use std::io::ErrorKind;
+use std::time::Duration;
+
+/// An empty start would hide that the saved keys are gone.
+#[test]
+fn a_file_that_cannot_be_read_is_an_error() {
+    let below_a_file = std::env::current_exe().unwrap().join("saved");
+    let filter = LayeredBloomFilter::builder(1, WINDOW, 0.01).restore_file(&below_a_file);
+    assert_eq!(filter.unwrap_err().kind(), ErrorKind::NotADirectory);
+    let limiter = KeyLimiter::builder().key_limit(1).restore_file(&below_a_file);
+    assert_eq!(limiter.unwrap_err().kind(), ErrorKind::NotADirectory);
+}
+
+/// A program may delete a file that is called damaged.
+#[test]
+fn a_restore_blames_a_wrong_setting_and_not_the_file() {
+    let missing = std::env::current_exe().unwrap().with_extension("missing");
+    let filter = LayeredBloomFilter::builder(0, WINDOW, 0.01);
+    let limiter = KeyLimiter::builder().key_limit(1).max_tenants(0);
+    for (error, field) in [
+        (filter.clone().restore(include_bytes!("filter-1.snapshot")).unwrap_err(), "expected_keys"),
+        (filter.restore_file(&missing).unwrap_err(), "expected_keys"),
+        (limiter.clone().restore(include_bytes!("limiter-5.snapshot")).unwrap_err(), "max_tenants"),
+        (limiter.restore_file(&missing).unwrap_err(), "max_tenants"),
+    ] {
+        assert_eq!(error.kind(), ErrorKind::InvalidInput);
+        assert_eq!(error.downcast::<ConfigError>().unwrap().field, field);
+    }
+}
+
+#[test]
+fn a_refusal_names_its_limit_and_the_wait() {
+    let settings = builder(&TestClock::default()).window(Duration::from_secs(60)).max_tenants(1);
+    let limiter = settings.key_limit(1).quota(Quota::per_hour(120.0, 0.0).unwrap()).build().unwrap();
+    limiter.check("acme", 1).unwrap();
+    let refusal = |tenant| limiter.check(tenant, 2).unwrap_err().to_string();
+    assert_eq!(refusal("acme"), "the tenant has reached its key limit; retry after 80s");
+    assert_eq!(refusal("other"), "the limiter has no room for another tenant; retry after 20s");
+    assert!(limiter.forget("acme", 1));
+    assert_eq!(refusal("acme"), "the tenant's quota of new keys is spent; retry after 30s");
+}
+
+#[test]
+fn debug_shows_neither_the_seed_nor_a_tenant() {
+    let settings = builder(&TestClock::default()).key_limit(1);
+    let limiter = settings.clone().build().unwrap();
+    limiter.check("acme", 1).unwrap();
+    let shown = format!("{settings:?} {limiter:?}");
+    assert!(shown.contains("refused_for_room: 0"), "{shown}");
+    assert!(!shown.contains("seed") && !shown.contains("acme"), "{shown}");
+}
