@@ -100,6 +100,9 @@ impl Engine {
     /// below the limit, and [`refusal`](Self::refusal) says so.
     /// [`Config::memory_for_keys`] tells how much a limit needs.
     ///
+    /// Set the limit before the first keys come. Earlier keys need new memory when they are next
+    /// used. While the memory is full, such a use does not start their window again.
+    ///
     /// # Errors
     /// Returns an error if there is no room for the name, like [`set_quota`](Self::set_quota).
     ///
