@@ -55,6 +55,9 @@ test-all: ## All tests, for a release: takes hours, and resumes
 test-compat: build lib broker-jars ## What worked with an older release still works
 	tests/compat/run
 
+coverage: ## The lines that no test reaches: target/coverage
+	@$(MAKE) --no-print-directory -k -j1 coverage-rust coverage-java
+
 demo: tools java ## A flood on a stock and a guarded broker; QUICK=1 is short
 	scripts/demo
 
@@ -245,6 +248,10 @@ test-java-all: engine-jni cli reports broker-jars old-broker-jars
 	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true -Dit.timeout.s=14400 \
 		'-Dit.tags=$(or $(LEVELS),any() | none())' $(LEAVE_OUT)
 	$(if $(KAFKA),,target/release/tollgate-reports part docs/measurements.md 'make test-java-all' < java/it/target/versions.md)
+
+# What the engine's Rust tests reach, in target/coverage/rust. Takes about five minutes.
+coverage-rust:
+	@scripts/coverage-rust
 
 # What the tests of test-java and LivesIT reach, in target/coverage/java. Takes about ten minutes.
 coverage-java: engine-jni broker-jars

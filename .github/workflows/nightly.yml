@@ -1,4 +1,5 @@
 # What changes without a commit: advisories, and what fresh seeds find. A failure prints its seed.
+# Coverage is here because it is too slow for each commit.
 #
 # Checked with actionlint only: this file has never run on GitHub's runners.
 name: nightly
@@ -26,6 +27,24 @@ jobs:
           distribution: temurin
           java-version: 17
       - run: make ${{ matrix.target }}
+
+  coverage:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: rustup component add llvm-tools
+      - run: cargo install --locked --version 0.8.5 cargo-llvm-cov
+      - run: make coverage
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: coverage
+          path: target/coverage
 
   advisories:
     runs-on: ubuntu-24.04
