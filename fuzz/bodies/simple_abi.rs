@@ -239,7 +239,7 @@ unsafe fn check(
         match verdict.reason {
             Quota | KeyLimit => assert_eq!(tollgate_key_limiter_remaining(limiter, tenant), 0, "{verdict:?}"),
             Memory | TooManyTenants => {
-                assert_eq!(tollgate_key_limiter_refused_for_room(limiter), refused_before + 1)
+                assert_eq!(tollgate_key_limiter_refused_for_room(limiter), refused_before + 1);
             }
             _ => assert_eq!(tollgate_key_limiter_check(limiter, tenant, key), verdict, "it passes again"),
         }
