@@ -853,6 +853,23 @@ static int a_full_engine(void) {
     return 0;
 }
 
+static int a_full_limiter(void) {
+    uint64_t key = 0;
+    tollgate_verdict verdict;
+    tollgate_key_limiter *limiter = NULL;
+    tollgate_key_limiter_config *config = tollgate_key_limiter_config_new();
+    CHECK(tollgate_key_limiter_config_set_key_limit(config, 1000000) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_key_limiter_config_set_max_memory_bytes(config, 1 << 20) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_key_limiter_new(config, &limiter, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_key_limiter_config_free(config);
+    do {
+        verdict = tollgate_key_limiter_check(limiter, tollgate_text("alice"), tollgate_integer(key++));
+    } while (verdict.reason == TOLLGATE_VERDICT_REASON_ACTIVE);
+    CHECK(!verdict.allowed && verdict.reason == TOLLGATE_VERDICT_REASON_MEMORY);
+    tollgate_key_limiter_free(limiter);
+    return 0;
+}
+
 int main(void) {
     tollgate_engine *engine = NULL, *other = NULL;
     tollgate_config *config = tollgate_config_new();
@@ -863,7 +880,8 @@ int main(void) {
                  snapshots() || nulls(engine) || limiters() || wrong_times() || a_late_clock() ||
                  a_monotonic_clock(true) || a_monotonic_clock(false) || many_keys() || key_limits() ||
                  keys_of_bytes() || waits() || rates() || buckets() || estimators() || a_bloom_filter() ||
-                 many_keys_of_a_filter() || failed_restores_of_a_filter() || a_key_limiter() || a_full_engine();
+                 many_keys_of_a_filter() || failed_restores_of_a_filter() || a_key_limiter() || a_full_engine() ||
+                 a_full_limiter();
     tollgate_engine_free(engine);
     tollgate_engine_free(other);
     if (failed) {

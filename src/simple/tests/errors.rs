@@ -45,11 +45,20 @@ fn a_refusal_names_its_limit_and_the_wait() {
 }
 
 #[test]
+fn a_refusal_for_memory_says_so() {
+    let settings = builder(&TestClock::default()).max_memory_bytes(1 << 20);
+    let limiter = settings.key_limit(1_000_000).build().unwrap();
+    let refused = (0..).find_map(|key| limiter.check("acme", key).err()).unwrap();
+    assert_eq!(refused.to_string(), "the limiter's memory is full; retry after 1200s");
+}
+
+#[test]
 fn debug_shows_neither_the_seed_nor_a_tenant() {
     let settings = builder(&TestClock::default()).key_limit(1);
     let limiter = settings.clone().build().unwrap();
     limiter.check("acme", 1).unwrap();
-    let shown = format!("{settings:?} {limiter:?}");
-    assert!(shown.contains("refused_for_room: 0"), "{shown}");
+    let filter = LayeredBloomFilter::new(1, WINDOW, 0.01).unwrap();
+    let shown = format!("{settings:?} {limiter:?} {filter:?}");
+    assert!(shown.contains("refused_for_room: 0") && shown.contains("lost_keys: 0"), "{shown}");
     assert!(!shown.contains("seed") && !shown.contains("acme"), "{shown}");
 }
