@@ -20,8 +20,8 @@ import org.jacoco.report.MultiSourceFileLocator;
 import org.jacoco.report.html.HTMLFormatter;
 
 /**
- * Writes JaCoCo's HTML report, and prints a table of the packages. The arguments are JaCoCo's file of
- * counts, the report's folder, and the folders of the Maven modules.
+ * Writes JaCoCo's HTML report, and prints a table of the packages. The arguments are JaCoCo's file
+ * of counts, the report's folder, and the folders of the Maven modules.
  */
 public final class CoverageReport {
     private static final String ROW = "%-32s %22s %22s%n";
@@ -54,8 +54,8 @@ public final class CoverageReport {
     }
 
     /**
-     * JaCoCo knows a class by its checksum, so its own report would drop the copies that the shaded jar
-     * and LivesIT rewrite. Those only call other names, and have the same branches.
+     * JaCoCo knows a class by its checksum, so its own report would drop the copies that the shaded
+     * jar and LivesIT rewrite. Those only call other names, and have the same branches.
      */
     private static ExecutionDataStore mergeByName(ExecutionDataStore counts, List<File> modules) throws IOException {
         ExecutionDataStore merged = new ExecutionDataStore();
