@@ -213,7 +213,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- The tests end before the second compiler pays. So does Maven: see .mvn/jvm.config. -->
+            <!-- Most tests end before the second compiler pays. So does Maven: see .mvn/jvm.config. -->
             <argLine>${unit.jvm}</argLine>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>10 m</junit.jupiter.execution.timeout.default>

@@ -13,6 +13,11 @@
   <name>Tollgate agent for Kafka brokers</name>
   <description>Guards an unmodified Kafka broker against floods of producer IDs; one jar for -javaagent.</description>
 
+  <properties>
+    <!-- The simulated floods run long enough for the second compiler to pay. -->
+    <unit.jvm>-XX:+TieredCompilation</unit.jvm>
+  </properties>
+
   <dependencies>
     <!-- These are inside the agent's jar, and ByteBuddy has another name there. -->
     <dependency>
