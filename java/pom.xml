@@ -213,7 +213,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- Most tests end before the second compiler pays. So does Maven: see .mvn/jvm.config. -->
+            <!-- Most tests are too short to gain from the C2 compiler. So is Maven: see .mvn/jvm.config. -->
             <argLine>${unit.jvm}</argLine>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>10 m</junit.jupiter.execution.timeout.default>

@@ -14,7 +14,8 @@
   <description>Guards an unmodified Kafka broker against floods of producer IDs; one jar for -javaagent.</description>
 
   <properties>
-    <!-- The simulated floods run long enough for the second compiler to pay. -->
+    <!-- The parent turns off the C2 compiler. This restores the JVM's default, because the
+         simulated floods run long enough to gain from C2. -->
     <unit.jvm>-XX:+TieredCompilation</unit.jvm>
   </properties>
 
