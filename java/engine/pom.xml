@@ -117,9 +117,20 @@
                 <java classname="io.tollgate.NativePlatform" classpath="${project.build.outputDirectory}" fork="true"
                       failonerror="true" outputproperty="native.resource" errorproperty="native.errors" />
                 <basename property="native.file" file="${native.resource}" />
-                <delete dir="${project.build.outputDirectory}/io/tollgate/native" />
-                <copy file="${tollgate.cargo.dir}/${native.file}"
-                      tofile="${project.build.outputDirectory}/${native.resource}" preservelastmodified="true" />
+                <!-- An unchanged library must stay untouched. Otherwise Maven would build the jar
+                     again, and compile each module that depends on it. -->
+                <delete>
+                  <fileset dir="${project.build.outputDirectory}" includes="io/tollgate/native/**"
+                           excludes="${native.resource}" />
+                </delete>
+                <copy todir="${project.build.outputDirectory}" overwrite="true">
+                  <fileset dir="${tollgate.cargo.dir}" includes="${native.file}">
+                    <different targetdir="${project.build.outputDirectory}">
+                      <mergemapper to="${native.resource}" />
+                    </different>
+                  </fileset>
+                  <mergemapper to="${native.resource}" />
+                </copy>
               </target>
             </configuration>
           </execution>
