@@ -262,12 +262,19 @@ final class BlockFormat {
         }
 
         long unsigned() {
+            // Most numbers take one byte, and entering the loop would cost more than reading it.
+            if (position < bytes.length && bytes[position] >= 0) {
+                return bytes[position++];
+            }
+            return unsignedOfManyBytes();
+        }
+
+        private long unsignedOfManyBytes() {
             long value = 0;
-            int end = Math.min(bytes.length, position + MOST_NUMBER_BYTES);
-            for (int at = position, shift = 0; at < end; at++, shift += 7) {
-                value |= (bytes[at] & 0x7fL) << shift;
-                if (bytes[at] >= 0) {
-                    position = at + 1;
+            for (int shift = 0; shift < Long.SIZE && position < bytes.length; shift += 7) {
+                byte next = bytes[position++];
+                value |= (next & 0x7fL) << shift;
+                if (next >= 0) {
                     return value;
                 }
             }
