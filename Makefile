@@ -13,7 +13,8 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 # The parts of the three levels: `make test`, `make test-ci` and `make test-all`. Each is a target
 # below. COMPUTES are parts that keep the processors busy. WAITS mostly wait for brokers, so they run
 # at the same time. ALONE are measurements and long tests, which run one by one at the end.
-# In CI the brokers finish first, so tsan follows them, and keeps the second processor busy.
+# tsan does not wait for brokers. It is last in CI_WAITS because that list would otherwise finish
+# first, and leave a processor idle.
 TEST_COMPUTES := test-rust
 TEST_WAITS := test-java
 CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients test-rust-long test-loom test-search test-c-all
