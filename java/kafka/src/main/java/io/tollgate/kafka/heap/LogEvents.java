@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.snapshot.Disks;
@@ -236,8 +237,12 @@ public final class LogEvents implements TrackedLog.Listener {
         planner.check();
     }
 
-    /** Whether Kafka must not hold so many further entries at once. */
-    public boolean isTooMuchAtOnce(TrackedLog log, long entries) {
-        return packer.isTooMuchAtOnce(log, entries);
+    /**
+     * Whether Kafka must not replay so many batches at once. Free heap makes no difference, because
+     * any number of other threads may be about to replay, too.
+     */
+    public boolean isTooMuchAtOnce(TrackedLog log, long batches) {
+        return batches > TrackedLog.SLICE
+                && planner.latest(log.phase()).policy().allows(Capability.PACK);
     }
 }

@@ -20,7 +20,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Loads the snapshots that are split or too large for Kafka's own code, in each mode. Kafka calls
@@ -36,8 +35,6 @@ public final class SnapshotLoads {
     private static final int ENTRIES_IN_PART = 4_096;
 
     private static final int BLOCKS_IN_PART = 32;
-    /** A load may always take this part of the budget to sort a snapshot. */
-    private static final int LEAST_BUFFER_DIVISOR = 16;
 
     private final TrackedLogs logs;
     private final Usage usage;
@@ -47,8 +44,7 @@ public final class SnapshotLoads {
     private final Packer packer;
     private final Forgetter forgetter;
     private final OldProducers oldProducers;
-    /** The bytes that loads have reserved to sort their snapshots. */
-    private final AtomicLong buffers = new AtomicLong();
+    private final Reservations reservations;
     /** A recovery may load one snapshot several times in a row, and loses its entries only once. */
     private final ThreadLocal<SplitSnapshot> lostAtStart = new ThreadLocal<>();
 
@@ -69,6 +65,7 @@ public final class SnapshotLoads {
         this.packer = packer;
         this.forgetter = forgetter;
         this.oldProducers = oldProducers;
+        this.reservations = new Reservations(usage, packer);
     }
 
     /** @param nowMs entries that have expired by then are left out */
@@ -96,6 +93,8 @@ public final class SnapshotLoads {
          * @throws IOException only from Kafka's own file
          */
         public List<PackedEntry> read(Path file) throws IOException {
+            // Kafka may have failed to read a newer snapshot.
+            reservations.release(log);
             SplitSnapshot snapshot = SplitSnapshot.open(file);
             if (snapshot == null) {
                 return null;
@@ -107,7 +106,7 @@ public final class SnapshotLoads {
                 reportLoss(log, snapshot, "its file", "this Kafka version lacks what packing needs");
                 return null;
             }
-            if (!needsFile && !packer.isTooMuchAtOnce(log, snapshot.entriesInSnapshot())) {
+            if (!needsFile && reservations.reserveForKafka(log, snapshot.entriesInSnapshot())) {
                 return null;
             }
             snapshot.checkSnapshot();
@@ -144,30 +143,20 @@ public final class SnapshotLoads {
 
         /** Kafka has loaded a snapshot, or found none. */
         public void end() {
+            reservations.release(log);
             ProducerState state = log.state();
             shares.expired(state, state.producers().size());
         }
     }
 
     private void readSnapshot(SplitSnapshot snapshot, Load load) throws IOException {
-        long bufferBytes = reserveBuffer();
+        long bufferBytes = reservations.reserveBuffer(load.log, shares.limits().budget());
         try {
             snapshot.readSnapshot(bufferBytes, load::add, load::add);
         } finally {
-            buffers.addAndGet(-bufferBytes);
+            reservations.release(load.log);
         }
         load.flush();
-    }
-
-    /**
-     * Half of what the state and other loads leave of the budget. Several threads may load at once.
-     */
-    private long reserveBuffer() {
-        long budgetBytes = shares.limits().budget();
-        long free = budgetBytes - usage.all() - buffers.get();
-        long bytes = Math.max(budgetBytes / LEAST_BUFFER_DIVISOR, free / 2);
-        buffers.addAndGet(bytes);
-        return bytes;
     }
 
     private static String nameOf(ProducerState state) {

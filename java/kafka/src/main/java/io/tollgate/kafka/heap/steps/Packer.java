@@ -82,10 +82,10 @@ public final class Packer {
         }
     }
 
-    /** Whether Kafka must not hold so many further entries at once. */
-    public boolean isTooMuchAtOnce(TrackedLog log, long entries) {
+    /** Whether loads must not take so many bytes beside the unpacked entries. */
+    public boolean isTooMuchAtOnce(TrackedLog log, long furtherBytes) {
         Plan plan = planner.current(log.phase());
-        long bytes = usage.held(Kind.UNPACKED) + entries * Limits.ENTRY_BYTES;
+        long bytes = usage.held(Kind.UNPACKED) + furtherBytes;
         return plan.policy().allows(Capability.PACK) && bytes > plan.unpacked().bytes();
     }
 
