@@ -4,7 +4,7 @@ import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.KafkaLimits;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.jvm.Jvm;
-import java.lang.ref.SoftReference;
+import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -16,14 +16,18 @@ import java.util.function.Supplier;
  * although most of it is free, because G1 does not move large objects.
  *
  * <p>The references are soft. So a load that needs the room gets it, and a buffer that no cleaner
- * takes does not stay.
+ * takes does not stay. But G1 also clears them when garbage fills the heap. So during startup the
+ * buffers have strong references too, if the heap budget fits beside them.
  */
 public final class CleanerBuffer {
     private final Jvm jvm;
     private final Supplier<Policy> policyInForce;
 
     // Guarded by this:
-    private final Deque<SoftReference<ByteBuffer>> held = new ArrayDeque<>();
+    private final Deque<Reference<ByteBuffer>> held = new ArrayDeque<>();
+    /** Strong references to the same buffers, or none. */
+    private final Deque<ByteBuffer> pinned = new ArrayDeque<>();
+
     private boolean isExpected;
     private boolean isSettled;
 
@@ -43,24 +47,36 @@ public final class CleanerBuffer {
         if (isExpected && !isSettled && policy.allows(Capability.PACK)) {
             isSettled = true;
             KafkaLimits kafka = policy.kafka();
-            boolean fits = kafka.cleanerBytes() > 0 && kafka.cleanerBytes() + jvm.workingBytes() <= jvm.heapBytes();
+            long spareBytes = jvm.heapBytes() - jvm.workingBytes() - kafka.cleanerBytes();
+            boolean fits = kafka.cleanerBytes() > 0 && spareBytes >= 0;
             for (int thread = 0; fits && thread < kafka.cleanerThreads(); thread++) {
                 int bytes = (int) Math.min(kafka.cleanerBytes() / kafka.cleanerThreads(), Integer.MAX_VALUE);
-                held.add(new SoftReference<>(ByteBuffer.allocate(bytes)));
+                ByteBuffer buffer = ByteBuffer.allocate(bytes);
+                held.add(jvm.softReference(buffer));
+                if (spareBytes >= policy.limits().budget()) {
+                    pinned.add(buffer);
+                }
             }
         }
         // The collector drops a soft reference that nobody has used for a while.
-        held.forEach(SoftReference::get);
+        held.forEach(Reference::get);
     }
 
     /** @return null if the cleaner has to allocate its buffer itself */
     public synchronized ByteBuffer take(int bytes) {
         isSettled = true;
         ByteBuffer buffer = held.isEmpty() ? null : held.remove().get();
+        pinned.poll();
         if (buffer != null && buffer.capacity() != bytes) {
             held.clear();
+            pinned.clear();
             return null;
         }
         return buffer;
+    }
+
+    /** The broker has started, so the collector may have any buffer that no cleaner has taken. */
+    synchronized void unpin() {
+        pinned.clear();
     }
 }

@@ -103,7 +103,8 @@ public final class HeapBudget {
                 removal,
                 steps,
                 forecaster,
-                oldProducers);
+                oldProducers,
+                cleanerBuffer);
         configured(Settings.DEFAULTS);
     }
 

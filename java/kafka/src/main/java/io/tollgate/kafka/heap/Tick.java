@@ -39,6 +39,7 @@ final class Tick {
     private final StepReporter steps;
     private final Forecaster forecaster;
     private final OldProducers oldProducers;
+    private final CleanerBuffer cleanerBuffer;
 
     private long markedMs = Long.MIN_VALUE / 2;
 
@@ -55,7 +56,8 @@ final class Tick {
             Removal removal,
             StepReporter steps,
             Forecaster forecaster,
-            OldProducers oldProducers) {
+            OldProducers oldProducers,
+            CleanerBuffer cleanerBuffer) {
         this.jvm = jvm;
         this.planner = planner;
         this.brokers = brokers;
@@ -69,11 +71,16 @@ final class Tick {
         this.steps = steps;
         this.forecaster = forecaster;
         this.oldProducers = oldProducers;
+        this.cleanerBuffer = cleanerBuffer;
     }
 
     /** @return the milliseconds until it is due again */
     long run() {
-        planner.setStarting(brokers.isStarting());
+        boolean isStarting = brokers.isStarting();
+        planner.setStarting(isStarting);
+        if (!isStarting) {
+            cleanerBuffer.unpin();
+        }
         Policy policy = planner.policy();
         long nowMs = jvm.nowMs();
         counter.countLogs(policy);

@@ -6,6 +6,8 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
+import java.lang.ref.Reference;
+import java.lang.ref.SoftReference;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.concurrent.Executor;
@@ -37,6 +39,10 @@ public interface Jvm {
     }
 
     Reading afterCollection();
+
+    default <T> Reference<T> softReference(T object) {
+        return new SoftReference<>(object);
+    }
 
     /** Monotonic. */
     long nowMs();

@@ -1,9 +1,11 @@
 package io.tollgate.kafka.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +38,42 @@ class CleanerBufferTest {
         assertEquals(BYTES, buffer.take(BYTES).remaining());
         assertEquals(BYTES, buffer.take(BYTES).remaining());
         assertNull(buffer.take(BYTES));
+    }
+
+    @Test
+    void a_heap_full_of_garbage_does_not_cost_the_buffer() {
+        load(BYTES, 1, "enforce");
+        System.gc();
+        assertNotNull(buffer.take(BYTES));
+    }
+
+    @Test
+    void a_load_can_have_the_buffer_if_the_budget_does_not_fit_beside_it() {
+        int bytes = (int) (machine.heapBytes() - Simulation.BUDGET_BYTES + 1);
+        load(bytes, 1, "enforce");
+        System.gc();
+        assertNull(buffer.take(bytes));
+    }
+
+    @Test
+    void a_buffer_that_no_cleaner_has_taken_goes_after_startup() {
+        HeapBudget budget = machine.budget();
+        budget.configure(Simulation.settings(Map.of(
+                "log.cleaner.enable", "true",
+                "log.cleaner.dedupe.buffer.size", Integer.toString(2 * BYTES),
+                "log.cleaner.threads", "2")));
+        machine.isStarting = true;
+        budget.join(new GuardedBroker(machine, user -> ""));
+        budget.cleanerBuffer().expectCleaner();
+        budget.cleanerBuffer().hold();
+        budget.tick.run();
+        System.gc();
+        assertNotNull(budget.cleanerBuffer().take(BYTES));
+
+        machine.isStarting = false;
+        budget.tick.run();
+        System.gc();
+        assertNull(budget.cleanerBuffer().take(BYTES));
     }
 
     @Test

@@ -7,6 +7,8 @@ import io.tollgate.kafka.broker.QuotaSensors;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.jvm.Ticker;
 import io.tollgate.kafka.seen.OldProducers;
+import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -129,6 +131,12 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public Reading afterCollection() {
         long live = liveBytes + nowMs / 1_000 % 2;
         return staleReading != null ? staleReading : new Reading(live, live, heapBytes);
+    }
+
+    /** The heap is always so full that each collection clears soft references. */
+    @Override
+    public <T> Reference<T> softReference(T object) {
+        return new WeakReference<>(object);
     }
 
     @Override
