@@ -89,6 +89,25 @@ class SnapshotsTest {
     }
 
     @Test
+    void a_small_heap_packs_below_the_budget_only_during_startup() throws IOException {
+        disk.write(0, Simulation.UNPACKED);
+        disk.roll();
+        machine = new FakeMachine();
+        budget = machine.budget();
+        budget.configure(Simulation.settings(Map.of(
+                "log.cleaner.enable",
+                "true",
+                "log.cleaner.dedupe.buffer.size",
+                Long.toString(FakeMachine.HEAP_BYTES * 2 / 3))));
+        disk.load(budget);
+        assertEquals(Simulation.UNPACKED, disk.log.producers().packed().count());
+
+        budget.planner.setStarting(false);
+        disk.write(Simulation.UNPACKED, Simulation.UNPACKED / 2);
+        assertEquals(Simulation.UNPACKED / 2, disk.log.producers().unpackedCount());
+    }
+
+    @Test
     void a_split_snapshot_comes_back_packed_but_for_its_open_transactions() throws IOException {
         writeSplit();
         start("enforce");

@@ -38,6 +38,11 @@ public record Plan(
     // A small heap or a large share leaves less room. Each step then takes a part of what is left.
     private static final double DANGER_OF_ROOM = 1.0 / 2;
     private static final double LAST_RESORT_OF_ROOM = 1.0 / 4;
+    /**
+     * Of the heap, what unpacked entries leave free during startup. A recovery makes garbage faster
+     * than G1 finds it, and a controller in the same JVM then takes further buffers of 8 MiB.
+     */
+    private static final double FREE_AT_STARTUP = 1.0 / 4;
 
     /**
      * In budgets, an amount that is not worth a fuss. A round frees so much more than it must.
@@ -109,6 +114,11 @@ public record Plan(
         return new Limits(budget, danger, Math.max(lastResort, danger + part(LEAST_RESERVE, budget)));
     }
 
+    /** @param reservedBytes what Kafka takes in any case */
+    static long mostUnpackedAtStartup(Limits limits, long heapBytes, long reservedBytes) {
+        return Math.min(limits.refuseAbove(), heapBytes - reservedBytes - part(FREE_AT_STARTUP, heapBytes));
+    }
+
     public static Plan of(Policy policy, Census census) {
         Limits limits = policy.limits();
         long slack = part(SLACK, limits.budget());
@@ -116,7 +126,7 @@ public record Plan(
         Limits forGrowth = forGrowth(limits, census);
 
         long wanted = limits.budget() + census.unpackings() * Limits.ENTRY_BYTES;
-        long most = census.isHeapNearlyFull() ? 0 : limits.refuseAbove();
+        long most = census.isHeapNearlyFull() ? 0 : policy.mostUnpackedBytes();
         long unpacked =
                 Math.max(slack, Math.min(wanted, most) - census.expected().firm());
         Long ofTest = policy.unpackedInTests();

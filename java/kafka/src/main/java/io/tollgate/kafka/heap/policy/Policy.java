@@ -13,10 +13,18 @@ import java.util.Set;
  * The settings in force, and what they allow, for one heap and one {@link Phase}.
  *
  * @param forForgetting the same as {@code limits}, except during startup
+ * @param mostUnpackedBytes the refusal threshold, or less during the startup of a small heap
  */
 public record Policy(
-        Limits limits, Limits forForgetting, Mode mode, Set<Capability> allowed, long minIdleMs, KafkaLimits kafka) {
-    public static final Policy OFF = new Policy(Limits.NONE, Limits.NONE, Mode.OFF, Set.of(), 0, KafkaLimits.DEFAULTS);
+        Limits limits,
+        Limits forForgetting,
+        long mostUnpackedBytes,
+        Mode mode,
+        Set<Capability> allowed,
+        long minIdleMs,
+        KafkaLimits kafka) {
+    public static final Policy OFF =
+            new Policy(Limits.NONE, Limits.NONE, 0, Mode.OFF, Set.of(), 0, KafkaLimits.DEFAULTS);
 
     private static final Long UNPACKED_IN_TESTS = Long.getLong("tollgate.test.unpacked.bytes");
 
@@ -35,7 +43,13 @@ public record Policy(
             return OFF;
         }
         return new Policy(
-                limits, limits, conditions.mode(), allowed, settings.whole(Setting.MIN_IDLE), settings.kafka());
+                limits,
+                limits,
+                limits.refuseAbove(),
+                conditions.mode(),
+                allowed,
+                settings.whole(Setting.MIN_IDLE),
+                settings.kafka());
     }
 
     /**
@@ -51,8 +65,11 @@ public record Policy(
         return Plan.limits(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
     }
 
-    public Policy forgettingAt(Limits other) {
-        return isOn() ? new Policy(limits, other, mode, allowed, minIdleMs, kafka) : this;
+    /** A dynamic config may yet forbid forgetting, so only what does not fit into the heap goes. */
+    public Policy duringStartup(Settings settings, long heapBytes, long workingBytes) {
+        Limits forLoads = limitsForLoads(settings, heapBytes, workingBytes);
+        long mostUnpacked = Plan.mostUnpackedAtStartup(limits, heapBytes, kafka.cleanerBytes() + workingBytes);
+        return isOn() ? new Policy(limits, forLoads, mostUnpacked, mode, allowed, minIdleMs, kafka) : this;
     }
 
     public boolean allows(Capability capability) {

@@ -68,8 +68,7 @@ public final class Planner {
         if (phase == Phase.RUNNING && !isStarting) {
             return policy;
         }
-        // A dynamic config may yet forbid forgetting, so only what does not fit into the heap goes.
-        return policy.forgettingAt(Policy.limitsForLoads(settings, jvm.heapBytes(), jvm.workingBytes()));
+        return policy.duringStartup(settings, jvm.heapBytes(), jvm.workingBytes());
     }
 
     private void plan(Policy ofRunning, Policy ofLoading) {
