@@ -16,7 +16,7 @@ import java.util.List;
  * <p>It is a proxy, because Kafka's interface Records has moved between versions. For one thread.
  */
 public final class SlicedRecords implements InvocationHandler {
-    static final int BATCHES = 1_024;
+    public static final int BATCHES = 1_024;
 
     private final Object whole;
     private Iterator<?> rest;

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.broker.SlicedRecords;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.policy.Plan;
@@ -238,11 +239,11 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Whether Kafka must not replay so many batches at once. Free heap makes no difference, because
-     * any number of other threads may be about to replay, too.
+     * Whether Kafka has to replay this many batches in slices. The answer does not depend on the
+     * free heap, because any number of other threads may be about to replay, too.
      */
-    public boolean isTooMuchAtOnce(TrackedLog log, long batches) {
-        return batches > TrackedLog.SLICE
+    public boolean needsSlices(TrackedLog log, long batches) {
+        return batches > SlicedRecords.BATCHES
                 && planner.latest(log.phase()).policy().allows(Capability.PACK);
     }
 }

@@ -161,7 +161,7 @@ public final class HeapCallbacks {
     public static Object willReplay(Object manager, Object records, Class<?> type) throws ReflectiveOperationException {
         int bytes = (Integer) type.getMethod("sizeInBytes").invoke(records);
         TrackedLog log = Managers.logOf(manager);
-        return log != null && budget().events().isTooMuchAtOnce(log, bytes / SMALLEST_BATCH_BYTES)
+        return log != null && budget().events().needsSlices(log, bytes / SMALLEST_BATCH_BYTES)
                 ? SlicedRecords.of(type, records)
                 : records;
     }

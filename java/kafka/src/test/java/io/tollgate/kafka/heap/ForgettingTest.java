@@ -251,7 +251,7 @@ class ForgettingTest extends Simulation {
         change(settings(Map.of(Setting.MODE.key, "observe")));
         run(MIN_IDLE, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
         assertEquals(3 * BUDGET, held());
-        assertFalse(budget.events().isTooMuchAtOnce(log.in(budget), 100 * BUDGET));
+        assertFalse(budget.events().needsSlices(log.in(budget), 100 * BUDGET));
         assertEquals(0, budget.usage.packedEntries());
         assertEquals(1, lines("Tollgate in mode observe would pack producers").size());
         assertEquals(1, lines("").size());

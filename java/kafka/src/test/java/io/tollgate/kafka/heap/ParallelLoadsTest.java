@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.broker.SlicedRecords;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads.Search;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import java.io.IOException;
@@ -80,7 +81,7 @@ class ParallelLoadsTest {
         HeapBudget large = new FakeMachine(1L << 30, () -> 1).budget();
         large.configure(Simulation.settings(Map.of()));
         TrackedLog log = new FakeLog("orders").in(large);
-        assertFalse(large.events().isTooMuchAtOnce(log, TrackedLog.SLICE));
-        assertTrue(large.events().isTooMuchAtOnce(log, TrackedLog.SLICE + 1));
+        assertFalse(large.events().needsSlices(log, SlicedRecords.BATCHES));
+        assertTrue(large.events().needsSlices(log, SlicedRecords.BATCHES + 1));
     }
 }
