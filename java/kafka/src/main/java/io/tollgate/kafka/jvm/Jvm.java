@@ -40,6 +40,7 @@ public interface Jvm {
 
     Reading afterCollection();
 
+    /** Tests return a weak reference, because they cannot make the collector clear a soft one. */
     default <T> Reference<T> softReference(T object) {
         return new SoftReference<>(object);
     }

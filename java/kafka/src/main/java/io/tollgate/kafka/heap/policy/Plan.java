@@ -39,8 +39,8 @@ public record Plan(
     private static final double DANGER_OF_ROOM = 1.0 / 2;
     private static final double LAST_RESORT_OF_ROOM = 1.0 / 4;
     /**
-     * Of the heap, what unpacked entries leave free during startup. A recovery makes garbage faster
-     * than G1 finds it, and a controller in the same JVM then takes further buffers of 8 MiB.
+     * The part of the heap that unpacked entries must leave free during startup. A log recovery
+     * creates garbage faster than G1 collects it, and Kafka may need 8 MiB in one piece meanwhile.
      */
     private static final double FREE_AT_STARTUP = 1.0 / 4;
 

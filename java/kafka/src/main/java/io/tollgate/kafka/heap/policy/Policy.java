@@ -13,7 +13,8 @@ import java.util.Set;
  * The settings in force, and what they allow, for one heap and one {@link Phase}.
  *
  * @param forForgetting the same as {@code limits}, except during startup
- * @param mostUnpackedBytes the refusal threshold, or less during the startup of a small heap
+ * @param mostUnpackedBytes the highest that the limit of unpacked entries may be. It is the refusal
+ *     threshold, but lower during startup if that would leave too little of the heap free
  */
 public record Policy(
         Limits limits,
@@ -65,7 +66,10 @@ public record Policy(
         return Plan.limits(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
     }
 
-    /** A dynamic config may yet forbid forgetting, so only what does not fit into the heap goes. */
+    /**
+     * This policy, with two changes for startup. It forgets only what does not fit into the heap,
+     * because a dynamic config may yet forbid forgetting. And it packs earlier in a small heap.
+     */
     public Policy duringStartup(Settings settings, long heapBytes, long workingBytes) {
         Limits forLoads = limitsForLoads(settings, heapBytes, workingBytes);
         long mostUnpacked = Plan.mostUnpackedAtStartup(limits, heapBytes, kafka.cleanerBytes() + workingBytes);

@@ -31,7 +31,11 @@ final class Reservations {
         this.packer = packer;
     }
 
-    /** @return false if so many unpacked entries do not fit, so the agent has to read them */
+    /**
+     * Reserves the heap that Kafka's own code needs to read a snapshot with this many entries.
+     *
+     * @return false if they do not fit. The agent then has to read the snapshot, and pack it
+     */
     synchronized boolean reserveForKafka(TrackedLog log, long entries) {
         if (packer.isTooMuchAtOnce(log, reservedBytes() + entries * Limits.ENTRY_BYTES)) {
             return false;
@@ -41,8 +45,11 @@ final class Reservations {
     }
 
     /**
-     * @return the bytes of the buffer: half of what is left of the budget. The minimum shrinks with
-     *     each further thread, or 16 threads would take a second budget
+     * Reserves a buffer in which the agent sorts a snapshot. It gets half of the free budget, but
+     * at least a minimum. That minimum shrinks with each further thread. With a fixed one, 16
+     * threads would take a whole budget even if none is free.
+     *
+     * @return the size of the buffer in bytes
      */
     synchronized long reserveBuffer(TrackedLog log, long budgetBytes) {
         long free = budgetBytes - reservedBytes() - usage.all();

@@ -82,7 +82,7 @@ public final class Packer {
         }
     }
 
-    /** Whether loads must not take so many bytes beside the unpacked entries. */
+    /** Whether these bytes would take the unpacked entries over their limit, if it may pack. */
     public boolean isTooMuchAtOnce(TrackedLog log, long furtherBytes) {
         Plan plan = planner.current(log.phase());
         long bytes = usage.held(Kind.UNPACKED) + furtherBytes;
