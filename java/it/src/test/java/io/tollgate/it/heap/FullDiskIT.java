@@ -3,6 +3,7 @@ package io.tollgate.it.heap;
 import static io.tollgate.it.heap.Heap.FLOODED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Guarded;
@@ -10,6 +11,7 @@ import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.PartitionFiles;
 import io.tollgate.it.unguarded.Namespace;
+import java.io.File;
 import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -24,6 +26,8 @@ class FullDiskIT {
     private static final int SEGMENTS = 12;
     /** In each log. They take about 0.6 MB when they are packed, and 7 MB in a stock snapshot. */
     private static final int PRODUCERS = 150_000;
+    /** The agent leaves 1 MB. Kafka's indexes, checkpoints and smallest snapshots take from it. */
+    private static final long LEAST_FREE_BYTES = 256 << 10;
 
     private static BrokerBuilder builder;
     private static BrokerProcess broker;
@@ -82,5 +86,13 @@ class FullDiskIT {
         assertEquals(LOGS * PRODUCERS, heap.records());
         assertFalse(broker.log().contains("No space left"));
         assertEquals(0, heap.get("Faults"));
+        long free = freeBytes();
+        assertTrue(free >= LEAST_FREE_BYTES, "only " + free + " bytes are left for Kafka");
+    }
+
+    /** Only the broker's process sees its disk. */
+    private static long freeBytes() throws Exception {
+        Object pid = broker.attribute("java.lang:type=Runtime", "Pid");
+        return new File("/proc/" + pid + "/root" + broker.data().toAbsolutePath()).getUsableSpace();
     }
 }

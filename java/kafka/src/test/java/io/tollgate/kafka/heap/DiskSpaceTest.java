@@ -168,14 +168,22 @@ class DiskSpaceTest {
     }
 
     @Test
-    void on_a_broker_that_has_packed_the_snapshots_of_a_recovery_share_what_is_free() throws IOException {
-        machine.freeBytes = () -> MB;
-        FakeLog log = recovering(100, 400);
+    void on_a_broker_that_has_packed_a_recovery_shares_what_is_free_beside_the_headroom() throws IOException {
+        machine.freeBytes = () -> 2 * MB;
+        FakeLog log = recovering(100, 500);
         assertFalse(budget.snapshots().write(log.in(budget), snapshotOf(log), true), "another broker stays as it is");
         budget.disks().foundPacked();
         assertTrue(budget.snapshots().write(log.in(budget), snapshotOf(log), true));
         long bytes = Files.size(snapshotOf(log));
         assertTrue(bytes <= MB / 100 && bytes > MB / 200, bytes + " bytes");
+    }
+
+    @Test
+    void a_recovery_without_packed_entries_may_use_the_headroom_as_in_a_stock_broker() throws IOException {
+        machine.freeBytes = () -> MB / 2;
+        budget.disks().foundPacked();
+        FakeLog log = recovering(10, 400);
+        assertFalse(budget.snapshots().write(log.in(budget), snapshotOf(log), true), "Kafka writes all entries");
     }
 
     @Test

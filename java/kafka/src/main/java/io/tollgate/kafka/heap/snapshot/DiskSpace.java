@@ -5,6 +5,7 @@ import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import java.io.Closeable;
 import java.io.IOException;
@@ -88,14 +89,24 @@ public final class DiskSpace {
         return jvm.freeBytes(directory) - headroom() < jvm.heapBytes();
     }
 
-    /** The most entries with which all snapshots of this log's recovery find room. */
+    /**
+     * The most entries with which all snapshots of this log's recovery find room. They leave the
+     * least headroom, because a checkpoint that finds no room stops the broker. Only the snapshots
+     * that Kafka would write without the agent may use it.
+     */
     long mostEntriesInLoad(TrackedLog log) {
         long ofOthers = logs.loading().stream()
                 .filter(other -> other != log)
                 .mapToLong(this::bytesToRecover)
                 .sum();
         long free = jvm.freeBytes(log.state().directory()) - ofOthers;
-        long blocks = free / log.folder().segmentsToRecover() / BLOCK_BYTES;
+        ProducerMap<?> producers = log.state().producers();
+        boolean isAsInStock = producers.packed().isEmpty() && producers.size() <= entriesThatFit(log, free);
+        return entriesThatFit(log, isAsInStock ? free : free - LEAST_HEADROOM_BYTES);
+    }
+
+    private static long entriesThatFit(TrackedLog log, long bytes) {
+        long blocks = bytes / log.folder().segmentsToRecover() / BLOCK_BYTES;
         return SplitSnapshot.entriesIn(Math.max(1, blocks) * BLOCK_BYTES);
     }
 
