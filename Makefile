@@ -42,7 +42,7 @@ help-all:
 check: ## Format, lints and cargo test, in about three minutes
 	@$(call parts,,lint test-rust)
 
-test: ## The library, the tool, and the agent on real brokers, in about ten minutes
+test: ## The library, the tool, and the agent on real brokers, in 10 to 20 minutes
 	@scripts/check-tools
 	@$(call parts,$(TEST_COMPUTES),$(TEST_WAITS))
 
