@@ -26,7 +26,10 @@ class FullDiskIT {
     private static final int SEGMENTS = 12;
     /** In each log. They take about 0.6 MB when they are packed, and 7 MB in a stock snapshot. */
     private static final int PRODUCERS = 150_000;
-    /** The agent leaves 1 MB. Kafka's indexes, checkpoints and smallest snapshots take from it. */
+    /**
+     * The agent leaves 1 MB free. Kafka's indexes and checkpoints use a part of that, and so does
+     * the one block that each snapshot needs.
+     */
     private static final long LEAST_FREE_BYTES = 256 << 10;
 
     private static BrokerBuilder builder;
@@ -90,7 +93,7 @@ class FullDiskIT {
         assertTrue(free >= LEAST_FREE_BYTES, "only " + free + " bytes are left for Kafka");
     }
 
-    /** Only the broker's process sees its disk. */
+    /** The disk is mounted in the broker's own namespace, so the path goes through /proc. */
     private static long freeBytes() throws Exception {
         Object pid = broker.attribute("java.lang:type=Runtime", "Pid");
         return new File("/proc/" + pid + "/root" + broker.data().toAbsolutePath()).getUsableSpace();

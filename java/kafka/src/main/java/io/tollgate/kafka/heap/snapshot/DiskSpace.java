@@ -90,9 +90,12 @@ public final class DiskSpace {
     }
 
     /**
-     * The most entries with which all snapshots of this log's recovery find room. They leave the
-     * least headroom, because a checkpoint that finds no room stops the broker. Only the snapshots
-     * that Kafka would write without the agent may use it.
+     * How many entries a snapshot may have, so that all snapshots of this log's recovery fit on the
+     * disk. They leave {@link #LEAST_HEADROOM_BYTES} free, because the broker stops if it cannot
+     * write a checkpoint.
+     *
+     * <p>A log without packed entries may use those bytes if its whole snapshots then fit. A stock
+     * broker would write the same files, and smaller ones would forget producers that it keeps.
      */
     long mostEntriesInLoad(TrackedLog log) {
         long ofOthers = logs.loading().stream()
