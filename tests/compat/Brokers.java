@@ -243,6 +243,9 @@ public final class Brokers {
                 chain(Path.of(arguments[2]), line[1], Integer.parseInt(line[2]));
             }
         }
+        if (promised.stream().anyMatch(line -> line[0].equals("status"))) {
+            Status.run(promised);
+        }
     }
 
     static void lenient(String mode) throws Exception {
