@@ -104,11 +104,17 @@ mod real {
     }
 }
 
+#[cfg(all(test, not(tollgate_loom)))]
+thread_local! {
+    /// What this thread does before each step.
+    pub(crate) static STEP: std::cell::RefCell<Option<Box<dyn FnMut()>>> = const { std::cell::RefCell::new(None) };
+}
+
 /// Stands before each step by which a thread tells others of its work. Tests stop a thread there.
 #[inline(always)]
 pub(crate) fn step() {
     #[cfg(all(test, not(tollgate_loom)))]
-    crate::engine::stopped::STEP.with_borrow_mut(|step| step.as_mut().map(|step| step()));
+    STEP.with_borrow_mut(|step| step.as_mut().map(|step| step()));
 }
 
 #[cfg(tollgate_loom)]

@@ -1,16 +1,14 @@
 //! Stops a thread at each step of a call, and checks that all other calls still return.
 
-use crate::sync::{AtomicU64, Ordering::Relaxed};
+use crate::sync::{AtomicU64, Ordering::Relaxed, STEP};
 use crate::{Config, Decision, Engine, Key, KeyLimiter, LayeredBloomFilter, PrincipalId, Quota};
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::sync::{mpsc, Arc};
 use std::{thread, time::Duration};
 
 const HOUR: u64 = 3_600_000;
 
 thread_local! {
-    /// What this thread does before each step.
-    pub(crate) static STEP: RefCell<Option<Box<dyn FnMut()>>> = const { RefCell::new(None) };
     pub(crate) static BUILT_PAGES: Cell<u64> = const { Cell::new(0) };
 }
 

@@ -1,5 +1,7 @@
 //! Both types against exact models. These tests are inside the crate, where the seed is fixed.
 
+#[path = "../../../tests/shared/binomial.rs"]
+mod binomial;
 mod bloom_filter;
 mod errors;
 mod key;
@@ -7,11 +9,13 @@ mod limiter;
 mod loads;
 mod many;
 mod memory;
+mod promises;
 #[path = "../../../tests/shared/random.rs"]
 mod random;
 mod saved;
 mod saved_filter;
 mod tenant_limits;
+mod turns;
 
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
