@@ -14,7 +14,7 @@
 /// [library]: crate
 /// [the-engines-speed]: crate#other-pages "docs/measurements.md"
 /// [the-filters-memory]: crate#other-pages "docs/measurements.md"
-/// [time]: crate#other-pages "src/engine/time/clock.rs"
+/// [time]: crate#other-pages "src/time/clock.rs"
 /// [install]: crate#other-pages "docs/tool.md"
 /// [haproxy.cfg]: crate#other-pages "examples/haproxy/haproxy.cfg"
 ///
@@ -35,6 +35,7 @@ mod small_map;
 pub mod snapshot;
 mod stats;
 mod sync;
+mod time;
 
 mod engine;
 mod filter;

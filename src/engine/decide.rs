@@ -61,7 +61,7 @@ impl Engine {
             call.count_known(1);
             return answer(Outcome::Known);
         }
-        principal.keys.prefetch_layers(key.hash);
+        principal.keys.ring.prefetch(key.hash);
         answer(self.decide_one(call, loaded, key))
     }
 

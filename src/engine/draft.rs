@@ -182,7 +182,7 @@ impl<'a> Draft<'a> {
             if destination == Destination::Nowhere {
                 return Ok(Outcome::Known);
             }
-            self.change().keys.leave_layer(index);
+            self.change().keys.ring.count_moved(index, 1);
         }
         self.change().keys.record(key, destination, window);
         self.re_recorded += 1;
@@ -194,7 +194,7 @@ impl<'a> Draft<'a> {
     /// No swap is needed to keep sweeps away. The call that added the layer noted its time, and the
     /// layer is live.
     fn insert_without_swap(&self, key: HashedKey, found: Found) {
-        let layers = &self.loaded.keys.layers;
+        let layers = &self.loaded.keys.ring;
         let is_counted = layers[0].insert(key.hash);
         match found {
             Found::OlderInLayer(index) if is_counted => layers[index].note_moved(),

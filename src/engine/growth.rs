@@ -13,6 +13,7 @@ use super::{slot::Slot, Engine, Principal, PrincipalId};
 use crate::filter::{Layer, Overfill, Shape, Sizing, Window};
 use crate::memory::{NameMemory, Reservation};
 use crate::sync::{pause, Arc, Ordering::Relaxed};
+use std::cell::Cell;
 use std::collections::BinaryHeap;
 
 /// They take some microseconds.
@@ -110,7 +111,7 @@ impl Engine {
         // A full layer of this period will do for a while, so only the first one is waited for.
         let patience = if shape.growth == 0 { Patience::Long } else { Patience::Brief };
         // Another thread may add it meanwhile.
-        let is_missing = |principal: &Principal| principal.keys.needs_layer(window);
+        let is_missing = |principal: &Principal| principal.keys.ring.room(window) == 0;
         let is_needed = || self.registry.with(id, is_missing).unwrap_or(false);
         let Some(memory) = self.reserve_while(Layer::bytes_for(shape), patience, &is_needed) else {
             if !is_needed() {
@@ -127,7 +128,7 @@ impl Engine {
 
     pub(super) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> LayerTry {
         let is_added = self.registry.change(id, |old| {
-            if !old.keys.is_next(layer, window) {
+            if !old.keys.ring.is_next(layer, window) {
                 return None;
             }
             let mut next = old.successor();
@@ -264,19 +265,20 @@ impl Engine {
     }
 
     fn evict_oldest_layer(&self, slot: &Slot, window: Window, is_needed: IsNeeded<'_>) {
+        let lost = Cell::new(0);
         let without_oldest = |old: &Principal| {
             if victim(old, window).is_none() || !is_needed() {
                 return None;
             }
             let mut next = old.successor();
-            next.keys.drop_oldest_layers(1);
+            lost.set(next.keys.ring.keep_newest(old.keys.ring.len() - 1, window));
             Some(next)
         };
         let Some(before) = slot.change(without_oldest) else { return };
-        if let Some(oldest) = before.keys.layers.last() {
+        if let Some(oldest) = before.keys.ring.last() {
             oldest.info.memory.leave();
             self.evicted_layers.fetch_add(1, Relaxed);
-            self.budget.count_lost(before.keys.lost_with_oldest_layer(window));
+            self.budget.count_lost(lost.get());
         }
     }
 }
@@ -290,8 +292,8 @@ struct Victim {
 
 /// `None` if the principal has no layer, or the oldest one must stay.
 fn victim(principal: &Principal, window: Window) -> Option<Victim> {
-    let oldest = principal.keys.layers.last()?;
+    let oldest = principal.keys.ring.last()?;
     let is_expired = !window.is_live(oldest.start_ms);
     let may_go = is_expired || !principal.has_key_limit();
-    may_go.then(|| Victim { is_expired, bytes_of_all_layers: principal.keys.layer_bytes() })
+    may_go.then(|| Victim { is_expired, bytes_of_all_layers: principal.keys.ring.bytes() })
 }

@@ -2,7 +2,7 @@
 
 use super::{Engine, Principal, PrincipalId};
 use crate::decision::Refusal;
-use crate::filter::{Found, LOOKUP_GROUP};
+use crate::filter::{Found, GROUP};
 
 /// Where a name stands against its limits.
 pub(crate) struct Usage {
@@ -32,7 +32,7 @@ impl Engine {
         let Some(seat) = self.registry.seat(id) else { return false };
         let loaded = seat.slot.load();
         let Some(principal) = loaded.as_deref() else { return false };
-        principal.keys.prefetch_layers(hashed.hash);
+        principal.keys.ring.prefetch(hashed.hash);
         // The clock takes about as long as the cache misses, so the two overlap.
         let window = self.window(self.time.at(read_clock_ms()));
         let Some(recorded_ms) = principal.keys.recorded_ms(hashed) else { return false };
@@ -48,7 +48,7 @@ impl Engine {
         let window = self.window(self.time.at(now_ms));
         answers.fill(false);
         self.registry.peek(id, |principal| {
-            for (keys, answers) in keys.chunks(LOOKUP_GROUP).zip(answers.chunks_mut(LOOKUP_GROUP)) {
+            for (keys, answers) in keys.chunks(GROUP).zip(answers.chunks_mut(GROUP)) {
                 principal.keys.are_live(keys, self.config.seed(), window, answers);
             }
         });

@@ -1,6 +1,6 @@
 //! The engine, and its principals by name. calls.rs has the calls about keys.
 //!
-//! Each call first turns the host's time into the engine's own (time/). Then it finds the
+//! Each call first turns the host's time into the engine's own (src/time). Then it finds the
 //! principal's slot by its handle (registry.rs), and decides (decide.rs). Each memory ordering has
 //! its reason beside it, and loom-tests/weaken.py names the model that fails without it.
 
@@ -8,13 +8,13 @@ use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
 use crate::filter::{Sizing, Window};
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
+use crate::time::EngineTime;
 use crossbeam_utils::CachePadded;
 use principal::Principal;
 use quotas::Quotas;
 use registry::{Registry, Rows};
 use shortage::Shortage;
 use sole::LossTimes;
-use time::EngineTime;
 use totals::LastingCounts;
 
 mod call;
@@ -44,7 +44,6 @@ mod sole;
 pub(crate) mod stopped;
 mod sweep;
 mod tally;
-mod time;
 mod totals;
 
 pub use pinned::Pinned;

@@ -332,7 +332,7 @@ impl Principal {
             throttled: self.shared.throttled.load(Relaxed),
             re_recorded: self.shared.re_recorded.load(Relaxed),
             ghost_hits: self.ghost_hits,
-            bytes: self.keys.layer_bytes()
+            bytes: self.keys.ring.bytes()
                 + self.keys.table_bytes()
                 + self.shared.memory.bytes()
                 + sources_bytes,

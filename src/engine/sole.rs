@@ -59,7 +59,7 @@ impl Engine {
 
     /// The bytes that count against the limit.
     pub(super) fn bytes_of_sole_principal(&self) -> u64 {
-        let layers = self.registry.peek(PrincipalId::OVERFLOW, |principal| principal.keys.layer_bytes());
+        let layers = self.registry.peek(PrincipalId::OVERFLOW, |principal| principal.keys.ring.bytes());
         self.bytes_beside_layers() + layers.unwrap_or(0)
     }
 
@@ -81,12 +81,12 @@ impl Engine {
         let lost = Cell::new(0);
         let is_added = self.registry.change(id, |old| {
             // While no other layer has come, the plan holds.
-            if !old.keys.is_next(&layer, window) {
+            if !old.keys.ring.is_next(&layer, window) {
                 return None;
             }
             let mut next = old.successor();
             next.keys.add_layer(&layer, window);
-            lost.set(next.keys.keep_layers(1 + fit.kept_layers, window));
+            lost.set(next.keys.ring.keep_newest(1 + fit.kept_layers, window));
             Some(next)
         });
         if !is_added {

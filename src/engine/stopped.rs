@@ -193,7 +193,7 @@ fn nothing_is_evicted_for_a_layer_that_another_thread_has_added() {
         let engine = Arc::new(Engine::new(Config::builder().seed(7).build().unwrap()));
         let alice = engine.intern("alice", 0);
         (0..100).for_each(|key| _ = engine.track(alice, key, 0));
-        let room = engine.registry.peek(alice, |principal| principal.keys.layer_bytes()).unwrap();
+        let room = engine.registry.peek(alice, |principal| principal.keys.ring.bytes()).unwrap();
         let _rest = engine.budget.reserve(engine.budget.limit - engine.budget.used() - room);
         let shared = Arc::clone(&engine);
         let others = move || {

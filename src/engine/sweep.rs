@@ -89,7 +89,7 @@ pub(super) fn drop_expired(slot: &Slot, window: Window) -> u32 {
         Some(next)
     };
     match slot.change(pruned) {
-        Some(before) => before.keys.expired(window) as u32,
+        Some(before) => before.keys.ring.expired(window) as u32,
         None => 0,
     }
 }

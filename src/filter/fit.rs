@@ -69,21 +69,11 @@ impl Keys {
             let free = limit.saturating_sub(kept.iter().map(|layer| layer.info.memory.bytes()).sum());
             free - spared.min(free / 2)
         };
-        let mut kept = self.live_layers(window);
+        let mut kept = self.ring.live(window);
         while available_beside(kept) < least.min(wanted_bytes) && !kept.is_empty() {
             kept = &kept[..kept.len() - 1];
         }
         let bytes = available_beside(kept).saturating_sub(BYTES_BESIDE_BLOCKS);
         Fit { shape: wanted.cut_to(bytes), kept_layers: kept.len() }
-    }
-
-    /// Drops all but the newest layers. Returns about how many live keys that loses.
-    pub(crate) fn keep_layers(&mut self, count: usize, window: Window) -> u64 {
-        let mut lost: u64 = 0;
-        while self.layers.len() > count {
-            lost = lost.saturating_add(self.lost_with_oldest_layer(window));
-            self.drop_oldest_layers(1);
-        }
-        lost
     }
 }

@@ -1,11 +1,10 @@
 //! What a principal remembers at one moment, and how a key is found in it.
 //!
-//! record.rs adds and ends keys, ring.rs adds and drops layers, and pages.rs begins the table.
+//! record.rs adds and ends keys, upkeep.rs adds and drops layers, and pages.rs begins the table.
 
 use super::hash::{HashedKey, KeyHash};
-use super::layer::Layer;
-use super::layers::Layers;
 use super::pending::{Pending, MOST_PENDING};
+use super::ring::Ring;
 use super::small::SmallSet;
 use super::table::Table;
 use super::window::Window;
@@ -14,12 +13,10 @@ use crate::sync::Arc;
 /// Not `Clone`: [`successor`](Self::successor) makes the next value.
 #[repr(C)] // what a known key reads comes first
 pub(crate) struct Keys {
-    pub(crate) layers: Layers,
+    pub(crate) ring: Ring,
     pub(super) table: Option<Arc<Table>>,
     pub(super) small: SmallSet,
-    /// Keys that swaps have added to the newest layer, including the pending ones. It stands here
-    /// and not in the layer, so that a swap publishes a key and its count at once.
-    pub(super) added_to_newest: u64,
+    /// The ring counts these keys already.
     pub(super) pending: Pending,
 }
 
@@ -40,17 +37,11 @@ pub(crate) enum Found {
 
 impl Keys {
     pub(crate) fn new() -> Self {
-        Self::holding(&[], SmallSet::new())
+        Self::holding(Ring::default(), SmallSet::new())
     }
 
-    pub(super) fn holding(layers: &[Layer], small: SmallSet) -> Self {
-        Self {
-            layers: Layers::of(layers),
-            table: None,
-            small,
-            added_to_newest: 0,
-            pending: Pending::default(),
-        }
+    pub(super) fn holding(ring: Ring, small: SmallSet) -> Self {
+        Self { ring, table: None, small, pending: Pending::default() }
     }
 
     /// A copy to change. It names no pending key, so their bits are set first.
@@ -58,10 +49,9 @@ impl Keys {
     pub(crate) fn successor(&self) -> Self {
         self.settle();
         Self {
-            layers: self.layers.clone(),
+            ring: self.ring.clone(),
             table: self.table.as_ref().map(Table::successor),
             small: self.small.clone(),
-            added_to_newest: self.added_to_newest,
             pending: Pending::default(),
         }
     }
@@ -69,7 +59,7 @@ impl Keys {
     /// Sets the bits of the pending keys, and writes their words.
     #[inline]
     pub(crate) fn settle(&self) {
-        if let Some(newest) = self.layers.first() {
+        if let Some(newest) = self.ring.first() {
             self.pending.settle(newest);
         }
         self.settle_table();
@@ -87,29 +77,10 @@ impl Keys {
         self.pending.is_allocated() || self.table.as_ref().is_some_and(|table| table.has_list_of_writes())
     }
 
-    pub(super) fn live_layers(&self, window: Window) -> &[Layer] {
-        let live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms)).count();
-        &self.layers[..live]
-    }
-
-    /// The newest layer, if it is of this period.
-    #[inline]
-    pub(super) fn recent_layer(&self, window: Window) -> Option<&Layer> {
-        self.layers.first().filter(|newest| window.is_recent(newest.start_ms))
-    }
-
-    /// Keys that were recorded in the layer with this index. They came with a swap or without one.
-    /// The layer counts both kinds, except for the swaps since it became the newest.
-    #[inline]
-    pub(super) fn recorded_in(&self, index: usize) -> u64 {
-        let added = if index == 0 { self.added_to_newest } else { 0 };
-        self.layers[index].recorded().saturating_add(added)
-    }
-
     /// The quick test that nearly all known keys pass. After `false`, [`find`](Self::find) decides.
     #[inline(always)]
     pub(crate) fn is_recent(&self, key: HashedKey, window: Window) -> bool {
-        match self.recent_layer(window) {
+        match self.ring.recent(window) {
             Some(newest) => newest.contains(key.hash),
             None => self.is_recent_in_table(key.hash, window) || self.is_recent_in_set(key.key, window),
         }
@@ -129,7 +100,7 @@ impl Keys {
     #[inline]
     pub(crate) fn count_recent(&self, keys: &[u64], seed: u64, window: Window) -> usize {
         debug_assert!(keys.len() <= MOST_PENDING);
-        match self.recent_layer(window) {
+        match self.ring.recent(window) {
             Some(newest) => newest.count_contained::<MOST_PENDING>(keys, seed),
             None => self.count_recent_without_layer(keys, seed, window),
         }
@@ -153,16 +124,9 @@ impl Keys {
     /// Lets the processor fetch all that [`find`](Self::find) may read, so that the misses overlap.
     #[inline(always)]
     pub(crate) fn prefetch(&self, hash: KeyHash) {
-        self.prefetch_layers(hash);
+        self.ring.prefetch(hash);
         if let Some(table) = &self.table {
             table.prefetch(hash);
-        }
-    }
-
-    #[inline(always)]
-    pub(crate) fn prefetch_layers(&self, hash: KeyHash) {
-        for layer in self.layers.iter() {
-            layer.prefetch(layer.place_of(hash));
         }
     }
 
@@ -193,34 +157,28 @@ impl Keys {
 
     #[inline(always)]
     pub(super) fn find_in_layers(&self, hash: KeyHash, window: Window) -> Found {
-        let live = self.layers.iter().take_while(|layer| window.is_live(layer.start_ms));
-        for (index, layer) in live.enumerate() {
-            let place = layer.place_of(hash);
-            let is_pending = index == 0 && self.pending.completes(layer, place);
-            if is_pending || layer.contains_at(place) {
-                let is_recent = window.is_recent(layer.start_ms);
-                return if is_recent { Found::Recent } else { Found::OlderInLayer(index) };
-            }
+        let is_pending = self.ring.first().is_some_and(|newest| {
+            window.is_live(newest.start_ms) && self.pending.completes(newest, newest.place_of(hash))
+        });
+        let index = if is_pending { Some(0) } else { self.ring.find(hash, window) };
+        match index {
+            Some(index) if window.is_recent(self.ring[index].start_ms) => Found::Recent,
+            Some(index) => Found::OlderInLayer(index),
+            None => Found::Absent,
         }
-        Found::Absent
     }
 
     /// Whether an absent key expired less than a period ago. If so, it was forgotten too soon.
     #[inline(always)]
     pub(crate) fn is_ghost(&self, key: HashedKey, window: Window) -> bool {
         let is_ghost = |recorded_ms| window.is_retained(recorded_ms) && !window.is_live(recorded_ms);
-        let is_in_layer =
-            self.layers.iter().any(|layer| is_ghost(layer.start_ms) && layer.contains(key.hash));
+        let is_in_layer = self.ring.iter().any(|layer| is_ghost(layer.start_ms) && layer.contains(key.hash));
         let is_in_table = self.recorded_in_table_ms(key.hash).is_some_and(is_ghost);
         is_in_layer || is_in_table || self.small.recorded_ms(key.key).is_some_and(is_ghost)
     }
 
     pub(crate) fn has_table(&self) -> bool {
         self.table.is_some()
-    }
-
-    pub(crate) fn layer_bytes(&self) -> u64 {
-        self.layers.iter().map(|layer| layer.info.memory.bytes()).sum()
     }
 
     pub(crate) fn table_bytes(&self) -> u64 {

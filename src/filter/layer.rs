@@ -51,9 +51,22 @@ impl Place {
 
 /// The keys that were recorded in a layer, and those of them that have moved on.
 #[derive(Clone, Copy)]
-pub(super) struct Counts {
+pub(crate) struct Counts {
     pub(super) recorded: u64,
     pub(super) moved: u64,
+}
+
+impl Counts {
+    /// The keys that were last recorded in this layer.
+    #[inline]
+    pub(crate) fn held(self) -> u64 {
+        self.recorded.saturating_sub(self.moved)
+    }
+
+    /// A false positive is in no count, so even a layer that seems empty may hold a key.
+    pub(super) fn lost_with_layer(self) -> u64 {
+        self.held().max(1)
+    }
 }
 
 /// Clones share their bits and their `info`.
@@ -65,7 +78,7 @@ pub(crate) struct Layer {
     salt: u64,
     blocks: Blocks,
     pub(crate) info: Arc<Info>,
-    /// Keys that came with a swap. While the layer is the newest, `Keys` counts the further ones.
+    /// Keys that came with a swap. While the layer is the newest, its ring counts the further ones.
     pub(super) published: u64,
     /// Keys that a swap has moved to the exact set or the table.
     pub(super) left: u64,
@@ -87,8 +100,7 @@ pub(super) struct SavedLayer<'a> {
     pub(super) start_ms: u64,
     pub(super) shape: Shape,
     salt: u64,
-    pub(super) recorded: u64,
-    pub(super) moved: u64,
+    pub(super) counts: Counts,
     words: &'a [[u8; 8]],
 }
 
@@ -103,7 +115,7 @@ impl<'a> SavedLayer<'a> {
         let growth = if reader.version < 3 { UNSALTED } else { growth.try_into().ok()? };
         let shape = Shape { capacity, blocks: (words.len() / WORDS) as u64, growth };
         let salt = if reader.version < 5 { salt(start_ms, growth) } else { saved_salt };
-        Some(Self { start_ms, shape, salt, recorded, moved, words })
+        Some(Self { start_ms, shape, salt, counts: Counts { recorded, moved }, words })
     }
 
     pub(super) fn restore(&self, memory: Reservation) -> Layer {
@@ -113,8 +125,8 @@ impl<'a> SavedLayer<'a> {
         }
         // A restore may have moved the start, from which the salt was made.
         layer.salt = self.salt;
-        layer.published = self.recorded;
-        layer.info.moved.store(self.moved, Relaxed);
+        layer.published = self.counts.recorded;
+        layer.info.moved.store(self.counts.moved, Relaxed);
         layer
     }
 }
@@ -123,6 +135,10 @@ impl Layer {
     /// The bytes that [`Layer::new`] needs.
     pub(crate) fn bytes_for(shape: Shape) -> u64 {
         shape.bytes() + BYTES_BESIDE_BLOCKS
+    }
+
+    pub(crate) fn bytes(&self) -> u64 {
+        Self::bytes_for(self.info.shape)
     }
 
     pub(crate) fn new(start_ms: u64, shape: Shape, memory: Reservation) -> Self {

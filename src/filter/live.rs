@@ -6,20 +6,11 @@
 //! is not missed. If it moves to the layer of a newer value, no swap can follow on this one.
 
 use super::keys::Keys;
-use super::layer::{Counts, Layer};
 use super::small::SMALL_CAPACITY;
 use super::window::{Cohort, Window};
 use crate::stats::Stats;
 
 impl Keys {
-    /// The oldest layer first.
-    pub(super) fn counts_of_layers(&self) -> impl Iterator<Item = (&Layer, Counts)> {
-        self.layers.iter().enumerate().rev().map(|(index, layer)| {
-            let moved = layer.moved();
-            (layer, Counts { recorded: self.recorded_in(index), moved })
-        })
-    }
-
     /// Visits one cohort for each key of the exact set, for each period of the table, for the keys
     /// that a tally has added to the table, and for each layer.
     #[inline(always)]
@@ -36,8 +27,8 @@ impl Keys {
             table.periods().iter().for_each(|period| visit(period.recorded_ms, period.count));
             visit(table.newest_start_ms(), tallied);
         }
-        for (layer, counts) in self.counts_of_layers() {
-            visit(layer.start_ms, counts.recorded.saturating_sub(counts.moved));
+        for (layer, counts) in self.ring.counts() {
+            visit(layer.start_ms, counts.held());
         }
     }
 
@@ -59,7 +50,7 @@ impl Keys {
     #[inline(always)]
     pub(crate) fn wait_for_at_most(&self, most: u64, tallied: u64, window: Window) -> u64 {
         // If the exact set holds all keys, and few enough, their ages do not matter.
-        if self.table.is_none() && self.layers.is_empty() && self.small.len() as u64 <= most {
+        if self.table.is_none() && self.ring.is_empty() && self.small.len() as u64 <= most {
             return 0;
         }
         let mut wait_ms = 0;
@@ -82,10 +73,10 @@ impl Keys {
     /// The part of the statistics that follows from what is remembered.
     pub(crate) fn stats(&self, window: Window) -> Stats {
         let live_pids = self.live_since(0, 0, window).count;
-        let layers = self.live_layers(window);
+        let layers = self.ring.live(window);
         let exact_capacity = SMALL_CAPACITY as u64 + self.table.as_ref().map_or(0, |table| table.capacity());
         let fill = match layers.first() {
-            Some(newest) => self.recorded_in(0) as f64 / newest.info.shape.capacity as f64,
+            Some(newest) => self.ring.recorded_in(0) as f64 / newest.info.shape.capacity as f64,
             None => live_pids as f64 / exact_capacity as f64,
         };
         let passes_all: f64 = layers.iter().map(|layer| 1.0 - layer.false_positive_rate()).product();

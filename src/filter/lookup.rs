@@ -7,20 +7,13 @@
 use super::hash::{HashedKey, KeyHash};
 use super::keys::Keys;
 use super::window::Window;
-use std::hint::select_unpredictable;
-
-/// The most keys whose cache lines are fetched together.
-pub(crate) const LOOKUP_GROUP: usize = 64;
+use super::GROUP;
 
 impl Keys {
     /// When the key was last recorded, even if it has expired since.
     #[inline(always)]
     pub(crate) fn recorded_ms(&self, key: HashedKey) -> Option<u64> {
-        let mut in_layers = None;
-        for layer in self.layers.iter().rev() {
-            in_layers = select_unpredictable(layer.contains(key.hash), Some(layer.start_ms), in_layers);
-        }
-        in_layers.max(self.recorded_beside_bits_ms(key))
+        self.ring.recorded_ms(key.hash).max(self.recorded_beside_bits_ms(key))
     }
 
     /// The same for the exact set, the table and the pending keys.
@@ -29,27 +22,22 @@ impl Keys {
         if self.small.is_empty() && self.table.is_none() && self.pending.is_empty() {
             return None;
         }
-        let newest = self.layers.first();
+        let newest = self.ring.first();
         let pending = newest.filter(|newest| self.pending.completes(newest, newest.place_of(key.hash)));
         let exact = self.small.recorded_ms(key.key).max(self.recorded_in_table_ms(key.hash));
         exact.max(pending.map(|newest| newest.start_ms))
     }
 
-    /// Tells for up to [`LOOKUP_GROUP`] keys whether they are live.
+    /// Tells for up to [`GROUP`] keys whether they are live.
     pub(crate) fn are_live(&self, keys: &[u64], seed: u64, window: Window, answers: &mut [bool]) {
-        let hashes = &mut [KeyHash::default(); LOOKUP_GROUP][..keys.len()];
+        let hashes = &mut [KeyHash::default(); GROUP][..keys.len()];
         for (hash, &key) in hashes.iter_mut().zip(keys) {
             *hash = KeyHash::new(key, seed);
         }
-        let mut indexes: [u8; LOOKUP_GROUP] = std::array::from_fn(|index| index as u8);
-        let mut missing = &mut indexes[..keys.len()];
-        for layer in self.live_layers(window) {
-            missing = layer.keep_missing::<LOOKUP_GROUP>(hashes, missing);
-        }
-        answers.fill(true);
-        for index in missing.iter().map(|&index| usize::from(index)) {
+        self.ring.contains_each(hashes, window, answers);
+        for index in 0..keys.len() {
             let key = HashedKey { key: keys[index], hash: hashes[index] };
-            answers[index] = self.recorded_beside_bits_ms(key).is_some_and(|ms| window.is_live(ms));
+            answers[index] |= self.recorded_beside_bits_ms(key).is_some_and(|ms| window.is_live(ms));
         }
     }
 }

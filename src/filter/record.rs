@@ -76,7 +76,7 @@ impl Keys {
         window: Window,
         overfill: Overfill,
     ) -> Option<Destination> {
-        let Some(newest) = self.layers.first().filter(|newest| window.is_live(newest.start_ms)) else {
+        let Some(newest) = self.ring.first().filter(|newest| window.is_live(newest.start_ms)) else {
             if self.small.has_room_for(key, window) {
                 return Some(Destination::Set);
             }
@@ -84,7 +84,7 @@ impl Keys {
         };
         let is_recent = window.is_recent(newest.start_ms);
         let capacity = newest.info.shape.capacity;
-        let recorded = self.recorded_in(0).saturating_add(tallied);
+        let recorded = self.ring.recorded_in(0).saturating_add(tallied);
         let takes_it = match overfill {
             Overfill::None => is_recent && recorded < capacity,
             Overfill::Double => is_recent && recorded / 2 < capacity,
@@ -100,8 +100,8 @@ impl Keys {
             Destination::Set => self.small.record(key.key, window),
             Destination::NewestLayer => {
                 self.small.remove(key.key);
-                self.pending.push(self.layers[0].place_of(key.hash));
-                self.added_to_newest += 1;
+                self.pending.push(self.ring[0].place_of(key.hash));
+                self.ring.count_recorded(1);
             }
             Destination::Table(spot) => {
                 self.small.remove(key.key);
@@ -110,11 +110,6 @@ impl Keys {
             }
             Destination::Nowhere => {}
         }
-    }
-
-    /// Counts a key of the layer with this index as gone, in the value that records it elsewhere.
-    pub(crate) fn leave_layer(&mut self, index: usize) {
-        self.layers.make_mut()[index].left += 1;
     }
 
     /// Whether a key is live, and no layer would go on calling it known.

@@ -1,206 +1,241 @@
-//! The ring of layers: when a layer is added, how large it is, and when it is dropped.
+//! A ring of layers that expire: the newest takes the keys, and the oldest is dropped.
 //!
-//! Expiry is by age, so it needs no write. A layer is live for a window W from its start. For one
-//! more period it is a ghost, in which only new keys are looked up. After that, the next change
-//! drops it. All layers of a period have the same start and expire together. So a key recorded at
-//! `t < start + W/L` is known until `start + W`, which is after `t + W(L-1)/L`.
+//! ```text
+//!  newest                                                     oldest
+//! | this period | a period ago, grown | a period ago | two periods ago | ...
+//! ```
+//!
+//! Expiry is by age, so it needs no write. A layer is live for a window W from its start. All layers
+//! of a period have the same start and expire together. So a key recorded at `t < start + W/L` is
+//! known until `start + W`, which is after `t + W(L-1)/L`. An engine retains a layer for one more
+//! period, to count the keys that it has forgotten too soon.
+//!
+//! A ring is a plain value. To change it, its owner changes a clone and publishes that in an
+//! arc-swap cell. Clones share the bits of their layers.
 
-use super::keys::Keys;
-use super::layer::Layer;
-use super::layers::Layers;
-use super::shape::{Demand, Shape, Sizing};
-use super::small::SMALL_CAPACITY;
+use super::hash::KeyHash;
+use super::layer::{Counts, Layer};
 use super::window::Window;
+use crate::sync::Arc;
+use std::hint::select_unpredictable;
+use std::ops::Deref;
 
-impl Keys {
-    /// Whether this period has no layer with room.
-    pub(crate) fn needs_layer(&self, window: Window) -> bool {
-        self.recent_layer(window).is_none_or(|newest| self.recorded_in(0) >= newest.info.shape.capacity)
+/// The most keys whose cache lines are fetched together.
+pub(crate) const GROUP: usize = 64;
+
+/// Derefs to its layers, the newest first.
+#[derive(Clone, Default)]
+#[repr(C)] // what a known key reads comes first
+pub(crate) struct Ring {
+    /// Clones share the list. Most principals have no layer, and then allocate none.
+    layers: Option<Arc<[Layer]>>,
+    /// Keys that this value counts for the newest layer. The count stands here and not in the
+    /// layer, so that a change of it copies no list.
+    added_to_newest: u64,
+}
+
+impl Deref for Ring {
+    type Target = [Layer];
+
+    #[inline(always)]
+    fn deref(&self) -> &[Layer] {
+        self.layers.as_deref().unwrap_or(&[])
+    }
+}
+
+/// Lookups. All are wait-free.
+impl Ring {
+    #[inline]
+    pub(crate) fn live(&self, window: Window) -> &[Layer] {
+        let live = self.iter().take_while(|layer| window.is_live(layer.start_ms)).count();
+        &self[..live]
     }
 
-    /// Start and shape of the next layer. `None` if the newest one has room.
-    pub(crate) fn next_layer(&self, sizing: &Sizing, least: u64, window: Window) -> Option<(u64, Shape)> {
-        let Some(newest) = self.recent_layer(window) else {
-            let needed = sizing.keys_to_plan_for(least, self.demand(window)).max(self.needed_for_set(window));
-            let is_guess = least < needed && self.live_layers(window).is_empty();
-            let shape = sizing.first_shape(least, needed);
-            return Some((window.now_ms, if is_guess { sizing.with_share_unused(shape) } else { shape }));
-        };
-        if !self.needs_layer(window) {
-            return None;
+    /// The newest layer, if it is of this period.
+    #[inline]
+    pub(crate) fn recent(&self, window: Window) -> Option<&Layer> {
+        self.first().filter(|newest| window.is_recent(newest.start_ms))
+    }
+
+    /// Lets the processor fetch a key's block in each layer, so that the cache misses overlap.
+    #[inline(always)]
+    pub(crate) fn prefetch(&self, hash: KeyHash) {
+        for layer in self.iter() {
+            layer.prefetch(layer.place_of(hash));
         }
-        let period = self.layers.iter().take_while(|layer| layer.start_ms == newest.start_ms);
-        let full: Vec<_> = period.map(|layer| layer.info.shape).collect();
-        let recorded: f64 = full.iter().map(|shape| shape.capacity as f64).sum();
-        let elapsed_ms = window.now_ms.saturating_sub(newest.start_ms);
-        let still_to_come = recorded * (window.period_ms - elapsed_ms) as f64 / elapsed_ms.max(1) as f64;
-        let busiest = self.demand(window).busiest;
-        Some((newest.start_ms, sizing.further_shape(&full, still_to_come as u64, busiest)))
     }
 
-    /// A set that overflowed has its 64 keys to record again, and more will come.
-    fn needed_for_set(&self, window: Window) -> u64 {
-        let uses_set = self.small.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms));
-        if uses_set {
-            2 * SMALL_CAPACITY as u64
-        } else {
-            0
+    /// The index of the newest live layer that has the key.
+    #[inline(always)]
+    pub(crate) fn find(&self, hash: KeyHash, window: Window) -> Option<usize> {
+        self.iter().take_while(|layer| window.is_live(layer.start_ms)).position(|layer| layer.contains(hash))
+    }
+
+    /// The start of the newest layer that has the key, even if that has expired.
+    ///
+    /// A key that is only looked up may be in any layer, and the processor would guess wrong at
+    /// each. So unlike [`find`](Self::find), this does not branch on a layer's answer.
+    #[inline(always)]
+    pub(crate) fn recorded_ms(&self, hash: KeyHash) -> Option<u64> {
+        let mut recorded_ms = None;
+        for layer in self.iter().rev() {
+            recorded_ms = select_unpredictable(layer.contains(hash), Some(layer.start_ms), recorded_ms);
+        }
+        recorded_ms
+    }
+
+    /// Tells for up to [`GROUP`] keys whether a live layer has them.
+    pub(crate) fn contains_each(&self, hashes: &[KeyHash], window: Window, answers: &mut [bool]) {
+        let mut indexes: [u8; GROUP] = std::array::from_fn(|index| index as u8);
+        let mut missing = &mut indexes[..hashes.len()];
+        for layer in self.live(window) {
+            missing = layer.keep_missing::<GROUP>(hashes, missing);
+        }
+        answers.fill(true);
+        for &index in &*missing {
+            answers[usize::from(index)] = false;
         }
     }
+}
 
-    /// Only live periods count. So two windows after a burst, nothing is left of its size.
-    pub(super) fn demand(&self, window: Window) -> Demand {
-        let mut demand = Demand::default();
-        let mut first = 0;
-        let periods = self.live_layers(window).chunk_by(|one, next| one.start_ms == next.start_ms);
-        for (age, period) in periods.enumerate() {
-            let counts = (first..first + period.len()).map(|index| self.recorded_in(index));
-            let recorded = counts.fold(0, u64::saturating_add);
-            if let Some(count) = demand.by_period.get_mut(age) {
-                *count = recorded;
-            }
-            if age == 1 {
-                demand.is_second_whole = period.iter().any(|layer| layer.info.shape.growth == 0);
-            }
-            demand.busiest = demand.busiest.max(recorded);
-            first += period.len();
+/// Counts. A key counts in the layer where it was last recorded.
+impl Ring {
+    /// Keys that were recorded in the layer with this index, including those that have moved on.
+    #[inline]
+    pub(crate) fn recorded_in(&self, index: usize) -> u64 {
+        let added = if index == 0 { self.added_to_newest } else { 0 };
+        self[index].recorded().saturating_add(added)
+    }
+
+    /// How many more keys the newest layer takes. 0 if this period has no layer.
+    pub(crate) fn room(&self, window: Window) -> u64 {
+        self.recent(window).map_or(0, |newest| newest.info.shape.capacity.saturating_sub(self.recorded_in(0)))
+    }
+
+    /// The oldest layer is read first. So a key that moves to a newer layer meanwhile may count
+    /// twice, but is not missed.
+    pub(crate) fn counts(&self) -> impl Iterator<Item = (&Layer, Counts)> {
+        self.iter().enumerate().rev().map(|(index, layer)| {
+            let moved = layer.moved();
+            (layer, Counts { recorded: self.recorded_in(index), moved })
+        })
+    }
+
+    /// How many of the oldest layers are no longer retained.
+    pub(crate) fn expired(&self, window: Window) -> usize {
+        self.iter().skip_while(|layer| window.is_retained(layer.start_ms)).count()
+    }
+
+    pub(crate) fn bytes(&self) -> u64 {
+        self.iter().map(Layer::bytes).sum()
+    }
+}
+
+/// Changes of this value alone.
+impl Ring {
+    /// The newest layer first.
+    pub(crate) fn of(layers: &[Layer]) -> Self {
+        Self { layers: (!layers.is_empty()).then(|| layers.into()), added_to_newest: 0 }
+    }
+
+    #[inline]
+    pub(crate) fn count_recorded(&mut self, keys: u64) {
+        self.added_to_newest += keys;
+    }
+
+    /// Counts keys of the layer with this index as gone, because they were recorded elsewhere.
+    pub(crate) fn count_moved(&mut self, index: usize, keys: u64) {
+        if let Some(layers) = &mut self.layers {
+            Arc::make_mut(layers)[index].left += keys;
         }
-        demand
-    }
-
-    /// Whether the exact set is full of live keys, and no layer is live.
-    pub(crate) fn needs_first_layer(&self, window: Window) -> bool {
-        self.small.len() == SMALL_CAPACITY
-            && self.live_layers(window).is_empty()
-            && self.small.entries().all(|(_, recorded_ms)| window.is_live(recorded_ms))
-    }
-
-    /// The live keys of the oldest layer that have not moved to a newer one.
-    pub(crate) fn lost_with_oldest_layer(&self, window: Window) -> u64 {
-        let oldest = self.counts_of_layers().next().filter(|(layer, _)| window.is_live(layer.start_ms));
-        // A false positive is in no count, so even a layer that seems empty may hold a key.
-        oldest.map_or(0, |(_, counts)| counts.recorded.saturating_sub(counts.moved).max(1))
     }
 
     /// Whether a layer is still the next one. Another thread may have added one since it was made.
     pub(crate) fn is_next(&self, layer: &Layer, window: Window) -> bool {
-        let next = match self.recent_layer(window) {
+        let next = match self.recent(window) {
             Some(newest) => (newest.start_ms, newest.info.shape.growth.saturating_add(1)),
             None => (window.now_ms, 0),
         };
         next == (layer.start_ms, layer.info.shape.growth)
     }
 
-    pub(crate) fn add_layer(&mut self, layer: &Layer, window: Window) {
-        debug_assert!(self.is_next(layer, window));
-        self.drop_expired(window);
-        let mut layers = vec![layer.clone()];
-        layers.extend(self.layers.iter().cloned());
+    pub(crate) fn add(&mut self, layer: Layer) {
+        let mut layers = vec![layer];
+        layers.extend_from_slice(self);
         if let Some(newest_before) = layers.get_mut(1) {
             newest_before.published = newest_before.published.saturating_add(self.added_to_newest);
         }
-        self.added_to_newest = 0;
-        self.layers = Layers::of(&layers);
+        *self = Self::of(&layers);
     }
 
-    /// How many of the oldest layers are past their ghost period.
-    pub(crate) fn expired(&self, window: Window) -> usize {
-        self.layers.iter().skip_while(|layer| window.is_retained(layer.start_ms)).count()
-    }
-
-    /// Whether there is a table without a live key.
-    pub(crate) fn has_expired_table(&self, window: Window) -> bool {
-        self.table.as_ref().is_some_and(|table| !window.is_live(table.newest_start_ms()))
-    }
-
-    /// Whether [`drop_expired`](Self::drop_expired) would drop a layer or the table.
-    pub(crate) fn has_expired_parts(&self, window: Window) -> bool {
-        self.expired(window) > 0 || self.has_expired_table(window)
-    }
-
-    /// Drops the layers and the keys of the exact set that are past their ghost period, and a table
-    /// without a live key.
-    pub(crate) fn drop_expired(&mut self, window: Window) {
-        self.drop_oldest_layers(self.expired(window));
-        self.small.drop_expired(window);
-        if self.has_expired_table(window) {
-            self.table = None;
+    /// Drops all but the newest layers. Returns about how many live keys that loses.
+    pub(crate) fn keep_newest(&mut self, count: usize, window: Window) -> u64 {
+        if count >= self.len() {
+            return 0;
         }
-    }
-
-    pub(crate) fn drop_oldest_layers(&mut self, count: usize) {
-        let kept = self.layers.len().saturating_sub(count);
-        self.layers = Layers::of(&self.layers[..kept]);
+        let dropped = self.counts().take(self.len() - count);
+        let live = dropped.filter(|(layer, _)| window.is_live(layer.start_ms));
+        let lost = live.map(|(_, counts)| counts.lost_with_layer()).fold(0, u64::saturating_add);
+        self.layers = Self::of(&self[..count]).layers;
+        lost
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::filter::{Found, HashedKey, Overfill};
+    use crate::filter::Shape;
     use crate::memory::Budget;
-
-    fn hashed(key: u64) -> HashedKey {
-        HashedKey::new(key, 3)
-    }
 
     fn at(now_ms: u64) -> Window {
         Window { now_ms, window_ms: 400, period_ms: 100 }
     }
 
-    fn layer(start_ms: u64, shape: Shape) -> Layer {
-        Layer::new(start_ms, shape, Budget::new(0).reserve(0).unwrap())
+    fn hash(key: u64) -> KeyHash {
+        KeyHash::new(key, 3)
     }
 
-    /// Records a key, after a layer if that takes one.
-    fn with(keys: &Keys, key: u64, now_ms: u64) -> Keys {
-        let window = at(now_ms);
-        let mut next = keys.successor();
-        if next.destination(key, 0, window, Overfill::None).is_none() {
-            let (start_ms, shape) = next.next_layer(&Sizing::new(1e-6, 4, 1 << 30), 1, window).unwrap();
-            next.add_layer(&layer(start_ms, shape), window);
+    fn layer(start_ms: u64, growth: u32) -> Layer {
+        Layer::new(start_ms, Shape { capacity: 10, blocks: 1, growth }, Budget::new(0).reserve(0).unwrap())
+    }
+
+    /// The keys 0 to 2 come at the time 0, and the keys 2 and 3 a period later.
+    fn two_periods() -> Ring {
+        let mut ring = Ring::default();
+        for (start_ms, keys) in [(0, 0..3), (100, 2..4)] {
+            ring.add(layer(start_ms, 0));
+            ring.count_recorded(keys.end - keys.start);
+            keys.for_each(|key| ring[0].set(ring[0].place_of(hash(key))));
         }
-        let destination = next.destination(key, 0, window, Overfill::None).unwrap();
-        next.record(hashed(key), destination, window);
-        next
-    }
-
-    fn grown() -> Keys {
-        (0..70).fold(Keys::new(), |keys, key| with(&keys, key, 0))
+        ring.count_moved(1, 1);
+        ring
     }
 
     #[test]
-    fn a_key_is_known_before_its_bits_are_set_and_after_its_value_is_replaced() {
-        let key = hashed(100);
-        let first = with(&grown(), 100, 0);
-        assert!(!first.layers[0].contains(key.hash));
-        assert_eq!(first.find(key, at(0)), Found::Recent);
-        assert_eq!(with(&first, 200, 0).find(key, at(0)), Found::Recent);
+    fn a_key_expires_with_the_newest_layer_that_has_it() {
+        let ring = two_periods();
+        let found = |now_ms| [1, 2, 4].map(|key| ring.find(hash(key), at(now_ms)));
+        assert_eq!(found(399), [Some(1), Some(0), None]);
+        assert_eq!(found(400), [None, Some(0), None]);
+        assert_eq!(found(500), [None; 3]);
     }
 
     #[test]
-    fn a_key_goes_from_the_set_to_a_layer_and_expires_with_it() {
-        let key = hashed(1);
-        let small = with(&Keys::new(), 1, 0);
-        assert_eq!(
-            [99, 100, 400].map(|now_ms| small.find(key, at(now_ms))),
-            [Found::Recent, Found::OlderInSet, Found::Absent]
-        );
-        let grown = (100..164).fold(small, |keys, key| with(&keys, key, 50));
-        assert_eq!(grown.find(key, at(399)), Found::OlderInSet, "the set stays");
-        let mut again = with(&grown, 1, 399).successor();
-        let later = [798, 799, 899].map(at);
-        assert_eq!(later.map(|later| again.find(key, later) == Found::Absent), [false, true, true]);
-        assert_eq!(later.map(|later| again.is_ghost(key, later)), [false, true, false]);
-        again.drop_expired(later[2]);
-        assert!(again.layers.is_empty());
+    fn a_layer_takes_keys_only_during_its_period() {
+        assert_eq!([199, 200].map(|now_ms| two_periods().room(at(now_ms))), [8, 0]);
+    }
+
+    #[test]
+    fn only_live_keys_that_have_not_moved_are_lost_with_a_layer() {
+        let lost = |kept, now_ms| two_periods().keep_newest(kept, at(now_ms));
+        assert_eq!([lost(2, 100), lost(1, 100), lost(0, 100), lost(1, 400)], [0, 2, 4, 0]);
     }
 
     /// Lookups end at the first layer that has expired, so it would hide the newer period.
     #[test]
     fn a_layer_made_for_an_earlier_period_is_not_added() {
-        let second = layer(0, Shape { capacity: 1, blocks: 1, growth: 1 });
-        assert!(grown().is_next(&second, at(0)));
-        assert!(!with(&grown(), 70, 100).is_next(&second, at(0)));
+        let second = layer(0, 1);
+        assert!(Ring::of(&[layer(0, 0)]).is_next(&second, at(0)));
+        assert!(!two_periods().is_next(&second, at(0)));
     }
 }

@@ -6,6 +6,7 @@
 use super::hash::KeyHash;
 use super::keys::Keys;
 use super::layer::{Layer, SavedLayer};
+use super::ring::Ring;
 use super::small::SmallSet;
 use super::table::{SavedTable, Table, SLICES};
 use super::window::Window;
@@ -30,8 +31,8 @@ impl Keys {
     pub(crate) fn write(&self, writer: &mut Writer, window: Window) {
         self.settle();
         // Keys move on while the bits are copied, so all counts are read first.
-        let counts: Vec<_> = self.counts_of_layers().collect();
-        writer.byte(self.live_layers(window).is_empty().into());
+        let counts: Vec<_> = self.ring.counts().collect();
+        writer.byte(self.ring.live(window).is_empty().into());
         writer.list(self.small.entries().map(<[_; 2]>::from), Writer::numbers);
         writer.list(counts.into_iter(), |writer, (layer, counts)| layer.write(writer, counts));
         Table::write(self.table.as_deref(), writer, window);
@@ -87,8 +88,7 @@ impl<'a> SavedKeys<'a> {
         let layers: Vec<_> =
             self.layers[..parts - slices].iter().map(restore_layer).collect::<Option<_>>()?;
         for left_out in self.layers[parts - slices..].iter().filter(|layer| window.is_live(layer.start_ms)) {
-            // A false positive is in no count, so even a layer that seems empty may hold a key.
-            budget.count_lost(left_out.recorded.saturating_sub(left_out.moved).max(1));
+            budget.count_lost(left_out.counts.lost_with_layer());
         }
         let mut small = SmallSet::new();
         for &[key, recorded_ms] in &self.entries {
@@ -108,7 +108,7 @@ impl<'a> SavedKeys<'a> {
                 small.record(key, then);
             }
         }
-        let mut keys = Keys::holding(&layers, small);
+        let mut keys = Keys::holding(Ring::of(&layers), small);
         keys.table = table.map(Arc::new);
         Some(keys)
     }

@@ -23,7 +23,7 @@ impl Keys {
         window: Window,
     ) -> Option<u128> {
         match destination {
-            Destination::NewestLayer => Some(self.layers[0].place_of(hash).pack()),
+            Destination::NewestLayer => Some(self.ring[0].place_of(hash).pack()),
             Destination::Table(spot) => self.table.as_ref()?.place_to_tally(hash, spot, window),
             Destination::Set | Destination::Nowhere => None,
         }
@@ -34,7 +34,7 @@ impl Keys {
     pub(crate) fn write_tallied(&self, place: u128, is_exact: bool) {
         match &self.table {
             Some(table) if is_exact => table.write_tallied(place),
-            _ => self.layers[0].set(Place::unpack(place)),
+            _ => self.ring[0].set(Place::unpack(place)),
         }
     }
 
@@ -42,7 +42,7 @@ impl Keys {
     pub(crate) fn count_tallied(&mut self, keys: u64, is_exact: bool) {
         match &mut self.table {
             Some(table) if is_exact => Arc::make_mut(table).count_tallied(keys),
-            _ => self.added_to_newest += keys,
+            _ => self.ring.count_recorded(keys),
         }
     }
 }

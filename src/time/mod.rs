@@ -1,4 +1,4 @@
-//! The engine's time. It is made from the times that callers pass, and only goes forward.
+//! The time of an engine or a filter. It is made from the times that callers pass, and only goes forward.
 //!
 //! clock.rs has the rules, and this file shares a [`Clock`] between threads. Each call applies the
 //! same rules to it, so all calls agree on the time. Those that change something store the result.
