@@ -4,6 +4,7 @@
 //! same text on.
 
 use crate::error::{within, ConfigError, Double};
+use crate::filter::Window;
 use crate::quota::{Limiter, LimiterConfig, Quota};
 use std::fmt;
 
@@ -37,8 +38,9 @@ pub(crate) const BYTES_PER_ENGINE: u64 = 1 << 10;
 #[derive(Clone, Debug)]
 pub struct Config {
     window_ms: u64,
-    /// What [`with_extra_period`](Self::with_extra_period) has added to the window.
-    extra_ms: u64,
+    /// The window that the host has set, of which a quota's burst is a share.
+    quota_window_ms: u64,
+    is_for_key_limiter: bool,
     layers: u32,
     false_positive_rate: f64,
     default_quota: Option<Quota>,
@@ -112,7 +114,7 @@ impl Config {
     }
 
     pub(crate) fn limiter_config(&self) -> LimiterConfig {
-        LimiterConfig { limiter: self.limiter, window_ms: self.window_ms - self.extra_ms }
+        LimiterConfig { limiter: self.limiter, window_ms: self.quota_window_ms }
     }
 
     /// Returns the longest retry time that a caller is told, in milliseconds.
@@ -139,17 +141,17 @@ impl Config {
         self.monotonic_clock
     }
 
-    /// Makes the window the shortest time for which a key is known, instead of the longest. A
-    /// quota's burst stays a share of the window that was set.
-    pub(crate) fn with_extra_period(self) -> Self {
-        let layers = u64::from(self.layers);
-        let window_ms = self.window_ms.div_ceil(layers - 1) * layers;
-        Self { window_ms, extra_ms: window_ms - self.window_ms, ..self }
+    /// The settings of a `KeyLimiter`'s engine. There the window is the shortest time for which a
+    /// key is known, instead of the longest.
+    pub(crate) fn for_key_limiter(self) -> Self {
+        let window_ms = Window::keeping(self.window_ms, self.layers).window_ms;
+        Self { window_ms, is_for_key_limiter: true, ..self }
     }
 
-    /// Only the two simple types have an extra period, and only the limiter has a key limit.
-    pub(crate) fn is_of_key_limiter(&self) -> bool {
-        self.extra_ms > 0 && self.default_key_limit.is_some()
+    /// Nobody calls `sweep` on such an engine, and it has no layers to evict. So it sweeps a few
+    /// slots when it runs out of slots or memory.
+    pub(crate) fn is_for_key_limiter(&self) -> bool {
+        self.is_for_key_limiter
     }
 
     pub(crate) fn with_seed(self, seed: u64) -> Self {
@@ -183,7 +185,8 @@ impl Default for ConfigBuilder {
     fn default() -> Self {
         let config = Config {
             window_ms: 3_600_000,
-            extra_ms: 0,
+            quota_window_ms: 3_600_000,
+            is_for_key_limiter: false,
             layers: 4,
             false_positive_rate: 0.001,
             default_quota: None,
@@ -204,6 +207,7 @@ impl ConfigBuilder {
     #[must_use]
     pub fn window_ms(mut self, window_ms: u64) -> Self {
         self.config.window_ms = window_ms;
+        self.config.quota_window_ms = window_ms;
         self
     }
 
@@ -296,13 +300,7 @@ impl ConfigBuilder {
         let Self { config, seed } = self;
         within("window_ms", config.window_ms, MIN_WINDOW_MS, MAX_WINDOW_MS, " (milliseconds)")?;
         within("layers", config.layers, MIN_LAYERS, MAX_LAYERS, "")?;
-        within(
-            "false_positive_rate",
-            Double(config.false_positive_rate),
-            Double(MIN_FALSE_POSITIVE_RATE),
-            Double(MAX_FALSE_POSITIVE_RATE),
-            "",
-        )?;
+        check_false_positive_rate(config.false_positive_rate)?;
         within("max_throttle_ms", config.max_throttle_ms, 1, MAX_THROTTLE_MS, " (milliseconds)")?;
         let memory = config.max_memory_bytes;
         within("max_memory_bytes", memory, MIN_MEMORY_BYTES, MAX_MEMORY_BYTES, " (bytes)")?;
@@ -318,6 +316,11 @@ impl ConfigBuilder {
         };
         Ok(config.with_seed(seed))
     }
+}
+
+pub(crate) fn check_false_positive_rate(rate: f64) -> Result<(), ConfigError> {
+    let [least, most] = [MIN_FALSE_POSITIVE_RATE, MAX_FALSE_POSITIVE_RATE].map(Double);
+    within("false_positive_rate", Double(rate), least, most, "")
 }
 
 #[cfg(test)]

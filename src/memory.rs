@@ -3,8 +3,6 @@
 //! Bytes are reserved before they are allocated, and given back when the allocation is dropped. So
 //! `used` is never above the limit, and covers all that the newest values hold. Of a page and its
 //! copies only one is counted, so each call that is under way may hold a page beyond that.
-//!
-//! An engine with a single principal keeps its limit in another way: see src/engine/sole.rs.
 
 use crate::sync::{step, Arc, AtomicU64, Ordering::Relaxed};
 
@@ -19,8 +17,6 @@ struct Counts {
     used: AtomicU64,
     /// The part of `used` that is evicted, and comes free when its last reader is done.
     leaving: AtomicU64,
-    /// Keys that were forgotten early to stay within the limit.
-    lost_keys: AtomicU64,
 }
 
 impl Budget {
@@ -34,14 +30,6 @@ impl Budget {
 
     pub(crate) fn leaving(&self) -> u64 {
         self.counts.leaving.load(Relaxed)
-    }
-
-    pub(crate) fn lost_keys(&self) -> u64 {
-        self.counts.lost_keys.load(Relaxed)
-    }
-
-    pub(crate) fn count_lost(&self, keys: u64) {
-        self.counts.lost_keys.fetch_add(keys, Relaxed);
     }
 
     pub(crate) fn has_free(&self, bytes: u64) -> bool {
@@ -61,13 +49,6 @@ impl Budget {
         let more = |used: u64| used.checked_add(bytes).filter(|&used| used <= self.limit);
         self.counts.used.fetch_update(Relaxed, Relaxed, more).ok()?;
         Some(Reservation { budget: Arc::clone(&self.counts), bytes: AtomicU64::new(bytes) })
-    }
-
-    /// Takes `bytes` even if they do not fit, for a caller that keeps the limit itself.
-    pub(crate) fn overdraw(&self, bytes: u64) -> Reservation {
-        step();
-        self.counts.used.fetch_add(bytes, Relaxed);
-        Reservation { budget: Arc::clone(&self.counts), bytes: AtomicU64::new(bytes) }
     }
 }
 

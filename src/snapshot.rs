@@ -81,6 +81,37 @@ pub struct Restored {
     pub layers_left_out: u64,
 }
 
+/// The numbers with which a snapshot begins.
+#[derive(Clone, Copy)]
+pub(crate) struct Head {
+    pub(crate) seed: u64,
+    pub(crate) taken_ms: u64,
+    /// How far `taken_ms` is ahead of the host's clock.
+    pub(crate) lead_ms: u64,
+    /// Older versions have 0.
+    pub(crate) period_ms: u64,
+}
+
+impl Head {
+    pub(crate) fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        let [seed, taken_ms] = reader.numbers()?;
+        let lead_ms = reader.number_since(3)?;
+        let period_ms = reader.number_since(5)?;
+        Some(Self { seed, taken_ms, lead_ms, period_ms })
+    }
+
+    pub(crate) fn write(self, writer: &mut Writer) {
+        writer.numbers([self.seed, self.taken_ms, self.lead_ms, self.period_ms]);
+    }
+
+    /// A key may have come until the end of the period in which it was recorded. If periods are
+    /// shorter now, the record moves to the last of them, or the key would be forgotten too soon.
+    pub(crate) fn converted(self, recorded_ms: u64, new_period_ms: u64) -> u64 {
+        let last_seen_ms = recorded_ms.saturating_add(self.period_ms).min(self.taken_ms);
+        recorded_ms.max(last_seen_ms.saturating_sub(new_period_ms))
+    }
+}
+
 /// Writes a snapshot. Each part of the engine adds its own numbers, so only the bytes take memory.
 pub(crate) struct Writer {
     bytes: Vec<u8>,
@@ -116,11 +147,16 @@ impl Writer {
     }
 
     pub(crate) fn list<T>(&mut self, items: impl Iterator<Item = T>, mut write: impl FnMut(&mut Self, T)) {
+        self.number_before(|writer| items.map(|item| write(writer, item)).fold(0, |count, ()| count + 1));
+    }
+
+    /// Puts the number that `write` returns before all that it writes.
+    pub(crate) fn number_before(&mut self, write: impl FnOnce(&mut Self) -> u64) {
         let start = self.bytes.len();
         self.numbers([0]);
-        let count = items.map(|item| write(self, item)).fold(0_u64, |count, ()| count + 1);
+        let number = write(self);
         if !self.has_failed {
-            self.bytes[start..start + 8].copy_from_slice(&count.to_le_bytes());
+            self.bytes[start..start + 8].copy_from_slice(&number.to_le_bytes());
         }
     }
 
@@ -139,6 +175,15 @@ pub(crate) fn add_to_lead(snapshot: &mut [u8], ms: i64) {
     let lead = content[LEAD_AT..].first_chunk_mut().expect("a snapshot has a lead");
     *lead = u64::from_le_bytes(*lead).wrapping_add_signed(ms).to_le_bytes();
     *checksum = xxh3_64(content).to_le_bytes();
+}
+
+/// Whether the system would give so many bytes now. An `Arc` can't be allocated in a way that may
+/// fail, so this tries, and gives them back.
+pub(crate) fn can_allocate(bytes: u64) -> bool {
+    let mut trial = Vec::<u8>::new();
+    let is_given = usize::try_from(bytes).is_ok_and(|bytes| trial.try_reserve_exact(bytes).is_ok());
+    drop(std::hint::black_box(trial));
+    is_given
 }
 
 /// The error for a system that does not give the memory for something.

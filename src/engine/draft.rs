@@ -134,7 +134,7 @@ impl<'a> Draft<'a> {
             // Memory comes free as keys expire, which they do once in a period.
             return Ok(self.refuse(key, Refused { wait_ms: window.period_ms, interval_ms: window.period_ms }));
         }
-        let is_ghost = self.engine.shows_statistics() && principal.keys.is_ghost(key, window);
+        let is_ghost = principal.keys.is_ghost(key, window);
         self.admitted += 1;
         if self.is_for_one_key && source.is_none() && !is_ghost && self.tally(key, destination, payment) {
             return Ok(Outcome::Admitted);
@@ -274,7 +274,7 @@ impl<'a> Draft<'a> {
     fn count(&self) {
         let shared = &self.loaded.shared;
         let window = self.call.window;
-        if self.admitted > 0 && self.engine.shows_statistics() {
+        if self.admitted > 0 {
             shared.rate.record_many(self.admitted, window.now_ms, window.window_ms);
         }
         if self.throttled > 0 {

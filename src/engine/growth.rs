@@ -10,10 +10,9 @@ use super::principal::CountedSources;
 use super::registry::Seat;
 use super::sweep::drop_expired;
 use super::{slot::Slot, Engine, Principal, PrincipalId};
-use crate::filter::{Layer, Overfill, Shape, Sizing, Window};
+use crate::filter::{Layer, Overfill, Window};
 use crate::memory::{NameMemory, Reservation};
 use crate::sync::{pause, Arc, Ordering::Relaxed};
-use std::cell::Cell;
 use std::collections::BinaryHeap;
 
 /// They take some microseconds.
@@ -22,9 +21,6 @@ const FEW_PAUSES: u32 = 8;
 const MANY_PAUSES: u32 = 110;
 /// An eviction also frees a sixteenth of the memory, so that the next one is not due at once.
 const EVICTION_HEADROOM_DIVISOR: u64 = 16;
-/// Layers more than double only within the first eighth of the memory. So bursts that looked like
-/// floods waste no more than that.
-const FLOOD_MEMORY_DIVISOR: u64 = 8;
 
 /// How far a call has come that needs another layer or page.
 #[derive(Default)]
@@ -81,30 +77,11 @@ impl Engine {
         slot.growing.store(0, Relaxed);
     }
 
-    pub(super) fn sizing_now(&self, has_quota: bool) -> Sizing {
-        let period_bytes = self.budget.limit / (u64::from(self.config.layers()) + 1);
-        let sizing =
-            Sizing::clone(&self.sizing).with_free(self.budget.limit.saturating_sub(self.budget.used()));
-        if has_quota {
-            // The quota ends a flood.
-            return sizing.under_quota().with_room(period_bytes, 0);
-        }
-        let flood_bytes = (self.budget.limit / FLOOD_MEMORY_DIVISOR).saturating_sub(self.budget.used());
-        sizing.with_room(period_bytes, flood_bytes)
-    }
-
-    pub(super) fn next_layer(&self, principal: &Principal, window: Window) -> Option<(u64, Shape)> {
-        let rate = principal.gate.quota.map(|quota| quota.rate_per_hour());
-        let sizing = &self.sizing_now(rate.is_some());
-        let least = sizing.start_capacity(rate, window.window_ms, self.config.layers());
-        principal.keys.next_layer(sizing, least, window)
-    }
-
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
-        if self.has_sole_principal() {
-            return self.add_fitted_layer(id, window);
-        }
-        let next_layer = |principal: &Principal| self.next_layer(principal, window);
+        let next_layer = |principal: &Principal| {
+            let per_hour = principal.gate.quota.map(|quota| quota.rate_per_hour());
+            self.growth.next_layer(&principal.keys, per_hour, self.budget.used(), window)
+        };
         let Some((start_ms, shape)) = self.registry.with(id, next_layer).flatten() else {
             return LayerTry::NotNeeded;
         };
@@ -114,16 +91,9 @@ impl Engine {
         let is_missing = |principal: &Principal| principal.keys.ring.room(window) == 0;
         let is_needed = || self.registry.with(id, is_missing).unwrap_or(false);
         let Some(memory) = self.reserve_while(Layer::bytes_for(shape), patience, &is_needed) else {
-            if !is_needed() {
-                return LayerTry::NotNeeded;
-            }
-            if shape.growth == 0 {
-                // The key goes into the layer of an earlier period, or into none.
-                self.budget.count_lost(1);
-            }
-            return LayerTry::NoMemory;
+            return if is_needed() { LayerTry::NoMemory } else { LayerTry::NotNeeded };
         };
-        self.publish_layer(id, &Layer::new(start_ms, shape, memory), window)
+        self.publish_layer(id, &Layer::new(start_ms, shape, Some(memory)), window)
     }
 
     pub(super) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> LayerTry {
@@ -228,7 +198,7 @@ impl Engine {
             return eviction;
         }
         let window = self.window(self.time.latest_ms());
-        if self.config.is_of_key_limiter() {
+        if self.config.is_for_key_limiter() {
             // It has no layer to evict, and a search of all tenants would take long.
             self.sweep_for_room(window);
             return Eviction::HasSpared;
@@ -265,20 +235,18 @@ impl Engine {
     }
 
     fn evict_oldest_layer(&self, slot: &Slot, window: Window, is_needed: IsNeeded<'_>) {
-        let lost = Cell::new(0);
         let without_oldest = |old: &Principal| {
             if victim(old, window).is_none() || !is_needed() {
                 return None;
             }
             let mut next = old.successor();
-            lost.set(next.keys.ring.keep_newest(old.keys.ring.len() - 1, window));
+            next.keys.ring.keep_newest(old.keys.ring.len() - 1, window);
             Some(next)
         };
         let Some(before) = slot.change(without_oldest) else { return };
-        if let Some(oldest) = before.keys.ring.last() {
-            oldest.info.memory.leave();
+        if let Some(memory) = before.keys.ring.last().and_then(|oldest| oldest.info.memory.as_ref()) {
+            memory.leave();
             self.evicted_layers.fetch_add(1, Relaxed);
-            self.budget.count_lost(lost.get());
         }
     }
 }

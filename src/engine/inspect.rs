@@ -1,8 +1,7 @@
-//! What the types in src/simple read from their engine, beside its public calls.
+//! What a `KeyLimiter` reads from its engine, beside its public calls.
 
 use super::{Engine, Principal, PrincipalId};
 use crate::decision::Refusal;
-use crate::filter::{Found, GROUP};
 
 /// Where a name stands against its limits.
 pub(crate) struct Usage {
@@ -22,36 +21,6 @@ impl Engine {
     /// Like [`intern`](Self::intern), but creates no principal.
     pub(crate) fn find(&self, name: &str) -> Option<PrincipalId> {
         self.registry.find(name)
-    }
-
-    /// Like [`contains`](Self::contains), for a principal that has no limits and is never dropped.
-    /// It need not read the tally, because each call writes the tally's last key before it answers.
-    #[inline]
-    pub(crate) fn has_written(&self, id: PrincipalId, key: u64, read_clock_ms: impl FnOnce() -> u64) -> bool {
-        let hashed = self.hashed(key);
-        let Some(seat) = self.registry.seat(id) else { return false };
-        let loaded = seat.slot.load();
-        let Some(principal) = loaded.as_deref() else { return false };
-        principal.keys.ring.prefetch(hashed.hash);
-        // The clock takes about as long as the cache misses, so the two overlap.
-        let window = self.window(self.time.at(read_clock_ms()));
-        let Some(recorded_ms) = principal.keys.recorded_ms(hashed) else { return false };
-        if window.is_live(recorded_ms) {
-            return true;
-        }
-        // The time is later than the value, so a newer value may have renewed the key meanwhile.
-        seat.slot.load().as_deref().is_some_and(|newer| newer.keys.find(hashed, window) != Found::Absent)
-    }
-
-    /// Like one [`contains`](Self::contains) for each key, but their cache misses overlap.
-    pub(crate) fn contains_many(&self, id: PrincipalId, keys: &[u64], now_ms: u64, answers: &mut [bool]) {
-        let window = self.window(self.time.at(now_ms));
-        answers.fill(false);
-        self.registry.peek(id, |principal| {
-            for (keys, answers) in keys.chunks(GROUP).zip(answers.chunks_mut(GROUP)) {
-                principal.keys.are_live(keys, self.config.seed(), window, answers);
-            }
-        });
     }
 
     /// The limit that would refuse a new key, and the whole wait in milliseconds.
@@ -93,14 +62,6 @@ impl Engine {
     }
 
     pub(crate) fn memory_bytes(&self) -> u64 {
-        if self.has_sole_principal() {
-            return self.bytes_of_sole_principal();
-        }
         self.budget.used()
-    }
-
-    /// About how many keys of Bloom filters were forgotten early, for lack of memory.
-    pub(crate) fn lost_keys(&self) -> u64 {
-        self.budget.lost_keys()
     }
 }

@@ -5,7 +5,7 @@
 //! its reason beside it, and loom-tests/weaken.py names the model that fails without it.
 
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
-use crate::filter::{Sizing, Window};
+use crate::filter::{SharedGrowth, Window};
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use crate::time::EngineTime;
@@ -14,7 +14,6 @@ use principal::Principal;
 use quotas::Quotas;
 use registry::{Registry, Rows};
 use shortage::Shortage;
-use sole::LossTimes;
 use totals::LastingCounts;
 
 mod call;
@@ -39,7 +38,6 @@ mod restore;
 mod retry;
 mod shortage;
 mod slot;
-mod sole;
 #[cfg(all(test, not(tollgate_loom)))]
 pub(crate) mod stopped;
 mod sweep;
@@ -64,14 +62,13 @@ pub struct Engine {
     /// Kept, because to compute it takes a division.
     period_ms: u64,
     /// Boxed, because a restore has several copies of an engine on a stack that may be small.
-    sizing: Box<Sizing>,
+    growth: Box<SharedGrowth>,
     registry: Registry,
     quotas: Quotas,
     budget: Budget,
     /// The part of the memory that names and principals may take.
     names_budget: Budget,
     shortage: Shortage,
-    loss_times: LossTimes,
     /// On a cache line of its own, because each call reads it.
     time: CachePadded<EngineTime>,
     /// How many slots `sweep_for_room` has visited. Relaxed, because any value is safe.
@@ -90,9 +87,6 @@ pub struct Engine {
     _fixed: Reservation,
 }
 
-/// A layer takes at most an eighth of the memory, unless so many keys are expected in a period.
-const LARGEST_LAYER_DIVISOR: u64 = 8;
-
 impl Engine {
     /// Creates an empty engine.
     #[must_use]
@@ -104,16 +98,14 @@ impl Engine {
         let overflow_memory =
             NameMemory::outside_names_part(reserve(Principal::bytes_for("", config.limiter())));
         let overflow = Principal::new(PrincipalId::OVERFLOW, "".into(), overflow_memory, 0);
-        let largest_layer_bytes = budget.limit / LARGEST_LAYER_DIVISOR;
         let engine = Self {
             _fixed: reserve(BYTES_PER_ENGINE + registry_bytes),
             period_ms: config.layer_period_ms(),
-            sizing: Box::new(Sizing::new(config.false_positive_rate(), config.layers(), largest_layer_bytes)),
+            growth: Box::new(SharedGrowth::new(config.false_positive_rate(), config.layers(), budget.limit)),
             registry: Registry::new(&config, overflow),
             quotas: Quotas::new(&config),
             names_budget: Budget::new(budget.limit / 2),
             shortage: Shortage::new(),
-            loss_times: LossTimes::new(),
             time: CachePadded::new(EngineTime::new(config.monotonic_clock())),
             config,
             budget,
@@ -170,7 +162,7 @@ impl Engine {
         }
         let now_ms = self.time.advance(now_ms);
         if found.is_none() {
-            if self.config.is_of_key_limiter() && self.is_short_of_slots() {
+            if self.config.is_for_key_limiter() && self.is_short_of_slots() {
                 self.sweep_for_room(self.window(now_ms));
             }
             let bytes = Principal::bytes_for(name, self.config.limiter());

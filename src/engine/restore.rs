@@ -11,27 +11,11 @@ use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
 use crate::filter::{SavedKeys, Window, SLICES};
 use crate::memory::NameMemory;
 use crate::quota::gate::Gate;
-use crate::snapshot::{out_of_memory, Reader, Restored, SnapshotError, Writer};
+use crate::snapshot::{can_allocate, out_of_memory, Head, Reader, Restored, SnapshotError, Writer};
 use crate::sync::Ordering::Relaxed;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::io;
-
-/// When a snapshot was taken, and under which layer period. Older versions have 0 for the period.
-#[derive(Clone, Copy)]
-struct Taken {
-    at_ms: u64,
-    period_ms: u64,
-}
-
-impl Taken {
-    /// A key may have come until the end of the period in which it was recorded. If periods are
-    /// shorter now, the record moves to the last of them, or the key would be forgotten too soon.
-    fn converted(self, recorded_ms: u64, window: Window) -> u64 {
-        let last_seen_ms = recorded_ms.saturating_add(self.period_ms).min(self.at_ms);
-        recorded_ms.max(last_seen_ms.saturating_sub(window.period_ms))
-    }
-}
 
 /// A principal of a snapshot that has a slot, but no keys yet.
 struct Saved<'a> {
@@ -89,30 +73,29 @@ impl Engine {
         let invalid = |error| io::Error::new(io::ErrorKind::InvalidData, error);
         let mut reader = Reader::new(snapshot).map_err(invalid)?;
         let bytes = most_bytes_to_restore(&config, reader.clone());
-        // An `Arc` can't be allocated in a way that may fail. So this tries, and gives it back.
-        let mut trial = Vec::<u8>::new();
-        trial.try_reserve_exact(bytes as usize).map_err(|_| out_of_memory("a restore", bytes))?;
-        drop(std::hint::black_box(trial));
+        if !can_allocate(bytes) {
+            return Err(out_of_memory("a restore", bytes));
+        }
         Self::read(config, &mut reader, now_ms).ok_or_else(|| invalid(SnapshotError::Damaged))
     }
 
     fn read(config: Config, reader: &mut Reader<'_>, now_ms: u64) -> Option<(Self, Restored)> {
-        let (seed, taken, lead_ms) = read_head(reader)?;
-        let engine = Self::new(config.with_seed(seed));
-        engine.time.resume(taken.at_ms, lead_ms, now_ms);
-        let restored = engine.read_principals(reader, taken)?;
+        let head = Head::read(reader)?;
+        let engine = Self::new(config.with_seed(head.seed));
+        engine.time.resume(head.taken_ms, head.lead_ms, now_ms);
+        let restored = engine.read_principals(reader, head)?;
         Some((engine, restored))
     }
 
     /// Not inlined, so that its stack and that of `new` are not needed at once. tollgate.h promises
     /// that 16 kB are enough.
     #[inline(never)]
-    fn read_principals(&self, reader: &mut Reader<'_>, taken: Taken) -> Option<Restored> {
+    fn read_principals(&self, reader: &mut Reader<'_>, head: Head) -> Option<Restored> {
         let window = self.window(self.time.latest_ms());
         let mut restored = Restored::default();
         let mut principals = Vec::new();
         reader.list(|reader| {
-            principals.extend(self.read_principal(reader, taken, window, &mut restored)?);
+            principals.extend(self.read_principal(reader, head, window, &mut restored)?);
             Some(())
         })?;
         if !reader.rest.is_empty() {
@@ -133,7 +116,7 @@ impl Engine {
     fn read_principal<'a>(
         &self,
         reader: &mut Reader<'a>,
-        taken: Taken,
+        head: Head,
         window: Window,
         restored: &mut Restored,
     ) -> Option<Option<Saved<'a>>> {
@@ -142,8 +125,9 @@ impl Engine {
         let rows = if reader.version >= 5 && reader.flag()? { Rows::MainOrSpare } else { Rows::Main };
         let [last_call_ms] = reader.numbers()?;
         let counts = reader.numbers()?;
-        let gate = Gate::read(reader, taken.at_ms, window.now_ms + window.window_ms)?;
-        let keys = SavedKeys::read(reader, window, |recorded_ms| taken.converted(recorded_ms, window))?;
+        let gate = Gate::read(reader, head.taken_ms, window.now_ms + window.window_ms)?;
+        let keys =
+            SavedKeys::read(reader, window, |recorded_ms| head.converted(recorded_ms, window.period_ms))?;
         let id =
             if is_overflow { Some(PrincipalId::OVERFLOW) } else { self.add_saved(name, last_call_ms, rows) };
         let Some(id) = id else {
@@ -203,7 +187,8 @@ impl Engine {
         let window = self.window(now_ms);
         let most_bytes = self.budget.used();
         let mut writer = Writer::new(most_bytes);
-        writer.numbers([self.config.seed(), window.now_ms, lead_ms, window.period_ms]);
+        Head { seed: self.config.seed(), taken_ms: now_ms, lead_ms, period_ms: window.period_ms }
+            .write(&mut writer);
         // A new principal holds nothing yet, and may still lose the race for its name.
         let principals = self.registry.principals().filter(|principal| !principal.is_new);
         let seated = principals.filter_map(|principal| Some((self.registry.seat(principal.id)?, principal)));
@@ -232,14 +217,6 @@ impl Engine {
     }
 }
 
-/// The seed, the time, and the lead of the engine's time.
-fn read_head(reader: &mut Reader<'_>) -> Option<(u64, Taken, u64)> {
-    let [seed, at_ms] = reader.numbers()?;
-    let lead_ms = reader.number_since(3)?;
-    let period_ms = reader.number_since(5)?;
-    Some((seed, Taken { at_ms, period_ms }, lead_ms))
-}
-
 /// Gives the principals the parts of their keys, while those fit into `room`.
 fn share_out(mut room: u64, principals: &mut [Saved<'_>]) {
     // The round that each principal is in, and the bytes that it has.
@@ -259,7 +236,7 @@ fn most_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
     /// A principal with its exact set, its `Saved`, and what its layers take beside their bits.
     const BYTES_PER_PRINCIPAL: u64 = 4096;
     let length = reader.rest.len() as u64;
-    let saved_principals = read_head(&mut reader).and_then(|_| reader.numbers()).map_or(0, |[count]| count);
+    let saved_principals = Head::read(&mut reader).and_then(|_| reader.numbers()).map_or(0, |[count]| count);
     let slots = u64::from(config.max_principals());
     let costs_of_slices = u64::from(config.layers() + 1) * (SLICES * size_of::<u64>()) as u64;
     let principals = saved_principals.min(2 * slots) * (BYTES_PER_PRINCIPAL + costs_of_slices);

@@ -15,7 +15,7 @@ use super::vector;
 use crate::memory::Reservation;
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use crate::sync::{Arc, AtomicU64};
+use crate::sync::{step, Arc, AtomicU64};
 use xxhash_rust::xxh3::xxh3_64;
 
 /// The false-positive rate is measured on at most 64 KiB. A model checker would explore each load.
@@ -52,8 +52,8 @@ impl Place {
 /// The keys that were recorded in a layer, and those of them that have moved on.
 #[derive(Clone, Copy)]
 pub(crate) struct Counts {
-    pub(super) recorded: u64,
-    pub(super) moved: u64,
+    pub(crate) recorded: u64,
+    pub(crate) moved: u64,
 }
 
 impl Counts {
@@ -64,7 +64,7 @@ impl Counts {
     }
 
     /// A false positive is in no count, so even a layer that seems empty may hold a key.
-    pub(super) fn lost_with_layer(self) -> u64 {
+    pub(crate) fn lost_with_layer(self) -> u64 {
         self.held().max(1)
     }
 }
@@ -92,20 +92,21 @@ pub(crate) struct Info {
     /// Keys that were recorded again in a newer layer. They must not count as live twice.
     moved: AtomicU64,
     pub(crate) shape: Shape,
-    pub(crate) memory: Reservation,
+    /// `None` in a filter, whose limit holds for its published ring.
+    pub(crate) memory: Option<Reservation>,
 }
 
 /// A layer in a snapshot, before it takes memory.
-pub(super) struct SavedLayer<'a> {
-    pub(super) start_ms: u64,
-    pub(super) shape: Shape,
+pub(crate) struct SavedLayer<'a> {
+    pub(crate) start_ms: u64,
+    pub(crate) shape: Shape,
     salt: u64,
-    pub(super) counts: Counts,
+    pub(crate) counts: Counts,
     words: &'a [[u8; 8]],
 }
 
 impl<'a> SavedLayer<'a> {
-    pub(super) fn read(reader: &mut Reader<'a>) -> Option<Self> {
+    pub(crate) fn read(reader: &mut Reader<'a>) -> Option<Self> {
         let [start_ms, capacity, growth, recorded, moved] = reader.numbers()?;
         let saved_salt = reader.number_since(5)?;
         let words = reader.slice()?;
@@ -118,7 +119,7 @@ impl<'a> SavedLayer<'a> {
         Some(Self { start_ms, shape, salt, counts: Counts { recorded, moved }, words })
     }
 
-    pub(super) fn restore(&self, memory: Reservation) -> Layer {
+    pub(crate) fn restore(&self, memory: Option<Reservation>) -> Layer {
         let mut layer = Layer::new(self.start_ms, self.shape, memory);
         for (held, &word) in layer.words().zip(self.words) {
             held.store(u64::from_le_bytes(word), Relaxed);
@@ -141,7 +142,7 @@ impl Layer {
         Self::bytes_for(self.info.shape)
     }
 
-    pub(crate) fn new(start_ms: u64, shape: Shape, memory: Reservation) -> Self {
+    pub(crate) fn new(start_ms: u64, shape: Shape, memory: Option<Reservation>) -> Self {
         Self {
             start_ms,
             salt: salt(start_ms, shape.growth),
@@ -152,10 +153,21 @@ impl Layer {
         }
     }
 
-    pub(super) fn write(&self, writer: &mut Writer, counts: Counts) {
+    /// It asks for the `recorded` keys after it has copied the bits, which may be set meanwhile.
+    pub(crate) fn write(&self, writer: &mut Writer, moved: u64, recorded: impl FnOnce() -> u64) {
         let Shape { capacity, growth, .. } = self.info.shape;
-        writer.numbers([self.start_ms, capacity, growth.into(), counts.recorded, counts.moved, self.salt]);
-        writer.list(self.words().map(|held| [held.load(Relaxed)]), Writer::numbers);
+        writer.numbers([self.start_ms, capacity, growth.into()]);
+        writer.number_before(|writer| {
+            writer.numbers([moved, self.salt]);
+            step();
+            writer.list(self.words().map(|held| [held.load(Relaxed)]), Writer::numbers);
+            recorded()
+        });
+    }
+
+    /// Whether both are clones of one layer.
+    pub(crate) fn is(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.info, &other.info)
     }
 
     fn words(&self) -> impl Iterator<Item = &AtomicU64> {
@@ -199,7 +211,7 @@ impl Layer {
 
     /// Reads one cache line. Wait-free.
     #[inline(always)]
-    pub(super) fn contains(&self, hash: KeyHash) -> bool {
+    pub(crate) fn contains(&self, hash: KeyHash) -> bool {
         self.contains_at(self.place_of(hash))
     }
 
@@ -210,7 +222,7 @@ impl Layer {
 
     /// How many of the first keys the layer contains, of up to `GROUP` keys. Wait-free.
     #[inline(never)]
-    pub(super) fn count_contained<const GROUP: usize>(&self, keys: &[u64], seed: u64) -> usize {
+    pub(crate) fn count_contained<const GROUP: usize>(&self, keys: &[u64], seed: u64) -> usize {
         // All blocks are on their way before the first one is tested.
         let wanted = &mut [(self.blocks.at(0), 0); GROUP][..keys.len()];
         for (wanted, &key) in wanted.iter_mut().zip(keys) {
@@ -260,8 +272,14 @@ impl Layer {
     pub(super) fn set(&self, place: Place) {
         // Reads first: bits that are set already need no exclusive cache line.
         if !self.contains_at(place) {
-            self.blocks.at(place.block).set(place.bits);
+            self.set_missing(place);
         }
+    }
+
+    /// Like [`set`](Self::set), for a key that the caller has just missed here.
+    #[inline]
+    pub(super) fn set_missing(&self, place: Place) {
+        self.blocks.at(place.block).set(place.bits);
     }
 
     /// Records a key without a swap. Counts it and returns `true` if it was not here. Wait-free.
@@ -291,7 +309,7 @@ fn salt(start_ms: u64, growth: u32) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{filter::Sizing, memory::Budget};
+    use crate::filter::shape::Sizing;
 
     fn hash(key: u64) -> KeyHash {
         KeyHash::new(key, 3)
@@ -302,7 +320,7 @@ mod tests {
     }
 
     fn layer(shape: Shape, keys: impl IntoIterator<Item = u64>) -> Layer {
-        let layer = Layer::new(7, shape, Budget::new(0).reserve(0).unwrap());
+        let layer = Layer::new(7, shape, None);
         keys.into_iter().for_each(|key| _ = layer.insert(hash(key)));
         layer
     }

@@ -75,11 +75,6 @@ impl Pending {
         }
     }
 
-    #[inline]
-    pub(super) fn is_empty(&self) -> bool {
-        self.first.get().is_none()
-    }
-
     pub(super) fn is_allocated(&self) -> bool {
         self.further.is_some()
     }

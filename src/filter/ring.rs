@@ -184,8 +184,7 @@ impl Ring {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::filter::Shape;
-    use crate::memory::Budget;
+    use crate::filter::shape::Shape;
 
     fn at(now_ms: u64) -> Window {
         Window { now_ms, window_ms: 400, period_ms: 100 }
@@ -196,7 +195,7 @@ mod tests {
     }
 
     fn layer(start_ms: u64, growth: u32) -> Layer {
-        Layer::new(start_ms, Shape { capacity: 10, blocks: 1, growth }, Budget::new(0).reserve(0).unwrap())
+        Layer::new(start_ms, Shape { capacity: 10, blocks: 1, growth }, None)
     }
 
     /// The keys 0 to 2 come at the time 0, and the keys 2 and 3 a period later.

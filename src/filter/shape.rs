@@ -33,22 +33,12 @@ const SPARE_TIMES: u64 = 3;
 /// The most spare blocks of a layer: 64 KiB. A large quota needs no more, because it admits far
 /// more keys than its filter lets through by mistake.
 const MOST_SPARE: u64 = 1024;
-/// A principal may start with this part of the largest layer.
-const START_PART: f64 = 1.0 / 8.0;
+/// Spare blocks take at most this part of the largest layer.
+const SPARE_DIVISOR: u64 = 8;
 /// Growth steps for which a load is computed. Later ones, beyond a millionfold, use the last one.
 const GROWTH_STEPS: usize = 21;
-/// A flood that ends at once leaves a layer that is at most so many times the one before.
-const MOST_GROWTH: u64 = 8;
 /// A layer is *very large* from this part of the largest one. Its size decides what is evicted.
-const VERY_LARGE_DIVISOR: u64 = 4;
-
-/// If more keys keep coming than were expected, a period gets a margin of a sixteenth.
-const UNEXPECTED_MARGIN_DIVISOR: u64 = 16;
-
-/// Keys never come quite evenly.
-fn with_margin(keys: u64) -> u64 {
-    keys.saturating_add(keys / 32)
-}
+pub(super) const VERY_LARGE_DIVISOR: u64 = 4;
 
 /// The rate of a layer whose blocks hold `load` keys on average, above 0.
 pub(crate) fn rate_of_load(load: f64) -> f64 {
@@ -108,53 +98,24 @@ impl Shape {
     }
 
     /// A shape of at most `bytes`, with the same false-positive rate.
-    pub(super) fn cut_to(self, bytes: u64) -> Self {
+    pub(crate) fn cut_to(self, bytes: u64) -> Self {
         let blocks = (bytes / BLOCK_BYTES).clamp(1, self.blocks);
         let capacity = u128::from(self.capacity) * u128::from(blocks) / u128::from(self.blocks);
         Self { capacity: (capacity as u64).max(1), blocks, ..self }
     }
 }
 
-/// Sizes layers for one engine.
+/// Turns a number of keys into a shape that keeps the rate. growth/ chooses the number.
 #[derive(Clone, Debug)]
 pub(crate) struct Sizing {
     /// Keys per block, by growth step.
     loads: [f64; GROWTH_STEPS],
     /// The largest layer, so that one layer cannot take all of the memory.
-    most_blocks: u64,
-    /// The most keys with which a principal starts, whatever its quota allows.
-    most_at_start: u64,
+    pub(super) most_blocks: u64,
     /// Blocks that a layer may get beyond those that its rate needs.
     most_spare: u64,
-    /// The keys with which a period starts if there is no quota.
-    least_without_quota: u64,
     /// The false-positive rate of one period.
     period_rate: f64,
-    /// The largest first layer for keys that an earlier period has brought, if above `most_blocks`.
-    most_proven_blocks: u64,
-    /// The largest layer that may be more than twice the one before.
-    most_flood_blocks: u64,
-    /// The largest first layer for a burst that may not come again.
-    most_burst_blocks: u64,
-    /// Whether the host has said how many keys will come.
-    is_expecting: bool,
-}
-
-/// The keys that the live periods have recorded.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Demand {
-    pub(super) busiest: u64,
-    /// The newest first, and 0 if there is no such period.
-    pub(super) by_period: [u64; 3],
-    /// Whether there is a second period, and no part of it was evicted.
-    pub(super) is_second_whole: bool,
-}
-
-impl Demand {
-    /// What each of the newest `periods` has recorded at least.
-    pub(super) fn lasting(self, periods: usize) -> u64 {
-        self.by_period.into_iter().take(periods).min().unwrap_or(0)
-    }
 }
 
 impl Sizing {
@@ -168,96 +129,32 @@ impl Sizing {
             0.0 => load_of_rate(period * FIRST_SHARE),
             i => load_of_rate(period * ((1.0 - FIRST_SHARE) / (i * (i + 1.0)))),
         });
-        let most_blocks = (most_bytes / BLOCK_BYTES).max(1);
-        let most_at_start = ((most_blocks as f64 * START_PART * loads[0]) as u64).max(1);
-        Self {
-            loads,
-            most_blocks,
-            most_at_start,
-            most_spare: 0,
-            least_without_quota: 1,
-            period_rate: period,
-            most_proven_blocks: 0,
-            most_flood_blocks: 0,
-            most_burst_blocks: u64::MAX,
-            is_expecting: false,
-        }
+        Self { loads, most_blocks: (most_bytes / BLOCK_BYTES).max(1), most_spare: 0, period_rate: period }
     }
 
-    /// Gives each period one layer for its part of `keys`, which come in `layers - 1` periods.
-    pub(crate) fn expect(&mut self, keys: u64, layers: u32) {
-        let part = keys.div_ceil(u64::from(layers) - 1);
-        self.least_without_quota = with_margin(part);
-        let blocks = (self.least_without_quota as f64 / self.loads[0]).ceil() as u64;
-        self.most_blocks = self.most_blocks.max(blocks);
-        self.is_expecting = true;
-    }
-
-    pub(crate) fn is_expecting(&self) -> bool {
-        self.is_expecting
-    }
-
-    /// The keys that a period's first layer holds in so many bytes, at least 1.
-    pub(crate) fn capacity_of(&self, bytes: u64) -> u64 {
-        (((bytes / BLOCK_BYTES) as f64 * self.loads[0]) as u64).max(1)
+    /// The same sizing, but layers may have at least so many blocks.
+    pub(super) fn allowing(&self, blocks: u64) -> Self {
+        Self { most_blocks: self.most_blocks.max(blocks), ..self.clone() }
     }
 
     /// The sizing for principals that have a quota.
-    pub(crate) fn under_quota(&self) -> Self {
-        let most_spare = MOST_SPARE.min((self.most_blocks as f64 * START_PART) as u64);
-        Self { most_spare, ..self.clone() }
+    pub(super) fn under_quota(&self) -> Self {
+        Self { most_spare: MOST_SPARE.min(self.most_blocks / SPARE_DIVISOR), ..self.clone() }
     }
 
-    /// The sizing for an engine whose periods may each take `period_bytes`, and that can spend
-    /// `flood_bytes` on keys that may never come.
-    pub(crate) fn with_room(self, period_bytes: u64, flood_bytes: u64) -> Self {
-        Self {
-            most_proven_blocks: period_bytes / BLOCK_BYTES,
-            most_flood_blocks: flood_bytes / BLOCK_BYTES,
-            ..self
-        }
+    /// The keys that so many bytes hold at a growth step.
+    pub(super) fn capacity_of(&self, bytes: u64, growth: u32) -> u64 {
+        ((bytes / BLOCK_BYTES) as f64 * self.load(growth)) as u64
     }
 
-    /// The sizing for an engine that has `free_bytes` left.
-    pub(crate) fn with_free(self, free_bytes: u64) -> Self {
-        Self { most_burst_blocks: free_bytes / 2 / BLOCK_BYTES, ..self }
-    }
-
-    /// The keys for which a new period gets room. The lesser of two periods leaves out a burst,
-    /// whose size would fill the memory with empty bits.
-    pub(super) fn keys_to_plan_for(&self, least: u64, demand: Demand) -> u64 {
-        if self.is_expecting {
-            return demand.lasting(2);
-        }
-        // Without a size to start from, a period takes many layers to grow. So it gets room for
-        // another burst while memory is plentiful.
-        let lasting = demand.lasting(if demand.is_second_whole { 2 } else { 1 });
-        let was_burst = lasting < demand.busiest / 2;
-        if was_burst && self.first_shape(least, demand.busiest).blocks > self.most_burst_blocks {
-            return lasting;
-        }
-        demand.busiest
-    }
-
-    /// The first layer of a period that will probably have `needed` keys.
-    pub(crate) fn first_shape(&self, least: u64, needed: u64) -> Shape {
-        let capacity = if self.is_expecting && needed > least {
-            needed.saturating_add(needed / UNEXPECTED_MARGIN_DIVISOR)
-        } else {
-            Self::grid_capacity(least, needed)
-        };
-        let shape = self.shape(capacity, 0);
-        if shape.blocks < self.most_blocks {
-            return shape;
-        }
-        // One layer that just fits takes less memory than several, whose shares are smaller.
-        let proven = Self { most_blocks: self.most_blocks.max(self.most_proven_blocks), ..self.clone() };
-        proven.shape(with_margin(needed).max(least), 0)
+    /// The blocks that so many keys need at a growth step, even if no layer may be that large.
+    pub(super) fn blocks_for(&self, keys: u64, growth: u32) -> u64 {
+        (keys.max(1) as f64 / self.load(growth)).ceil() as u64
     }
 
     /// Doubles the blocks of a tiny first layer, so that it leaves its share to very large ones.
     /// Under a quota its spare blocks do that already.
-    pub(crate) fn with_share_unused(&self, shape: Shape) -> Shape {
+    pub(super) fn with_share_unused(&self, shape: Shape) -> Shape {
         // A model needs keys that collide.
         if self.most_spare > 0 || cfg!(tollgate_loom) {
             return shape;
@@ -265,29 +162,11 @@ impl Sizing {
         Shape { blocks: 2 * shape.blocks, ..shape }
     }
 
-    /// The layer that follows the `full` ones of its period, which are listed newest first. At the
-    /// pace so far, the period has `still_to_come` more keys. No live one has over `busiest`.
-    pub(crate) fn further_shape(&self, full: &[Shape], still_to_come: u64, busiest: u64) -> Shape {
-        let newest = full[0];
-        let growth = newest.growth.saturating_add(1);
-        let wanted = with_margin(still_to_come);
-        let very_large_blocks = self.most_blocks / VERY_LARGE_DIVISOR;
-        let mut capacity = newest.capacity.saturating_mul(2);
-        if self.is_expecting && growth == 1 {
-            // A few keys too many need only a small layer. It gets 50 % extra, in case the pace
-            // rises.
-            let most = capacity.max(with_margin(busiest).saturating_sub(newest.capacity));
-            capacity = wanted.saturating_add(wanted / 2).clamp(newest.capacity / MOST_GROWTH, most);
-        } else if newest.blocks >= self.most_blocks / 2 {
-            // Twice as much again would be a large part of the memory.
-            capacity = wanted.clamp(newest.capacity / VERY_LARGE_DIVISOR, capacity);
-        } else if growth > 1 {
-            // A flood that has filled two layers early will go on, and layers slow each search.
-            let affordable = (self.most_flood_blocks as f64 * self.load(growth)) as u64;
-            capacity = wanted.min(affordable).clamp(capacity, newest.capacity.saturating_mul(MOST_GROWTH));
-        }
+    /// The layer that follows the `full` ones of its period, which are listed newest first.
+    pub(super) fn shape_after(&self, full: &[Shape], capacity: u64) -> Shape {
+        let growth = full[0].growth.saturating_add(1);
         let shape = self.shape(capacity, growth);
-        if shape.blocks >= very_large_blocks && self.has_share_of_step_one(full, growth) {
+        if shape.blocks >= self.most_blocks / VERY_LARGE_DIVISOR && self.has_share_of_step_one(full, growth) {
             return Shape { growth, ..self.shape(capacity, 1) };
         }
         shape
@@ -308,29 +187,11 @@ impl Sizing {
 
     /// A layer for at least `capacity` keys, or the largest one allowed.
     pub(crate) fn shape(&self, capacity: u64, growth: u32) -> Shape {
-        let load = self.load(growth);
-        let blocks = ((capacity.max(1) as f64 / load).ceil() as u64).clamp(1, self.most_blocks);
+        let blocks = self.blocks_for(capacity, growth).clamp(1, self.most_blocks);
         // What the whole blocks hold. With a load below one key per block, still one.
-        let holds = ((blocks as f64 * load) as u64).max(1);
+        let holds = ((blocks as f64 * self.load(growth)) as u64).max(1);
         let spare = blocks.saturating_mul(SPARE_TIMES).min(self.most_spare).min(self.most_blocks - blocks);
         Shape { capacity: holds, blocks: blocks + spare, growth }
-    }
-
-    /// The first capacity of a principal under `rate_per_hour`: the keys of one layer period, at
-    /// least 1, and at most an eighth of the largest layer. A quota may be far above what is used
-    /// ("a billion: no limit"). What it would take must not push out what others have recorded. A
-    /// principal that does use it grows.
-    pub(crate) fn start_capacity(&self, rate_per_hour: Option<f64>, window_ms: u64, layers: u32) -> u64 {
-        let hours = window_ms as f64 / 3_600_000.0;
-        rate_per_hour.map_or(self.least_without_quota, |rate| {
-            ((rate * hours / f64::from(layers)).ceil() as u64).clamp(1, self.most_at_start)
-        })
-    }
-
-    /// The first capacity of a new period: `start`, doubled until it holds `needed`. With these
-    /// steps at most L + log2(peak/start) + 1 layers are live.
-    pub(crate) fn grid_capacity(start: u64, needed: u64) -> u64 {
-        start.saturating_mul(needed.div_ceil(start).checked_next_power_of_two().unwrap_or(u64::MAX))
     }
 }
 
@@ -364,13 +225,14 @@ mod tests {
     #[test]
     fn a_period_stays_within_its_rate_when_large_layers_take_unused_shares() {
         for rate in [0.5, 0.001, 1e-6] {
-            let sizing = Sizing::new(rate, 4, 1 << 20).with_room(0, 1 << 20);
-            let plain = sizing.first_shape(1, 128);
+            let sizing = Sizing::new(rate, 4, 1 << 20);
+            let plain = sizing.shape(128, 0);
             for first in [plain, sizing.with_share_unused(plain)] {
-                for still_to_come in [0, 50_000, u64::MAX] {
+                for times in [1, 2, 8] {
                     let mut full = vec![first];
-                    (1..GROWTH_STEPS)
-                        .for_each(|_| full.insert(0, sizing.further_shape(&full, still_to_come, 0)));
+                    for _ in 1..GROWTH_STEPS {
+                        full.insert(0, sizing.shape_after(&full, times * full[0].capacity));
+                    }
                     let rates =
                         full.iter().map(|shape| rate_of_load(shape.capacity as f64 / shape.blocks as f64));
                     assert!(rates.sum::<f64>() <= sizing.period_rate, "P {rate}: {full:?}");
@@ -405,40 +267,10 @@ mod tests {
     }
 
     #[test]
-    fn start_capacity_multiplies_by_the_window() {
-        let start = |rate, window_ms| sizing(0.001, 4).start_capacity(rate, window_ms, 4);
-        assert_eq!(start(Some(1000.0), 3_600_000), 250);
-        assert_eq!(start(Some(100.0), 3_600_000), 25);
-        assert_eq!(start(Some(1000.0), 7_200_000), 500);
-        assert_eq!(start(Some(1.0), 3_600_000), 1);
-        assert_eq!(start(Some(0.5), 3_600_000), 1);
-        assert_eq!(start(None, 3_600_000), 1);
-    }
-
-    #[test]
-    fn no_quota_starts_with_more_than_an_eighth_of_the_largest_layer() {
-        let sizing = Sizing::new(0.001, 4, 8 << 20);
-        for rate in [1e9, 1e300, f64::MAX] {
-            let start = sizing.start_capacity(Some(rate), 3_600_000, 4);
-            assert!(sizing.shape(start, 0).bytes() <= 1 << 20);
-            assert!(start > 390_000, "{start}");
-        }
-    }
-
-    #[test]
     fn no_capacity_is_zero() {
         let shape = sizing(0.001, 4).shape(0, 0);
         assert!(shape.capacity >= 1 && shape.blocks == 1);
         let strict = sizing(1e-6, 64).shape(1, 20);
         assert!(strict.capacity >= 1);
-    }
-
-    #[test]
-    fn grid_doubles_until_it_fits() {
-        assert_eq!(Sizing::grid_capacity(25, 25), 25);
-        assert_eq!(Sizing::grid_capacity(25, 26), 50);
-        assert_eq!(Sizing::grid_capacity(25, 10_000), 12_800);
-        assert_eq!(Sizing::grid_capacity(u64::MAX, 5), u64::MAX);
-        assert_eq!(Sizing::grid_capacity(3, u64::MAX), u64::MAX);
     }
 }

@@ -2,61 +2,10 @@
 
 use super::keys::Keys;
 use super::layer::Layer;
-use super::shape::{Demand, Shape, Sizing};
 use super::small::SMALL_CAPACITY;
 use super::window::Window;
 
 impl Keys {
-    /// Start and shape of the next layer. `None` if the newest one has room.
-    pub(crate) fn next_layer(&self, sizing: &Sizing, least: u64, window: Window) -> Option<(u64, Shape)> {
-        let Some(newest) = self.ring.recent(window) else {
-            let needed = sizing.keys_to_plan_for(least, self.demand(window)).max(self.needed_for_set(window));
-            let is_guess = least < needed && self.ring.live(window).is_empty();
-            let shape = sizing.first_shape(least, needed);
-            return Some((window.now_ms, if is_guess { sizing.with_share_unused(shape) } else { shape }));
-        };
-        if self.ring.room(window) > 0 {
-            return None;
-        }
-        let period = self.ring.iter().take_while(|layer| layer.start_ms == newest.start_ms);
-        let full: Vec<_> = period.map(|layer| layer.info.shape).collect();
-        let recorded: f64 = full.iter().map(|shape| shape.capacity as f64).sum();
-        let elapsed_ms = window.now_ms.saturating_sub(newest.start_ms);
-        let still_to_come = recorded * (window.period_ms - elapsed_ms) as f64 / elapsed_ms.max(1) as f64;
-        let busiest = self.demand(window).busiest;
-        Some((newest.start_ms, sizing.further_shape(&full, still_to_come as u64, busiest)))
-    }
-
-    /// A set that overflowed has its 64 keys to record again, and more will come.
-    fn needed_for_set(&self, window: Window) -> u64 {
-        let uses_set = self.small.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms));
-        if uses_set {
-            2 * SMALL_CAPACITY as u64
-        } else {
-            0
-        }
-    }
-
-    /// Only live periods count. So two windows after a burst, nothing is left of its size.
-    pub(super) fn demand(&self, window: Window) -> Demand {
-        let mut demand = Demand::default();
-        let mut first = 0;
-        let periods = self.ring.live(window).chunk_by(|one, next| one.start_ms == next.start_ms);
-        for (age, period) in periods.enumerate() {
-            let counts = (first..first + period.len()).map(|index| self.ring.recorded_in(index));
-            let recorded = counts.fold(0, u64::saturating_add);
-            if let Some(count) = demand.by_period.get_mut(age) {
-                *count = recorded;
-            }
-            if age == 1 {
-                demand.is_second_whole = period.iter().any(|layer| layer.info.shape.growth == 0);
-            }
-            demand.busiest = demand.busiest.max(recorded);
-            first += period.len();
-        }
-        demand
-    }
-
     /// Whether the exact set is full of live keys, and no layer is live.
     pub(crate) fn needs_first_layer(&self, window: Window) -> bool {
         self.small.len() == SMALL_CAPACITY
@@ -94,8 +43,7 @@ impl Keys {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::filter::{Found, HashedKey, Overfill};
-    use crate::memory::Budget;
+    use crate::filter::{shape::Shape, Found, HashedKey, Overfill, SharedGrowth};
 
     fn hashed(key: u64) -> HashedKey {
         HashedKey::new(key, 3)
@@ -106,7 +54,7 @@ mod tests {
     }
 
     fn layer(start_ms: u64, shape: Shape) -> Layer {
-        Layer::new(start_ms, shape, Budget::new(0).reserve(0).unwrap())
+        Layer::new(start_ms, shape, None)
     }
 
     /// Records a key, after a layer if that takes one.
@@ -114,7 +62,8 @@ mod tests {
         let window = at(now_ms);
         let mut next = keys.successor();
         if next.destination(key, 0, window, Overfill::None).is_none() {
-            let (start_ms, shape) = next.next_layer(&Sizing::new(1e-6, 4, 1 << 30), 1, window).unwrap();
+            let (start_ms, shape) =
+                SharedGrowth::new(1e-6, 4, 1 << 30).next_layer(&next, None, 0, window).unwrap();
             next.add_layer(&layer(start_ms, shape), window);
         }
         let destination = next.destination(key, 0, window, Overfill::None).unwrap();

@@ -37,6 +37,15 @@ pub(super) fn prefetch(block: Block<'_>) {
     }
 }
 
+/// Like [`prefetch`], for a cache line that will be written. Otherwise the line would come twice
+/// from another processor: first to be read, and then to be owned.
+#[inline(always)]
+pub(super) fn prefetch_to_write<T>(line: &T) {
+    if !IS_CHECKED {
+        processor::prefetch_to_write(std::ptr::from_ref(line).cast());
+    }
+}
+
 #[cfg(target_arch = "x86_64")]
 mod processor {
     use super::{Block, SHIFTS};
@@ -97,6 +106,17 @@ mod processor {
         // SAFETY: each x86-64 has this instruction, and it reads nothing that the program sees.
         unsafe { _mm_prefetch::<_MM_HINT_T0>(block.words().as_ptr().cast()) };
     }
+
+    #[inline(always)]
+    pub(super) fn prefetch_to_write(line: *const u8) {
+        // Only the first few x86-64 of Intel fault at this instruction, and they lack SSSE3.
+        if is_x86_feature_detected!("ssse3") {
+            // SAFETY: it is a hint, which reads and writes nothing that the program sees.
+            unsafe {
+                std::arch::asm!("prefetchw [{}]", in(reg) line, options(nostack, readonly, preserves_flags))
+            };
+        }
+    }
 }
 
 #[cfg(all(target_arch = "aarch64", target_endian = "little"))]
@@ -156,6 +176,14 @@ mod processor {
             std::arch::asm!("prfm pldl1keep, [{}]", in(reg) block.words(), options(nostack, readonly, preserves_flags));
         }
     }
+
+    #[inline(always)]
+    pub(super) fn prefetch_to_write(line: *const u8) {
+        // SAFETY: each ARM64 has this instruction, and it writes nothing that the program sees.
+        unsafe {
+            std::arch::asm!("prfm pstl1keep, [{}]", in(reg) line, options(nostack, readonly, preserves_flags));
+        }
+    }
 }
 
 #[cfg(not(any(target_arch = "x86_64", all(target_arch = "aarch64", target_endian = "little"))))]
@@ -167,4 +195,6 @@ mod processor {
     }
 
     pub(super) fn prefetch(_: Block<'_>) {}
+
+    pub(super) fn prefetch_to_write(_: *const u8) {}
 }

@@ -11,6 +11,17 @@ pub(crate) struct Window {
 }
 
 impl Window {
+    /// The window of so many periods in which a key is known for at least `least_ms`, at the time 0.
+    pub(crate) fn keeping(least_ms: u64, periods: u32) -> Self {
+        let period_ms = least_ms.div_ceil(u64::from(periods) - 1);
+        Self { now_ms: 0, window_ms: period_ms * u64::from(periods), period_ms }
+    }
+
+    #[inline]
+    pub(crate) fn at(self, now_ms: u64) -> Self {
+        Self { now_ms, ..self }
+    }
+
     pub(crate) fn is_recent(self, start_ms: u64) -> bool {
         self.now_ms.saturating_sub(start_ms) < self.period_ms
     }

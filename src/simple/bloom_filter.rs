@@ -1,20 +1,84 @@
-//! An expiring Bloom filter: an engine with one principal and no limits.
+//! A Bloom filter whose keys expire: a ring of layers and its claims, in one arc-swap cell.
+//!
+//! A call loads the cell, which is wait-free. An insert that finds its key in this period's newest
+//! layer writes nothing. Any other goes through the key's claim (src/filter/claims.rs), and sets
+//! eight bits.
+//!
+//! The cell is swapped only a few times for each layer, by a call that finds its claim used up or
+//! the period over. That call closes the claims, and publishes the next state. One swap adds a
+//! layer, evicts for it and counts the loss. So racing calls need not wait for each other: each
+//! makes its own state, and those that lose have changed nothing.
+//!
+//! The memory limit holds for the published ring. A call that is under way may hold more: an empty
+//! layer that it has yet to publish, or dropped ones that it still reads.
 
-use super::{clock::Clock, config_builder, filter_file, invalid_input, sweeper::Sweeper, Key, ToKey};
-use crate::config::MAX_MEMORY_BYTES;
-use crate::error::within;
-use crate::sync::Arc;
-use crate::{snapshot, Config, ConfigError, Decision, Engine, PrincipalId};
+use super::{clock::Clock, exact_keys::ExactKeys, filter_file, Key, LayeredBloomFilterBuilder, ToKey};
+use crate::filter::{Claims, HashedKey, Layer, Losses, Ring, SoleGrowth, Window};
+use crate::sync::{Arc, Guard, Swap};
+use crate::time::EngineTime;
+use crate::{snapshot, ConfigError};
+use crossbeam_utils::CachePadded;
 use std::path::Path;
 use std::time::Duration;
 use std::{fmt, io};
 
-/// This principal needs no name, and is never dropped for being idle.
-pub(super) const OWNER: PrincipalId = PrincipalId::OVERFLOW;
-const MAX_EXPECTED_KEYS: u64 = 10_000_000_000;
-/// The default memory limit is so many times what the expected keys take, and at least 64 MiB.
-const DEFAULT_MEMORY_TIMES: u64 = 16;
-const LEAST_DEFAULT_MEMORY_BYTES: u64 = 64 << 20;
+/// The filter itself, its settings and its state, rounded up.
+const OWN_BYTES: u64 = if cfg!(tollgate_loom) { 0 } else { 1024 };
+/// The part of the memory limit that the layers cannot have.
+pub(super) const MOST_BYTES_BESIDE_LAYERS: u64 = OWN_BYTES + Claims::MOST_BYTES + ExactKeys::MOST_BYTES;
+
+/// What a builder has checked.
+pub(super) struct Settings {
+    /// At the time 0.
+    pub(super) window: Window,
+    /// Boxed, because a restore has several copies of a filter on a stack that may be small.
+    pub(super) growth: Box<SoleGrowth>,
+    pub(super) clock: Clock,
+}
+
+/// All that a swap publishes.
+pub(super) struct State {
+    pub(super) ring: Ring,
+    claims: Claims,
+    pub(super) losses: Losses,
+}
+
+impl State {
+    pub(super) fn new(ring: Ring, losses: Losses, window: Window) -> Self {
+        Self { claims: Claims::new(ring.room(window)), ring, losses }
+    }
+
+    /// The cell of a filter is never empty.
+    #[inline(always)]
+    pub(super) fn of(loaded: &Guard<Self>) -> &Self {
+        loaded.as_deref().expect("a filter has a state")
+    }
+
+    /// The ring, with the keys that have come since it was published.
+    pub(super) fn counted_ring(&self) -> Ring {
+        self.claims.counted_in(&self.ring)
+    }
+
+    /// Lets the processor fetch all that an insert may need, so that the cache misses overlap.
+    #[inline(always)]
+    pub(super) fn prefetch(&self, key: HashedKey) {
+        self.claims.prefetch(key.hash);
+        self.ring.prefetch(key.hash);
+    }
+
+    /// The state with fresh claims, and with another layer if the newest has no room.
+    fn successor(&self, growth: &SoleGrowth, window: Window) -> Self {
+        self.claims.close(&self.ring);
+        let mut ring = self.counted_ring();
+        let mut losses = self.losses;
+        if ring.room(window) == 0 {
+            let plan = growth.next_layer(&ring, losses, window);
+            losses = losses.and(ring.keep_newest(plan.kept_layers, window), window);
+            ring.add(Layer::new(plan.start_ms, plan.shape, None));
+        }
+        Self::new(ring, losses, window)
+    }
+}
 
 /// A Bloom filter whose keys expire. Any number of threads may share it.
 ///
@@ -34,11 +98,12 @@ const LEAST_DEFAULT_MEMORY_BYTES: u64 = 64 << 20;
 /// # Ok::<(), tollgate::ConfigError>(())
 /// ```
 pub struct LayeredBloomFilter {
-    /// Boxed, because a restore has several copies of a filter on a stack that may be small.
-    pub(super) engine: Box<Engine>,
-    pub(super) clock: Clock,
-    pub(super) sweeper: Sweeper,
-    lost_before_restore: u64,
+    pub(super) state: Swap<State>,
+    pub(super) seed: u64,
+    pub(super) settings: Settings,
+    /// On a cache line of its own, because the first insert of each millisecond writes it.
+    pub(super) time: Box<CachePadded<EngineTime>>,
+    pub(super) exact_keys: ExactKeys,
 }
 
 impl LayeredBloomFilter {
@@ -58,13 +123,27 @@ impl LayeredBloomFilter {
         window: Duration,
         false_positive_rate: f64,
     ) -> LayeredBloomFilterBuilder {
-        LayeredBloomFilterBuilder {
-            expected_keys,
-            window,
-            false_positive_rate,
-            max_memory_bytes: None,
-            clock: None,
+        LayeredBloomFilterBuilder::new(expected_keys, window, false_positive_rate)
+    }
+
+    pub(super) fn empty(settings: Settings, seed: u64) -> Self {
+        Self {
+            state: Swap::new(Some(State::new(Ring::default(), Losses::default(), settings.window))),
+            seed,
+            settings,
+            time: Box::new(CachePadded::new(EngineTime::new(true))),
+            exact_keys: ExactKeys::default(),
         }
+    }
+
+    #[inline(always)]
+    pub(super) fn window_at(&self, now_ms: u64) -> Window {
+        self.settings.window.at(now_ms)
+    }
+
+    #[inline(always)]
+    fn hashed(&self, key: Key<'_>) -> HashedKey {
+        HashedKey::new(key.number(self.seed), self.seed)
     }
 
     /// Adds a key, or starts its window again. Returns `true` if the key was new.
@@ -73,13 +152,46 @@ impl LayeredBloomFilter {
     /// `false`, and stays for a window like any other key.
     #[inline]
     pub fn insert(&self, key: impl ToKey) -> bool {
-        key.with_key(|key| self.insert_at(key, self.clock.now_ms()))
+        key.with_key(|key| self.insert_at(key, self.settings.clock.now_ms()))
     }
 
     #[inline]
     pub(crate) fn insert_at(&self, key: Key<'_>, now_ms: u64) -> bool {
-        self.sweeper.step_if_due(&self.engine, now_ms);
-        self.engine.track(OWNER, key.number(&self.engine), now_ms) == Decision::Admitted
+        let window = self.window_at(self.time.advance(now_ms));
+        let key = self.hashed(key);
+        let mut loaded = self.state.load();
+        let state = State::of(&loaded);
+        if state.ring.recent(window).is_some_and(|newest| newest.contains(key.hash)) {
+            return false;
+        }
+        state.prefetch(key);
+        self.record(&mut loaded, key)
+    }
+
+    /// Records a key in this period, and returns whether it was new. `loaded` follows the swaps.
+    #[inline(never)]
+    pub(super) fn record(&self, loaded: &mut Guard<State>, key: HashedKey) -> bool {
+        loop {
+            // A call can be long. With its own time, it would add a layer whose period is over.
+            let window = self.window_at(self.time.latest_ms());
+            let state = State::of(loaded);
+            match state.claims.insert(&state.ring, key.hash, window) {
+                Some(is_new) => return is_new && !self.exact_keys.contains(key.key, window),
+                None => *loaded = self.load_next(loaded, window),
+            }
+        }
+    }
+
+    /// Returns a newer state than the loaded one. Publishes it, unless another call does.
+    #[cold]
+    fn load_next(&self, loaded: &Guard<State>, window: Window) -> Guard<State> {
+        let current = self.state.load();
+        if !std::ptr::eq(State::of(&current), State::of(loaded)) {
+            return current;
+        }
+        let next = State::of(loaded).successor(&self.settings.growth, window);
+        let _is_first = self.state.replace(loaded, Some(Arc::new(next)));
+        self.state.load()
     }
 
     /// Returns `true` if the key is in the filter, or is a false positive. This does not start the
@@ -87,12 +199,28 @@ impl LayeredBloomFilter {
     #[must_use]
     #[inline]
     pub fn contains(&self, key: impl ToKey) -> bool {
-        key.with_key(|key| self.contains_at(key, || self.clock.now_ms()))
+        key.with_key(|key| self.contains_at(key, || self.settings.clock.now_ms()))
     }
 
     #[inline]
     pub(crate) fn contains_at(&self, key: Key<'_>, read_clock_ms: impl FnOnce() -> u64) -> bool {
-        self.engine.has_written(OWNER, key.number(&self.engine), read_clock_ms)
+        let key = self.hashed(key);
+        let earlier = self.window_at(self.time.latest_ms());
+        let loaded = self.state.load();
+        let ring = &State::of(&loaded).ring;
+        ring.prefetch(key.hash);
+        // The clock takes about as long as the cache misses, so the two overlap.
+        let window = self.window_at(self.time.at(read_clock_ms()));
+        let recorded_ms = ring.recorded_ms(key.hash);
+        if recorded_ms.is_some_and(|recorded_ms| window.is_live(recorded_ms)) {
+            return true;
+        }
+        if recorded_ms.is_none() && !self.exact_keys.is_live(earlier) {
+            return false;
+        }
+        // The time is later than the ring, so a newer ring may have renewed the key meanwhile.
+        self.exact_keys.contains(key.key, window)
+            || State::of(&self.state.load()).ring.find(key.hash, window).is_some()
     }
 
     /// Returns the filter as bytes, for [`LayeredBloomFilterBuilder::restore`] in any language.
@@ -103,14 +231,11 @@ impl LayeredBloomFilter {
     /// # Errors
     /// Returns `OutOfMemory` if the system has no memory for the bytes.
     pub fn snapshot(&self) -> io::Result<Vec<u8>> {
-        self.snapshot_at(self.clock.now_ms())
+        self.snapshot_at(self.settings.clock.now_ms())
     }
 
     pub(crate) fn snapshot_at(&self, now_ms: u64) -> io::Result<Vec<u8>> {
-        let mut bytes = self.engine.try_snapshot(now_ms)?;
-        snapshot::add_to_lead(&mut bytes, self.clock.drift_ms());
-        filter_file::add_header(&mut bytes, self.lost_keys())?;
-        Ok(bytes)
+        filter_file::write(self, now_ms)
     }
 
     /// Writes a snapshot to a file, for [`LayeredBloomFilterBuilder::restore_file`]. After a crash,
@@ -119,7 +244,7 @@ impl LayeredBloomFilter {
     /// # Errors
     /// Returns the error of the file system, or `OutOfMemory`.
     pub fn save(&self, path: impl AsRef<Path>) -> io::Result<()> {
-        self.save_at(path.as_ref(), self.clock.now_ms())
+        self.save_at(path.as_ref(), self.settings.clock.now_ms())
     }
 
     pub(crate) fn save_at(&self, path: &Path, now_ms: u64) -> io::Result<()> {
@@ -132,24 +257,30 @@ impl LayeredBloomFilter {
     /// too low, by up to their rate.
     #[must_use]
     pub fn estimated_keys(&self) -> u64 {
-        self.estimated_keys_at(self.clock.now_ms())
+        self.estimated_keys_at(self.settings.clock.now_ms())
     }
 
     pub(crate) fn estimated_keys_at(&self, now_ms: u64) -> u64 {
-        self.engine.stats(OWNER, now_ms).map_or(0, |stats| stats.live_pids)
+        let window = self.window_at(self.time.at(now_ms));
+        let ring = State::of(&self.state.load()).counted_ring();
+        let live = ring.counts().filter(|(layer, _)| window.is_live(layer.start_ms));
+        let exact = self.exact_keys.beside(&ring, self.seed, window).count() as u64;
+        live.map(|(_, counts)| counts.held()).fold(exact, u64::saturating_add)
     }
 
     /// Returns the bytes that the filter holds now.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
-        self.engine.memory_bytes()
+        let loaded = self.state.load();
+        let state = State::of(&loaded);
+        OWN_BYTES + self.exact_keys.bytes() + state.claims.bytes() + state.ring.bytes()
     }
 
     /// Returns about how many keys were forgotten early to stay within the memory limit. While this
     /// is 0, the filter has had no false negative. The count goes on after a restore.
     #[must_use]
     pub fn lost_keys(&self) -> u64 {
-        self.lost_before_restore.saturating_add(self.engine.lost_keys())
+        State::of(&self.state.load()).losses.keys
     }
 }
 
@@ -160,109 +291,4 @@ impl fmt::Debug for LayeredBloomFilter {
             .field("lost_keys", &self.lost_keys())
             .finish_non_exhaustive()
     }
-}
-
-/// Builds a [`LayeredBloomFilter`].
-#[derive(Clone, Debug)]
-pub struct LayeredBloomFilterBuilder {
-    expected_keys: u64,
-    window: Duration,
-    false_positive_rate: f64,
-    max_memory_bytes: Option<u64>,
-    clock: Option<Clock>,
-}
-
-impl LayeredBloomFilterBuilder {
-    /// Sets the limit up to which the filter grows. Default: 16 times what the expected keys take
-    /// if they come evenly and once each, but at least 64 MiB.
-    ///
-    /// At a rate of 0.001 such a key takes under 5 bytes. A key that keeps coming is in every
-    /// layer, and takes up to four times as much.
-    #[must_use]
-    pub fn max_memory_bytes(mut self, bytes: u64) -> Self {
-        self.max_memory_bytes = Some(bytes);
-        self
-    }
-
-    /// Replaces the system's monotonic clock, in a test for example. The clock may have any origin.
-    /// If it goes back, the filter's time stands still until the clock has caught up.
-    #[must_use]
-    pub fn clock(mut self, clock: impl Fn() -> Duration + Send + Sync + 'static) -> Self {
-        self.clock = Some(Clock::Replaced(Arc::new(clock)));
-        self
-    }
-
-    /// Creates an empty filter.
-    ///
-    /// # Errors
-    /// Returns an error that names the setting that is out of its range. It is also an error if the
-    /// expected keys do not fit into the memory limit, or into the system's memory.
-    pub fn build(self) -> Result<LayeredBloomFilter, ConfigError> {
-        let engine = Box::new(Engine::new(self.config()?));
-        Ok(self.finish(engine, 0))
-    }
-
-    /// Creates a filter with these settings that knows what a [`LayeredBloomFilter::snapshot`]
-    /// holds.
-    ///
-    /// The time since the snapshot counts, by the system's date or else by the replaced clock. If
-    /// that has gone back, no time has passed. The settings may differ from the old ones. Saved
-    /// keys keep their old false-positive rate, and those that no longer fit count in
-    /// [`lost_keys`](LayeredBloomFilter::lost_keys).
-    ///
-    /// # Errors
-    /// Returns `InvalidInput` with a [`ConfigError`] inside, `OutOfMemory`, or `InvalidData` if the
-    /// bytes are damaged, too new, or no snapshot of a filter.
-    pub fn restore(mut self, snapshot: &[u8]) -> io::Result<LayeredBloomFilter> {
-        let config = self.config().map_err(invalid_input)?;
-        let (lost_keys, snapshot) = filter_file::split(snapshot)?;
-        let now_ms = self.clock.get_or_insert_with(Clock::system).now_ms();
-        let (engine, _) = Engine::try_restore(config, snapshot, now_ms)?;
-        Ok(self.finish(Box::new(engine), lost_keys))
-    }
-
-    /// Like [`restore`](Self::restore), from a file that [`LayeredBloomFilter::save`] wrote. If
-    /// there is no such file, the filter is empty.
-    ///
-    /// # Errors
-    /// Returns the errors of `restore` and of the file system. The file stays as it is.
-    pub fn restore_file(self, path: impl AsRef<Path>) -> io::Result<LayeredBloomFilter> {
-        match snapshot::read_file(path.as_ref()) {
-            Ok(bytes) => self.restore(&bytes),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => self.build().map_err(invalid_input),
-            Err(error) => Err(error),
-        }
-    }
-
-    fn finish(self, mut engine: Box<Engine>, lost_before_restore: u64) -> LayeredBloomFilter {
-        engine.expect_keys(self.expected_keys);
-        let clock = self.clock.unwrap_or_else(Clock::system);
-        LayeredBloomFilter { engine, clock, sweeper: Sweeper::default(), lost_before_restore }
-    }
-
-    fn config(&self) -> Result<Config, ConfigError> {
-        let keys = self.expected_keys;
-        within("expected_keys", keys, 1, MAX_EXPECTED_KEYS, "")?;
-        let settings =
-            config_builder(self.window)?.false_positive_rate(self.false_positive_rate).max_principals(1);
-        let needed_bytes = Engine::bytes_to_expect(&settings.clone().build()?, keys);
-        let default_bytes =
-            (DEFAULT_MEMORY_TIMES * needed_bytes).clamp(LEAST_DEFAULT_MEMORY_BYTES, MAX_MEMORY_BYTES);
-        let max_bytes = self.max_memory_bytes.unwrap_or(default_bytes);
-        let unit = format!(" (bytes, for expected_keys = {keys})");
-        within("max_memory_bytes", max_bytes, needed_bytes, MAX_MEMORY_BYTES, &unit)?;
-        if !can_allocate(needed_bytes) {
-            let range = format!("few enough for the system's memory (these need {needed_bytes} bytes)");
-            return Err(ConfigError { field: "expected_keys", value: keys.to_string(), range });
-        }
-        Ok(settings.max_memory_bytes(max_bytes).build()?.with_extra_period())
-    }
-}
-
-/// A layer that cannot be allocated would end the process, so a mistaken size must show earlier.
-fn can_allocate(bytes: u64) -> bool {
-    let mut trial = Vec::<u8>::new();
-    let is_given = usize::try_from(bytes).is_ok_and(|bytes| trial.try_reserve_exact(bytes).is_ok());
-    drop(std::hint::black_box(trial));
-    is_given
 }

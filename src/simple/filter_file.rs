@@ -1,14 +1,17 @@
-//! The header that tells a filter's snapshot from a limiter's. Numbers are little-endian.
+//! Writes a filter's snapshot, and reads it. Numbers are little-endian.
 //!
 //! ```text
 //! "TGFILTER"  version u32  lost_keys u64  XXH3-64 of these 20 bytes
-//! a snapshot of the engine
+//! a snapshot of an engine (src/snapshot.rs), whose overflow principal has all keys
 //! ```
 //!
 //! Each later version keeps the checksum in that place, so that a file that is too new does not
 //! look damaged.
 
-use crate::snapshot::{out_of_memory, Reader};
+use super::bloom_filter::{Settings, State};
+use super::{exact_keys::ExactKeys, LayeredBloomFilter};
+use crate::filter::{Layer, Losses, Ring, SavedLayer};
+use crate::snapshot::{can_allocate, out_of_memory, Head, Reader, Writer};
 use crate::SnapshotError;
 use std::error::Error;
 use std::io;
@@ -16,6 +19,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 const MAGIC: &[u8; 8] = b"TGFILTER";
 const VERSION: u32 = 1;
+/// Two empty lists.
+const NO_TABLE: [u64; 2] = [0, 0];
 
 fn header(version: u32, lost_keys: u64) -> Vec<u8> {
     let mut header = [&MAGIC[..], &version.to_le_bytes(), &lost_keys.to_le_bytes()].concat();
@@ -23,8 +28,119 @@ fn header(version: u32, lost_keys: u64) -> Vec<u8> {
     header
 }
 
+pub(super) fn write(filter: &LayeredBloomFilter, now_ms: u64) -> io::Result<Vec<u8>> {
+    let (taken_ms, lead_ms) = filter.time.with_lead_at(now_ms);
+    let lead_ms = lead_ms.wrapping_add_signed(filter.settings.clock.drift_ms());
+    let window = filter.window_at(taken_ms);
+    let loaded = filter.state.load();
+    let state = State::of(&loaded);
+    let ring = state.counted_ring();
+    let most_bytes = filter.memory_bytes();
+
+    let mut writer = Writer::new(most_bytes);
+    Head { seed: filter.seed, taken_ms, lead_ms, period_ms: window.period_ms }.write(&mut writer);
+    write_principal(&mut writer, taken_ms, ring.live(window).is_empty());
+    writer.list(filter.exact_keys.beside(&ring, filter.seed, window), Writer::numbers);
+    writer.list(ring.counts(), |writer, (layer, counts)| {
+        let is_newest = layer.is(&ring[0]);
+        layer.write(writer, counts.moved, || {
+            if is_newest {
+                recorded_by_now(filter, layer)
+            } else {
+                counts.recorded
+            }
+        });
+    });
+    writer.numbers(NO_TABLE);
+    let mut bytes = writer.finish().ok_or_else(|| out_of_memory("a snapshot", most_bytes))?;
+    add_header(&mut bytes, state.losses.keys)?;
+    Ok(bytes)
+}
+
+/// The count must cover the keys that came while the bits were copied, or a restored filter would
+/// overfill the layer. One that was dropped meanwhile counts as full.
+fn recorded_by_now(filter: &LayeredBloomFilter, layer: &Layer) -> u64 {
+    let ring = State::of(&filter.state.load()).counted_ring();
+    let index = ring.iter().position(|held| held.is(layer));
+    index.map_or(layer.info.shape.capacity, |index| ring.recorded_in(index))
+}
+
+/// The start of a list with one principal, up to its keys. A filter uses none of these fields.
+fn write_principal(writer: &mut Writer, last_call_ms: u64, has_no_live_layer: bool) {
+    let (principals, name_length) = (1, 0);
+    writer.numbers([principals, name_length]);
+    let (is_overflow, has_spare_slot) = (1, 0);
+    writer.byte(is_overflow);
+    writer.byte(has_spare_slot);
+    writer.numbers([last_call_ms]);
+    let counters = [0; 5];
+    writer.numbers(counters);
+    let no_quota = [f64::NAN.to_bits(), f64::NAN.to_bits(), 0];
+    writer.numbers(no_quota);
+    writer.byte(has_no_live_layer.into());
+}
+
+/// What a file holds, before it takes memory.
+struct Saved<'a> {
+    head: Head,
+    exact_keys: Vec<[u64; 2]>,
+    /// The oldest first.
+    layers: Vec<SavedLayer<'a>>,
+}
+
+impl<'a> Saved<'a> {
+    fn read(mut reader: Reader<'a>) -> Option<Self> {
+        /// What `write_principal` writes after the number of principals.
+        const PRINCIPAL_BYTES: usize = 10 * size_of::<u64>() + 3;
+        let head = Head::read(&mut reader)?;
+        let has_one_principal = reader.numbers()? == [1];
+        reader.rest.split_off(..PRINCIPAL_BYTES)?;
+        let exact_keys = reader.list(Reader::numbers)?;
+        let layers = reader.list(SavedLayer::read)?;
+        let is_whole = has_one_principal && reader.numbers()? == NO_TABLE && reader.rest.is_empty();
+        is_whole.then_some(Self { head, exact_keys, layers })
+    }
+}
+
+/// Keeps the newest live layers that fit into the limit, and counts the others as lost.
+pub(super) fn read(settings: Settings, bytes: &[u8]) -> io::Result<LayeredBloomFilter> {
+    let (mut lost_keys, snapshot) = split(bytes)?;
+    let reader = Reader::new(snapshot).map_err(invalid_data)?;
+    // If the checksum fits and the contents do not, another program wrote this format.
+    let Saved { head, exact_keys, mut layers } =
+        Saved::read(reader).ok_or_else(|| invalid_data(SnapshotError::Damaged))?;
+
+    let mut filter = LayeredBloomFilter::empty(settings, head.seed);
+    filter.time.resume(head.taken_ms, head.lead_ms, filter.settings.clock.now_ms());
+    let window = filter.window_at(filter.time.latest_ms());
+    let converted = |recorded_ms| head.converted(recorded_ms, window.period_ms);
+    for layer in &mut layers {
+        layer.start_ms = converted(layer.start_ms);
+    }
+
+    let mut kept = Vec::new();
+    let mut bytes = 0;
+    for layer in layers.iter().rev().take_while(|layer| window.is_live(layer.start_ms)) {
+        bytes += Layer::bytes_for(layer.shape);
+        if bytes <= filter.settings.growth.limit() {
+            kept.push(layer);
+        } else {
+            lost_keys = lost_keys.saturating_add(layer.counts.lost_with_layer());
+        }
+    }
+    let kept_bytes = kept.iter().map(|layer| Layer::bytes_for(layer.shape)).sum();
+    if !can_allocate(kept_bytes) {
+        return Err(out_of_memory("a restore", kept_bytes));
+    }
+    let restored: Vec<_> = kept.iter().map(|layer| layer.restore(None)).collect();
+    filter.state.store(Some(State::new(Ring::of(&restored), Losses::earlier(lost_keys), window)));
+    let exact_keys = exact_keys.into_iter().map(|[key, recorded_ms]| [key, converted(recorded_ms)]);
+    filter.exact_keys = ExactKeys::new(exact_keys.filter(|&[_, recorded_ms]| window.is_live(recorded_ms)));
+    Ok(filter)
+}
+
 /// Puts the header before an engine's snapshot, without a second copy of it.
-pub(super) fn add_header(snapshot: &mut Vec<u8>, lost_keys: u64) -> io::Result<()> {
+fn add_header(snapshot: &mut Vec<u8>, lost_keys: u64) -> io::Result<()> {
     let header = header(VERSION, lost_keys);
     let bytes = (header.len() + snapshot.len()) as u64;
     snapshot.try_reserve_exact(header.len()).map_err(|_| out_of_memory("a snapshot", bytes))?;
@@ -33,7 +149,7 @@ pub(super) fn add_header(snapshot: &mut Vec<u8>, lost_keys: u64) -> io::Result<(
 }
 
 /// Returns the lost keys, and the engine's snapshot.
-pub(super) fn split(bytes: &[u8]) -> io::Result<(u64, &[u8])> {
+fn split(bytes: &[u8]) -> io::Result<(u64, &[u8])> {
     let Some(fields) = bytes.strip_prefix(MAGIC) else {
         Reader::new(bytes).map_err(invalid_data)?;
         return Err(invalid_data(

@@ -1,7 +1,7 @@
 //! What can be a key or a tenant.
 
+use crate::filter::key_of;
 use crate::sync::Arc;
-use crate::Engine;
 use std::borrow::Cow;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::rc::Rc;
@@ -19,11 +19,11 @@ pub enum Key<'a> {
 
 impl Key<'_> {
     #[inline]
-    pub(super) fn number(self, engine: &Engine) -> u64 {
+    pub(super) fn number(self, seed: u64) -> u64 {
         match self {
             Self::Integer(number) => number,
-            Self::Text(text) => engine.key_of(text.as_bytes()),
-            Self::Bytes(bytes) => engine.key_of(bytes),
+            Self::Text(text) => key_of(text.as_bytes(), seed),
+            Self::Bytes(bytes) => key_of(bytes, seed),
         }
     }
 }

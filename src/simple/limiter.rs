@@ -67,7 +67,7 @@ impl KeyLimiter {
     pub(crate) fn check_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> Result<(), Refused> {
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
-        self.decide(name, key.number(&self.engine), now_ms)
+        self.decide(name, key.number(self.engine.config().seed()), now_ms)
     }
 
     fn decide(&self, name: &str, key: u64, now_ms: u64) -> Result<(), Refused> {
@@ -124,7 +124,7 @@ impl KeyLimiter {
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
         let Some(tenant) = self.engine.find(name) else { return false };
-        self.engine.forget(tenant, key.number(&self.engine), now_ms)
+        self.engine.forget(tenant, key.number(self.engine.config().seed()), now_ms)
     }
 
     /// Returns the active keys and what is left of each quota, for [`KeyLimiterBuilder::restore`].

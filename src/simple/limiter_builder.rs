@@ -1,6 +1,6 @@
 //! The settings of a limiter, and the three ways to create one.
 
-use super::{clock::Clock, config_builder, filter_file, invalid_input, KeyLimiter};
+use super::{checked_ms, clock::Clock, filter_file, invalid_input, secret_seed, KeyLimiter};
 use crate::config::{MAX_MEMORY_BYTES, MAX_PRINCIPALS, MIN_MEMORY_BYTES};
 use crate::error::within;
 use crate::sync::Arc;
@@ -125,13 +125,16 @@ impl KeyLimiterBuilder {
             return Err(ConfigError { field: "key_limit", value: "unset".to_owned(), range });
         }
         let (tenants, bytes) = self.tenants_and_bytes()?;
-        let config = config_builder(self.window.unwrap_or(DEFAULT_WINDOW))?
+        let config = Config::builder()
+            .seed(secret_seed())
+            .monotonic_clock(true)
+            .window_ms(checked_ms(self.window.unwrap_or(DEFAULT_WINDOW))?)
             .default_key_limit(Some(self.key_limit.unwrap_or(u64::MAX).min(UNREACHABLE_KEY_LIMIT)))
             .default_quota(self.quota)
             .max_principals(tenants)
             .max_memory_bytes(bytes)
             .build()?;
-        Ok(config.with_extra_period())
+        Ok(config.for_key_limiter())
     }
 
     /// If only one of the two limits is set, the other one follows it.

@@ -61,7 +61,8 @@ fn the_expected_keys_fit_into_the_least_limit_and_an_insert_frees_them() {
     let least_bytes = error.range.split(' ').next().unwrap().parse().unwrap();
     assert!(least_bytes < 5 * KEYS, "{error}");
     let filter = builder(KEYS, &clock).max_memory_bytes(least_bytes).build().unwrap();
-    let empty_bytes = filter.memory_bytes();
+    filter.insert(0);
+    let bytes_with_one_key = filter.memory_bytes();
     for key in 0..3 * KEYS {
         clock.pass(WINDOW_MS / KEYS);
         filter.insert(key);
@@ -70,7 +71,7 @@ fn the_expected_keys_fit_into_the_least_limit_and_an_insert_frees_them() {
     assert_eq!(filter.lost_keys(), 0);
     clock.pass(2 * WINDOW_MS);
     assert!(!filter.contains(0) && filter.insert(0));
-    assert_eq!(filter.memory_bytes(), empty_bytes);
+    assert_eq!(filter.memory_bytes(), bytes_with_one_key);
 }
 
 #[test]

@@ -6,14 +6,13 @@ use crate::LayeredBloomFilter;
 const KEYS: u64 = 100_000;
 
 /// The most bytes for a key in three windows. `bring` returns the memory after a key has come.
-fn peak(clock: &TestClock, keeps_coming: bool, bring: impl Fn(u64) -> u64) -> f64 {
+fn peak(clock: &TestClock, keeps_coming: bool, empty_bytes: u64, bring: impl Fn(u64) -> u64) -> f64 {
     let calls_per_window = if keeps_coming { 4 * KEYS } else { KEYS };
-    let first_bytes = bring(0);
-    let bytes = (1..3 * calls_per_window).map(|call| {
+    let bytes = (0..3 * calls_per_window).map(|call| {
         clock.pass(WINDOW_MS / calls_per_window);
         bring(if keeps_coming { call % KEYS } else { call })
     });
-    (bytes.max().unwrap() - first_bytes) as f64 / KEYS as f64
+    (bytes.max().unwrap() - empty_bytes) as f64 / KEYS as f64
 }
 
 fn measured(title: &str, keeps_coming: bool) -> f64 {
@@ -21,13 +20,13 @@ fn measured(title: &str, keeps_coming: bool) -> f64 {
     if let Some(rate) = title.strip_prefix("filter at ") {
         let settings = LayeredBloomFilter::builder(KEYS, WINDOW, rate.parse().unwrap());
         let filter = settings.clock(clock.reader()).build().unwrap();
-        return peak(&clock, keeps_coming, |key| {
+        return peak(&clock, keeps_coming, filter.memory_bytes(), |key| {
             filter.insert(key);
             filter.memory_bytes()
         });
     }
     let limiter = limiter::builder(&clock).key_limit(u64::MAX).build().unwrap();
-    peak(&clock, keeps_coming, |key| {
+    peak(&clock, keeps_coming, limiter.memory_bytes(), |key| {
         limiter.check("acme", key).unwrap();
         limiter.memory_bytes()
     })

@@ -213,7 +213,6 @@ fn seeds(usual: u64) -> Range<u64> {
 }
 
 #[test]
-#[ignore = "fails: threads overfill a layer while one of them adds the next"]
 fn a_key_is_new_exactly_once_within_a_window() {
     for seed in seeds(60) {
         let play = Play::new(Settings::draw(seed));
@@ -272,7 +271,6 @@ fn each_false_negative_is_counted() {
 }
 
 #[test]
-#[ignore = "fails: threads overfill a layer while one of them adds the next"]
 fn the_chosen_rate_holds() {
     for seed in seeds(30) {
         let drawn = Settings::draw(seed << 32);
