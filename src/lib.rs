@@ -6,7 +6,7 @@
 //!
 #![doc = include_str!("../docs/library.md")]
 #![allow(clippy::needless_doctest_main, reason = "the page shows whole programs")]
-// Only src/ffi, src/jni and src/filter/vector.rs allow unsafe code.
+// Only src/ffi, src/jni, src/filter/vector.rs and src/filter/mapped.rs allow unsafe code.
 #![deny(unsafe_code)]
 
 /// How to use [`Engine`], which is below the filter and the limiter.

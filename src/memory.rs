@@ -4,6 +4,7 @@
 //! `used` is never above the limit, and covers all that the newest values hold. Of a page and its
 //! copies only one is counted, so each call that is under way may hold a page beyond that.
 
+use crate::filter::Releases;
 use crate::sync::{step, Arc, AtomicU64, Ordering::Relaxed};
 
 /// A limit and what is used of it.
@@ -12,16 +13,24 @@ pub(crate) struct Budget {
     counts: Arc<Counts>,
 }
 
-#[derive(Default)]
 struct Counts {
     used: AtomicU64,
     /// The part of `used` that is evicted, and comes free when its last reader is done.
     leaving: AtomicU64,
+    /// Dropped layers on their way back to the system. They are no part of `used`.
+    releases: Releases,
 }
 
 impl Budget {
     pub(crate) fn new(limit: u64) -> Self {
-        Self { limit, counts: Arc::default() }
+        let counts =
+            Counts { used: AtomicU64::new(0), leaving: AtomicU64::new(0), releases: Releases::new() };
+        Self { limit, counts: Arc::new(counts) }
+    }
+
+    #[inline]
+    pub(crate) fn releases(&self) -> &Releases {
+        &self.counts.releases
     }
 
     pub(crate) fn used(&self) -> u64 {
@@ -62,6 +71,10 @@ pub(crate) struct Reservation {
 }
 
 impl Reservation {
+    pub(crate) fn releases(&self) -> &Releases {
+        &self.budget.releases
+    }
+
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes.load(Relaxed) & !LEAVING
     }

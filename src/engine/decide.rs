@@ -115,6 +115,7 @@ impl Engine {
             }
             loaded = call.seat.slot.load();
         }
+        self.budget.releases().step();
         let known = outcomes.iter().filter(|&&outcome| outcome == Outcome::Known).count();
         if known > 0 {
             call.count_known(known);

@@ -29,7 +29,7 @@ impl Engine {
         };
         if let Some(shape) = self.registry.peek(id, first_layer).flatten() {
             if let Some(memory) = self.budget.reserve(Layer::bytes_for(shape)) {
-                self.publish_layer(id, &Layer::new(window.now_ms, shape, Some(memory)), window);
+                self.publish_layer(id, &Layer::reserved(window.now_ms, shape, memory), window);
             }
         }
         decision

@@ -93,7 +93,7 @@ impl Engine {
         let Some(memory) = self.reserve_while(Layer::bytes_for(shape), patience, &is_needed) else {
             return if is_needed() { LayerTry::NoMemory } else { LayerTry::NotNeeded };
         };
-        self.publish_layer(id, &Layer::new(start_ms, shape, Some(memory)), window)
+        self.publish_layer(id, &Layer::reserved(start_ms, shape, memory), window)
     }
 
     pub(super) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> LayerTry {

@@ -22,6 +22,7 @@ impl Engine {
         while let Some(cursor) = next {
             next = self.sweep_at(cursor, window, &mut swept);
         }
+        self.budget.releases().finish();
         swept
     }
 

@@ -10,12 +10,14 @@
 use super::block::{Block, WORDS};
 use super::blocks::Blocks;
 use super::hash::KeyHash;
+use super::release::Releases;
 use super::shape::Shape;
 use super::vector;
 use crate::memory::Reservation;
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{step, Arc, AtomicU64};
+use std::alloc::{handle_alloc_error, Layout};
 use xxhash_rust::xxh3::xxh3_64;
 
 /// The false-positive rate is measured on at most 64 KiB. A model checker would explore each load.
@@ -119,21 +121,25 @@ impl<'a> SavedLayer<'a> {
         Some(Self { start_ms, shape, salt, counts: Counts { recorded, moved }, words })
     }
 
-    pub(crate) fn restore(&self, memory: Option<Reservation>) -> Layer {
-        let mut layer = Layer::new(self.start_ms, self.shape, memory);
+    /// `empty` makes an empty layer with a start and a shape.
+    pub(crate) fn restore(&self, empty: impl FnOnce(u64, Shape) -> Option<Layer>) -> Option<Layer> {
+        let mut layer = empty(self.start_ms, self.shape)?;
         for (held, &word) in layer.words().zip(self.words) {
-            held.store(u64::from_le_bytes(word), Relaxed);
+            // A page that stays empty takes no memory, as long as nobody writes to it.
+            if word != [0; 8] {
+                held.store(u64::from_le_bytes(word), Relaxed);
+            }
         }
         // A restore may have moved the start, from which the salt was made.
         layer.salt = self.salt;
         layer.published = self.counts.recorded;
         layer.info.moved.store(self.counts.moved, Relaxed);
-        layer
+        Some(layer)
     }
 }
 
 impl Layer {
-    /// The bytes that [`Layer::new`] needs.
+    /// The bytes that a layer of this shape takes.
     pub(crate) fn bytes_for(shape: Shape) -> u64 {
         shape.bytes() + BYTES_BESIDE_BLOCKS
     }
@@ -142,11 +148,36 @@ impl Layer {
         Self::bytes_for(self.info.shape)
     }
 
-    pub(crate) fn new(start_ms: u64, shape: Shape, memory: Option<Reservation>) -> Self {
+    /// A filter's layer. `None` if the system has no memory for it.
+    pub(crate) fn new(start_ms: u64, shape: Shape, releases: &Releases) -> Option<Self> {
+        Some(Self::with(start_ms, shape, Blocks::empty(shape.blocks.try_into().ok()?, releases)?, None))
+    }
+
+    /// An engine's layer. If the system has no memory for it, the process ends.
+    pub(crate) fn reserved(start_ms: u64, shape: Shape, memory: Reservation) -> Self {
+        let Some(blocks) = Blocks::empty(shape.blocks as usize, memory.releases()) else { abort_for(shape) };
+        Self::with(start_ms, shape, blocks, Some(memory))
+    }
+
+    /// A filter's layer, or a smaller one if the system has no memory for that.
+    ///
+    /// Racing calls each make the next layer, and the system may refuse to map so many. A smaller
+    /// layer keeps the rate as well, and the period grows if it must.
+    pub(crate) fn at_most(start_ms: u64, mut shape: Shape, releases: &Releases) -> Self {
+        loop {
+            match Self::new(start_ms, shape, releases) {
+                Some(layer) => return layer,
+                None if shape.blocks > 1 => shape = shape.cut_to(shape.bytes() / 2),
+                None => abort_for(shape),
+            }
+        }
+    }
+
+    fn with(start_ms: u64, shape: Shape, blocks: Blocks, memory: Option<Reservation>) -> Self {
         Self {
             start_ms,
             salt: salt(start_ms, shape.growth),
-            blocks: Blocks::empty(shape.blocks as usize),
+            blocks,
             info: Arc::new(Info { inserted: AtomicU64::new(0), moved: AtomicU64::new(0), shape, memory }),
             published: 0,
             left: 0,
@@ -293,6 +324,12 @@ impl Layer {
     }
 }
 
+/// Ends the process, as any allocation in Rust does that fails.
+fn abort_for(shape: Shape) -> ! {
+    let layout = Layout::array::<u8>(shape.bytes() as usize);
+    handle_alloc_error(layout.expect("a layer fits into the address space"))
+}
+
 /// The growth step of layers from snapshots of version 2, which had no salt. The layers by which
 /// they grow have none either.
 const UNSALTED: u32 = u32::MAX;
@@ -320,7 +357,7 @@ mod tests {
     }
 
     fn layer(shape: Shape, keys: impl IntoIterator<Item = u64>) -> Layer {
-        let layer = Layer::new(7, shape, None);
+        let layer = Layer::new(7, shape, &Releases::new()).unwrap();
         keys.into_iter().for_each(|key| _ = layer.insert(hash(key)));
         layer
     }

@@ -7,7 +7,7 @@
 //! | layer | one Bloom filter, for the keys of one stretch of time |
 //! | ring | the layers, the newest first, and their expiry |
 //! | block, vector | one cache line of a layer, and its test in vector instructions |
-//! | blocks | the memory of a layer's bits |
+//! | blocks, mapped, release | the memory of a layer's bits, and how it goes back to the system |
 //! | shape, size | how large a layer must be for its false-positive rate |
 //! | growth | for how many keys the next layer is made |
 //! | hash | a key's place in a layer |
@@ -39,9 +39,11 @@ mod hash;
 mod keys;
 mod layer;
 mod live;
+mod mapped;
 mod pages;
 mod pending;
 mod record;
+mod release;
 mod ring;
 mod saved;
 mod shape;
@@ -60,6 +62,7 @@ pub(crate) use keys::{Found, Keys};
 pub(crate) use layer::{Layer, SavedLayer};
 pub(crate) use pending::MOST_PENDING;
 pub(crate) use record::{Destination, Overfill};
+pub(crate) use release::Releases;
 pub(crate) use ring::{Ring, GROUP};
 pub(crate) use saved::SavedKeys;
 pub use size::FilterSize;

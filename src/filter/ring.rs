@@ -185,6 +185,7 @@ impl Ring {
 mod tests {
     use super::*;
     use crate::filter::shape::Shape;
+    use crate::filter::Releases;
 
     fn at(now_ms: u64) -> Window {
         Window { now_ms, window_ms: 400, period_ms: 100 }
@@ -195,7 +196,7 @@ mod tests {
     }
 
     fn layer(start_ms: u64, growth: u32) -> Layer {
-        Layer::new(start_ms, Shape { capacity: 10, blocks: 1, growth }, None)
+        Layer::new(start_ms, Shape { capacity: 10, blocks: 1, growth }, &Releases::new()).unwrap()
     }
 
     /// The keys 0 to 2 come at the time 0, and the keys 2 and 3 a period later.

@@ -35,7 +35,7 @@ impl Keys {
         writer.byte(self.ring.live(window).is_empty().into());
         writer.list(self.small.entries().map(<[_; 2]>::from), Writer::numbers);
         writer.list(counts.into_iter(), |writer, (layer, counts)| {
-            layer.write(writer, counts.moved, || counts.recorded)
+            layer.write(writer, counts.moved, || counts.recorded);
         });
         Table::write(self.table.as_deref(), writer, window);
     }
@@ -85,11 +85,11 @@ impl<'a> SavedKeys<'a> {
     pub(crate) fn restore(&self, parts: usize, window: Window, seed: u64, budget: &Budget) -> Option<Keys> {
         let slices = parts.min(self.live_slices);
         let table = self.table.restore(slices, window, budget);
-        let restore_layer = |saved: &SavedLayer<'_>| {
-            Some(saved.restore(Some(budget.reserve(Layer::bytes_for(saved.shape))?)))
+        let empty = |start_ms, shape| {
+            Some(Layer::reserved(start_ms, shape, budget.reserve(Layer::bytes_for(shape))?))
         };
         let layers: Vec<_> =
-            self.layers[..parts - slices].iter().map(restore_layer).collect::<Option<_>>()?;
+            self.layers[..parts - slices].iter().map(|saved| saved.restore(empty)).collect::<Option<_>>()?;
         let mut small = SmallSet::new();
         for &[key, recorded_ms] in &self.entries {
             let hash = KeyHash::new(key, seed);

@@ -98,7 +98,7 @@ impl Shape {
     }
 
     /// A shape of at most `bytes`, with the same false-positive rate.
-    pub(crate) fn cut_to(self, bytes: u64) -> Self {
+    pub(super) fn cut_to(self, bytes: u64) -> Self {
         let blocks = (bytes / BLOCK_BYTES).clamp(1, self.blocks);
         let capacity = u128::from(self.capacity) * u128::from(blocks) / u128::from(self.blocks);
         Self { capacity: (capacity as u64).max(1), blocks, ..self }

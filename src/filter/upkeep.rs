@@ -43,6 +43,7 @@ impl Keys {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::filter::Releases;
     use crate::filter::{shape::Shape, Found, HashedKey, Overfill, SharedGrowth};
 
     fn hashed(key: u64) -> HashedKey {
@@ -54,7 +55,7 @@ mod tests {
     }
 
     fn layer(start_ms: u64, shape: Shape) -> Layer {
-        Layer::new(start_ms, shape, None)
+        Layer::new(start_ms, shape, &Releases::new()).unwrap()
     }
 
     /// Records a key, after a layer if that takes one.

@@ -10,7 +10,7 @@
 //! byte whole. Bits are only ever set, and a key needs one bit of each word. So each answer is one
 //! that eight relaxed loads could have given.
 
-#![allow(unsafe_code, reason = "the one file beside the two boundaries that may")]
+#![allow(unsafe_code, reason = "vector instructions need it")]
 
 use super::block::Block;
 

@@ -13,7 +13,7 @@
 //! layer that it has yet to publish, or dropped ones that it still reads.
 
 use super::{clock::Clock, exact_keys::ExactKeys, filter_file, Key, LayeredBloomFilterBuilder, ToKey};
-use crate::filter::{Claims, HashedKey, Layer, Losses, Ring, SoleGrowth, Window};
+use crate::filter::{Claims, HashedKey, Layer, Losses, Releases, Ring, SoleGrowth, Window};
 use crate::sync::{Arc, Guard, Swap};
 use crate::time::EngineTime;
 use crate::{snapshot, ConfigError};
@@ -65,19 +65,6 @@ impl State {
         self.claims.prefetch(key.hash);
         self.ring.prefetch(key.hash);
     }
-
-    /// The state with fresh claims, and with another layer if the newest has no room.
-    fn successor(&self, growth: &SoleGrowth, window: Window) -> Self {
-        self.claims.close(&self.ring);
-        let mut ring = self.counted_ring();
-        let mut losses = self.losses;
-        if ring.room(window) == 0 {
-            let plan = growth.next_layer(&ring, losses, window);
-            losses = losses.and(ring.keep_newest(plan.kept_layers, window), window);
-            ring.add(Layer::new(plan.start_ms, plan.shape, None));
-        }
-        Self::new(ring, losses, window)
-    }
 }
 
 /// A Bloom filter whose keys expire. Any number of threads may share it.
@@ -104,6 +91,7 @@ pub struct LayeredBloomFilter {
     /// On a cache line of its own, because the first insert of each millisecond writes it.
     pub(super) time: Box<CachePadded<EngineTime>>,
     pub(super) exact_keys: ExactKeys,
+    pub(super) releases: Releases,
 }
 
 impl LayeredBloomFilter {
@@ -133,6 +121,7 @@ impl LayeredBloomFilter {
             settings,
             time: Box::new(CachePadded::new(EngineTime::new(true))),
             exact_keys: ExactKeys::default(),
+            releases: Releases::new(),
         }
     }
 
@@ -165,6 +154,7 @@ impl LayeredBloomFilter {
             return false;
         }
         state.prefetch(key);
+        self.releases.step();
         self.record(&mut loaded, key)
     }
 
@@ -189,9 +179,26 @@ impl LayeredBloomFilter {
         if !std::ptr::eq(State::of(&current), State::of(loaded)) {
             return current;
         }
-        let next = State::of(loaded).successor(&self.settings.growth, window);
+        let next = self.successor(State::of(loaded), window);
         let _is_first = self.state.replace(loaded, Some(Arc::new(next)));
         self.state.load()
+    }
+
+    /// The state with fresh claims, and with another layer if the newest has no room.
+    fn successor(&self, state: &State, window: Window) -> State {
+        state.claims.close(&state.ring);
+        let mut ring = state.counted_ring();
+        let mut losses = state.losses;
+        if ring.recent(window).is_none() {
+            // A quiet period may have had too few keys to give back what the one before it dropped.
+            self.releases.finish();
+        }
+        if ring.room(window) == 0 {
+            let plan = self.settings.growth.next_layer(&ring, losses, window);
+            losses = losses.and(ring.keep_newest(plan.kept_layers, window), window);
+            ring.add(Layer::at_most(plan.start_ms, plan.shape, &self.releases));
+        }
+        State::new(ring, losses, window)
     }
 
     /// Returns `true` if the key is in the filter, or is a false positive. This does not start the

@@ -11,7 +11,7 @@
 use super::bloom_filter::{Settings, State};
 use super::{exact_keys::ExactKeys, LayeredBloomFilter};
 use crate::filter::{Layer, Losses, Ring, SavedLayer};
-use crate::snapshot::{can_allocate, out_of_memory, Head, Reader, Writer};
+use crate::snapshot::{out_of_memory, Head, Reader, Writer};
 use crate::SnapshotError;
 use std::error::Error;
 use std::io;
@@ -122,18 +122,14 @@ pub(super) fn read(settings: Settings, bytes: &[u8]) -> io::Result<LayeredBloomF
     let mut bytes = 0;
     for layer in layers.iter().rev().take_while(|layer| window.is_live(layer.start_ms)) {
         bytes += Layer::bytes_for(layer.shape);
-        if bytes <= filter.settings.growth.limit() {
-            kept.push(layer);
-        } else {
+        if bytes > filter.settings.growth.limit() {
             lost_keys = lost_keys.saturating_add(layer.counts.lost_with_layer());
+            continue;
         }
+        let restored = layer.restore(|start_ms, shape| Layer::new(start_ms, shape, &filter.releases));
+        kept.push(restored.ok_or_else(|| out_of_memory("a restore", snapshot.len() as u64))?);
     }
-    let kept_bytes = kept.iter().map(|layer| Layer::bytes_for(layer.shape)).sum();
-    if !can_allocate(kept_bytes) {
-        return Err(out_of_memory("a restore", kept_bytes));
-    }
-    let restored: Vec<_> = kept.iter().map(|layer| layer.restore(None)).collect();
-    filter.state.store(Some(State::new(Ring::of(&restored), Losses::earlier(lost_keys), window)));
+    filter.state.store(Some(State::new(Ring::of(&kept), Losses::earlier(lost_keys), window)));
     let exact_keys = exact_keys.into_iter().map(|[key, recorded_ms]| [key, converted(recorded_ms)]);
     filter.exact_keys = ExactKeys::new(exact_keys.filter(|&[_, recorded_ms]| window.is_live(recorded_ms)));
     Ok(filter)

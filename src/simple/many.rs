@@ -95,6 +95,7 @@ impl LayeredBloomFilter {
 
     #[inline(never)]
     fn record_each(&self, loaded: &mut Guard<State>, keys: &[u64], are_new: &mut [bool]) {
+        self.releases.step();
         let hashed = &mut [HashedKey::default(); GROUP][..keys.len()];
         for (hashed, &key) in hashed.iter_mut().zip(keys) {
             *hashed = HashedKey::new(key, self.seed);

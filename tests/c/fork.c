@@ -1,5 +1,5 @@
-/* The child of a fork() uses its parent's engine. Other threads of the parent were in the middle of
- * calls at that moment. */
+/* The child of a fork() uses its parent's engine and filter. Other threads of the parent were in
+ * the middle of calls at that moment. */
 #define _POSIX_C_SOURCE 200809L
 #include <tollgate.h>
 
@@ -18,6 +18,7 @@
 #define MOST_FALSE_POSITIVES 5
 
 static tollgate_engine *engine;
+static tollgate_bloom_filter *filter;
 static uint32_t alice;
 static atomic_bool stop;
 
@@ -33,11 +34,20 @@ static void *track_new_pids(void *first) {
     while (!atomic_load(&stop)) {
         uint32_t other;
         tollgate_track(engine, alice, pid, now_ms());
+        tollgate_bloom_filter_insert(filter, tollgate_integer(pid));
         snprintf(name, sizeof name, "user %u", (unsigned)(pid % 5000));
         tollgate_intern(engine, name, strlen(name), now_ms(), &other);
         pid++;
     }
     return NULL;
+}
+
+static int count_keys_of_children(void) {
+    int count = 0;
+    for (uint64_t key = 0; key < NEW_PIDS; key++) {
+        count += tollgate_bloom_filter_contains(filter, tollgate_integer(key));
+    }
+    return count;
 }
 
 /* Uses new IDs and new names, so that it meets any lock that another thread left behind. */
@@ -62,8 +72,9 @@ static int child(void) {
         if (tollgate_intern(engine, name, strlen(name), now_ms(), &other) != TOLLGATE_STATUS_OK) {
             return 2;
         }
+        tollgate_bloom_filter_insert(filter, tollgate_integer(pid));
     }
-    return 0;
+    return count_keys_of_children() == NEW_PIDS ? 0 : 3;
 }
 
 int main(void) {
@@ -76,6 +87,11 @@ int main(void) {
     }
     tollgate_config_free(config);
     tollgate_intern(engine, "alice", 5, now_ms(), &alice);
+    /* Its layers are mapped. A child must get a copy of them, and not share them. */
+    if (tollgate_bloom_filter_new(1000000, 3600000, 1e-6, &filter, NULL, 0) != TOLLGATE_STATUS_OK) {
+        return 1;
+    }
+    tollgate_bloom_filter_insert(filter, tollgate_integer(NEW_PIDS));
 
     pthread_t threads[THREADS];
     uint64_t first[THREADS];
@@ -101,7 +117,12 @@ int main(void) {
     for (int i = 0; i < THREADS; i++) {
         pthread_join(threads[i], NULL);
     }
+    if (count_keys_of_children() > MOST_FALSE_POSITIVES) {
+        puts("fork: the parent's filter has keys of a child");
+        return 1;
+    }
     tollgate_engine_free(engine);
+    tollgate_bloom_filter_free(filter);
     if (passed == FORKS) {
         printf("fork: %d checks\n", passed);
     }

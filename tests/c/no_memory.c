@@ -27,6 +27,17 @@ static void limit_the_memory(struct rlimit limit) {
     CHECK(setrlimit(RLIMIT_AS, &limit) == 0);
 }
 
+/* The first layer would take 88 MB, which the system no longer gives. */
+static void a_filter_goes_on_with_a_smaller_layer(struct rlimit before) {
+    tollgate_bloom_filter *seen = NULL;
+    CHECK(tollgate_bloom_filter_new(100000000, 3600000, 0.001, &seen, NULL, 0) == TOLLGATE_STATUS_OK);
+    limit_the_memory(before);
+    CHECK(tollgate_bloom_filter_insert(seen, tollgate_integer(7)));
+    CHECK(!tollgate_bloom_filter_insert(seen, tollgate_integer(7)));
+    CHECK(setrlimit(RLIMIT_AS, &before) == 0);
+    tollgate_bloom_filter_free(seen);
+}
+
 int main(void) {
     char error[160] = "";
     tollgate_config *config = tollgate_config_new();
@@ -60,6 +71,7 @@ int main(void) {
     tollgate_snapshot_free(snapshot);
     tollgate_engine_free(engine);
     tollgate_config_free(config);
+    a_filter_goes_on_with_a_smaller_layer(before);
     printf("memory: %d checks\n", checks);
     return 0;
 }

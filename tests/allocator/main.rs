@@ -1,6 +1,9 @@
 //! The engine counts the memory that it really holds. A program of its own, so that no other test's
 //! memory is counted.
 
+#[cfg(target_os = "linux")]
+mod resident;
+
 use stats_alloc::{StatsAlloc, INSTRUMENTED_SYSTEM};
 use std::alloc::System;
 use std::sync::{Barrier, Mutex};
@@ -119,9 +122,15 @@ fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
         println!("{kind}, {what}: {counted} bytes counted, {real} allocated");
         assert!(counted <= LIMIT, "{kind}, {what}: {counted} bytes counted, {LIMIT} allowed");
         assert!(real <= counted, "{kind}, {what}: {real} bytes allocated, {counted} counted");
-        // The engine must not count much more than it holds.
+        // The engine must not count much more than it holds. The allocator does not see mapped
+        // layers, so resident.rs checks those.
+        let mut may_be_mapped = 0;
+        engine.for_each_principal(|id, _| {
+            let bytes = engine.stats(id, now).unwrap().bytes;
+            may_be_mapped += if bytes >= 128 << 10 { bytes } else { 0 };
+        });
         assert!(
-            real + real / 10 + (1 << 19) >= counted - unused_sets * ROOM_OF_A_SET,
+            real + real / 10 + (1 << 19) >= counted - unused_sets * ROOM_OF_A_SET - may_be_mapped,
             "{kind}, {what}: {counted} bytes counted, {real} allocated"
         );
     };

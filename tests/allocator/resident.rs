@@ -1,0 +1,139 @@
+//! The memory limit holds for the process: large layers come from the system, and go back to it.
+
+use super::ALONE;
+use std::ops::Range;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Barrier};
+use std::time::Duration;
+use tollgate::{Config, Engine, LayeredBloomFilter, LayeredBloomFilterBuilder, Quota};
+
+const MIB: i64 = 1 << 20;
+const PERIOD_MS: u64 = 20 * 60_000;
+
+fn resident_bytes() -> i64 {
+    // Unlike statm, this file is exact.
+    let rollup = std::fs::read_to_string("/proc/self/smaps_rollup").unwrap();
+    let line = rollup.lines().find_map(|line| line.strip_prefix("Anonymous:")).unwrap();
+    line.trim_end_matches("kB").trim().parse::<i64>().unwrap() << 10
+}
+
+/// A filter, or an engine with one principal. Both keep a key for four periods.
+enum Host {
+    Filter(Box<LayeredBloomFilter>, LayeredBloomFilterBuilder, Arc<AtomicU64>),
+    Engine(Box<Engine>),
+}
+
+impl Host {
+    /// Their layers have about `layer_bytes`.
+    fn both(layer_bytes: i64) -> [Self; 2] {
+        let period = Arc::new(AtomicU64::new(0));
+        let shown = Arc::clone(&period);
+        let builder =
+            LayeredBloomFilter::builder(layer_bytes as u64 * 11 / 10, Duration::from_secs(3600), 0.001)
+                .max_memory_bytes(6 * layer_bytes as u64)
+                .clock(move || Duration::from_millis(shown.load(Relaxed) * PERIOD_MS));
+        // Under such a quota, a layer starts with a 64th of the memory.
+        let config =
+            Config::builder().seed(1).window_ms(4 * PERIOD_MS).monotonic_clock(true).max_principals(1);
+        let config =
+            config.default_quota(Quota::per_hour(1e12, 1.0).ok()).max_memory_bytes(64 * layer_bytes as u64);
+        let filter = Box::new(builder.clone().build().unwrap());
+        [Self::Filter(filter, builder, period), Self::Engine(Box::new(Engine::new(config.build().unwrap())))]
+    }
+
+    fn insert(&self, keys: Range<u64>, period: u64) {
+        match self {
+            Self::Filter(filter, _, shown) => {
+                shown.store(period, Relaxed);
+                keys.for_each(|key| _ = filter.insert(key));
+            }
+            Self::Engine(engine) => {
+                let alice = engine.intern("alice", period * PERIOD_MS);
+                keys.for_each(|key| _ = engine.track(alice, key, period * PERIOD_MS));
+            }
+        }
+    }
+
+    fn counted_bytes(&self) -> i64 {
+        match self {
+            Self::Filter(filter, ..) => filter.memory_bytes() as i64,
+            Self::Engine(engine) => engine.totals(0).memory_bytes as i64,
+        }
+    }
+
+    fn restored(&self) -> Self {
+        match self {
+            Self::Filter(filter, builder, period) => {
+                let restored = builder.clone().restore(&filter.snapshot().unwrap()).unwrap();
+                Self::Filter(Box::new(restored), builder.clone(), Arc::clone(period))
+            }
+            Self::Engine(engine) => Self::Engine(Box::new(
+                Engine::restore(engine.config().clone(), &engine.snapshot(0), 0).unwrap().0,
+            )),
+        }
+    }
+}
+
+/// Each period's layer is made by another thread, which has an arena of its own in glibc. The keys
+/// touch each page of it.
+#[test]
+fn the_process_holds_what_is_counted_whichever_thread_has_made_a_layer() {
+    const THREADS: u64 = 16;
+    const KEYS: u64 = 10_000;
+    let _alone = ALONE.lock().unwrap();
+    for host in Host::both(4 * MIB) {
+        let before = resident_bytes();
+        let together = Barrier::new(THREADS as usize);
+        let work = |thread| {
+            for period in 0..2 * THREADS {
+                if period % THREADS == thread {
+                    host.insert(period * KEYS..(period + 1) * KEYS, period);
+                }
+                together.wait();
+            }
+        };
+        std::thread::scope(|scope| (0..THREADS).for_each(|thread| _ = scope.spawn(move || work(thread))));
+        let (counted, real) = (host.counted_bytes(), resident_bytes() - before);
+        assert!(
+            counted > 15 * MIB && real.abs_diff(counted) < 3 << 20,
+            "{real} bytes resident, {counted} counted"
+        );
+        drop(host);
+        assert!(resident_bytes() - before < 3 * MIB);
+    }
+}
+
+#[test]
+fn an_expired_layer_goes_back_in_steps_while_the_process_does_not_grow() {
+    let _alone = ALONE.lock().unwrap();
+    for host in Host::both(40 * MIB) {
+        let before = resident_bytes();
+        host.insert(0..60_000, 0);
+        // The engine retains a layer for a fifth period.
+        host.insert(60_000..60_001, 3);
+        let mut held = resident_bytes() - before;
+        assert!(held > 35 * MIB, "{held}");
+        for key in 0..25 {
+            host.insert(key..key + 1, 5);
+            let freed = held - (resident_bytes() - before);
+            assert!((-2 * MIB - 65_536..=4 * MIB).contains(&freed), "one call has freed {freed} bytes");
+            held -= freed;
+        }
+        // With huge pages, each key may have taken two mebibytes.
+        let has_huge_pages = std::fs::read_to_string("/sys/kernel/mm/transparent_hugepage/enabled")
+            .is_ok_and(|setting| setting.contains("[always]"));
+        assert!(held < if has_huge_pages { 43 * MIB } else { MIB }, "{held}");
+    }
+}
+
+#[test]
+fn a_restore_touches_no_page_that_stays_empty() {
+    let _alone = ALONE.lock().unwrap();
+    for host in Host::both(64 * MIB) {
+        host.insert(0..if matches!(host, Host::Engine(_)) { 67 } else { 3 }, 0);
+        let before = resident_bytes();
+        let restored = host.restored();
+        let grown = resident_bytes() - before;
+        assert!(restored.counted_bytes() > 60 * MIB && grown < 8 * MIB, "{grown}");
+    }
+}
