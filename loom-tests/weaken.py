@@ -12,16 +12,51 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 COPY = ROOT / "target/weakened"
-TESTS = ["orderings", "tally", "registry", "rates"]
+TESTS = ["filter", "orderings", "tally", "registry", "rates"]
 
 # What is weakened, the file under src/, a pattern, its replacement, and the models that must fail.
 ROWS: list[tuple[str, str, str, str, str]] = [
     ("a cell is loaded relaxed", "sync/modelled.rs",
      r"current.load\(Acquire\)", "current.load(Ordering::Relaxed)",
-     "a_reader_against_the_bits_of_an_earlier_id two_callers_intern_one_name"),
+     "a_reader_against_the_bits_of_an_earlier_id two_callers_intern_one_name "
+     "an_insert_against_the_layer_before_the_new_one"),
     ("a cell is swapped relaxed", "sync/modelled.rs",
      r"next, AcqRel, Acquire", "next, Acquire, Acquire",
-     "a_reader_against_the_bits_of_an_earlier_id two_callers_intern_one_name"),
+     "a_reader_against_the_bits_of_an_earlier_id two_callers_intern_one_name "
+     "an_insert_against_the_layer_before_the_new_one"),
+    ("a claim is read relaxed", "filter/claims.rs",
+     r"word.load\(Acquire\)", "word.load(Relaxed)",
+     "an_insert_against_an_earlier_key_of_its_claim"),
+    ("a claim is taken relaxed", "filter/claims.rs",
+     r"mine.0, Release", "mine.0, Relaxed",
+     "an_insert_against_an_earlier_key_of_its_claim claimed_keys_against_a_new_layer"),
+    ("a claim is closed relaxed", "filter/claims.rs",
+     r"CLOSED, Acquire", "CLOSED, Relaxed",
+     "claimed_keys_against_a_new_layer"),
+    ("a claim's key is marked as set relaxed", "filter/claims.rs",
+     r"mine.keys\(\), Release", "mine.keys(), Relaxed",
+     "racers_on_one_key_of_a_filter"),
+    ("a claim's mark is read relaxed", "filter/claims.rs",
+     r"set_keys.load\(Acquire\)", "set_keys.load(Relaxed)",
+     "racers_on_one_key_of_a_filter"),
+    ("a claim's last key is not set before the search", "filter/claims.rs",
+     r"claim.catch_up\(word, newest\);(\s+let found)", r"\1",
+     "racers_on_one_key_of_a_filter"),
+    ("a claim's last key is not set before the next ring", "filter/claims.rs",
+     r"(CLOSED, Acquire\)\);)\s+claim.catch_up\(word, newest\);", r"\1",
+     "claimed_keys_against_a_new_layer"),
+    ("a claim stays open when its ring is replaced", "filter/claims.rs",
+     r"fetch_or\(CLOSED,", "fetch_or(0,",
+     "claimed_keys_against_a_new_layer"),
+    ("a call that has lost the race for a claim goes on", "filter/claims.rs",
+     r"\.is_err\(\)", ".is_err() && false",
+     "racers_on_one_key_of_a_filter"),
+    ("each claim takes all the room of its layer", "filter/claims.rs",
+     r"room / count", "room",
+     "racers_for_the_last_place_in_a_layer"),
+    ("an eviction is published without its count", "simple/bloom_filter.rs",
+     r"losses = losses.and\(", "losses.and(",
+     "a_lookup_against_an_eviction"),
     ("a value is stored, whatever came in between", "engine/slot.rs",
      r"self.principal.replace\(loaded, next\)", "loop { if self.principal.replace(&self.load(), next.clone()) { return true } }",
      "racers_on_one_new_id_across_a_rotation re_record_against_rotation a_known_id_against_a_sweep "

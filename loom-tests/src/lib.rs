@@ -23,6 +23,12 @@ pub fn config(max_principals: u32) -> ConfigBuilder {
     Config::builder().seed(1).window_ms(WINDOW).max_principals(max_principals).max_memory_bytes(1 << 16)
 }
 
+/// Which of a filter's two claims a key has. Under a model checker, its seed is fixed.
+#[must_use]
+pub fn filter_claim_of(key: u64) -> usize {
+    usize::from(xxhash_rust::xxh3::xxh3_128_with_seed(&key.to_le_bytes(), 0x5eed) as u64 >> 63 == 1)
+}
+
 /// Runs `model` in every interleaving with at most `preemptions` forced switches, and prints the
 /// number of interleavings. `LOOM_MAX_PREEMPTIONS` overrides `preemptions`.
 #[cfg(not(tollgate_shuttle))]

@@ -74,12 +74,13 @@ mod system {
 #[cfg(not(all(target_os = "linux", not(any(miri, tollgate_loom)))))]
 mod system {
     use crate::sync::AtomicU64;
+    use std::convert::Infallible;
     use std::ops::Range;
 
     pub(crate) const IS_AVAILABLE: bool = false;
 
-    pub(crate) enum Mapping {}
-    pub(crate) enum Unused {}
+    pub(crate) struct Mapping(Infallible);
+    pub(crate) struct Unused(Infallible);
 
     impl Mapping {
         pub(crate) fn new(_: usize) -> Option<Self> {
@@ -87,21 +88,21 @@ mod system {
         }
 
         pub(crate) fn words(&self) -> &[AtomicU64] {
-            match *self {}
+            match self.0 {}
         }
 
         pub(crate) fn into_unused(self) -> Unused {
-            match self {}
+            match self.0 {}
         }
     }
 
     impl Unused {
         pub(crate) fn len(&self) -> usize {
-            match *self {}
+            match self.0 {}
         }
 
         pub(crate) fn discard(&self, _: Range<usize>) {
-            match *self {}
+            match self.0 {}
         }
     }
 }

@@ -1,9 +1,11 @@
 //! Threads that race: an id is admitted once, and sweeps and new quotas lose nothing. `make tsan`
 //! runs these under ThreadSanitizer.
 
-use super::{admitted, builder, engine, quota, InStep};
+use super::{admitted, builder, engine, most_wrong, quota, InStep};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::SeqCst};
-use tollgate::{Decision, PrincipalId, Touch};
+use std::sync::Arc;
+use std::time::Duration;
+use tollgate::{Decision, LayeredBloomFilter, PrincipalId, Touch};
 
 /// Guava counted 10,892 new keys here. Repeats until the threads are seen to race: on a loaded
 /// machine a round may pass without.
@@ -313,5 +315,41 @@ fn a_quota_set_while_its_name_is_interned_holds() {
     for name in &names {
         let stats = engine.stats(engine.intern(name, 0), 0).unwrap();
         assert_eq!(stats.quota_per_hour, 77.0, "{name}");
+    }
+}
+
+/// The layers are large enough to be mapped, and to go back in steps while the threads go on.
+#[test]
+fn a_filter_calls_a_key_new_once_while_its_layers_come_and_go() {
+    const THREADS: u64 = 4;
+    const PERIODS: u64 = 8;
+    const KEYS_PER_PERIOD: u64 = 1_000;
+    for expected_keys in [10, 1_000_000] {
+        let period = Arc::new(AtomicU64::new(0));
+        let shown = Arc::clone(&period);
+        let builder = LayeredBloomFilter::builder(expected_keys, Duration::from_secs(3), 1e-6)
+            .clock(move || Duration::from_secs(shown.load(SeqCst)));
+        let filter = builder.clone().build().unwrap();
+        let together = InStep::new(THREADS);
+        let race = |thread: u64| {
+            let mut new_keys = 0;
+            for key in 0..PERIODS * KEYS_PER_PERIOD {
+                together.wait(key);
+                period.fetch_max(key / KEYS_PER_PERIOD, SeqCst);
+                let is_new = if thread == 0 { filter.insert_many([key])[0] } else { filter.insert(key) };
+                new_keys += u64::from(is_new);
+                assert!(filter.contains(key) && !filter.insert(key / KEYS_PER_PERIOD % 2));
+                if thread == 1 && key == 3 * KEYS_PER_PERIOD / 2 {
+                    assert!(builder.clone().restore(&filter.snapshot().unwrap()).unwrap().contains(key));
+                }
+            }
+            new_keys
+        };
+        let new_keys: u64 = std::thread::scope(|scope| {
+            let threads: Vec<_> = (0..THREADS).map(|thread| scope.spawn(move || race(thread))).collect();
+            threads.into_iter().map(|thread| thread.join().unwrap()).sum()
+        });
+        let all = PERIODS * KEYS_PER_PERIOD;
+        assert!((all - most_wrong(all, 1e-6)..=all).contains(&new_keys), "{new_keys}");
     }
 }

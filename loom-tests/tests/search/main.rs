@@ -2,6 +2,7 @@
 //! thread's calls, and shuttle draws the schedule. The answers must be those of a sequential model.
 #![cfg(tollgate_shuttle)]
 
+mod filter;
 mod model;
 mod order;
 mod scenario;

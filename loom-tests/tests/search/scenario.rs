@@ -40,11 +40,11 @@ pub struct Scenario {
     hot_keys: Vec<u64>,
 }
 
-fn one_of<T: Clone>(values: &[T]) -> T {
+pub fn one_of<T: Clone>(values: &[T]) -> T {
     values[below(values.len())].clone()
 }
 
-fn below(end: usize) -> usize {
+pub fn below(end: usize) -> usize {
     thread_rng().gen_range(0..end)
 }
 
