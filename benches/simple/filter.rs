@@ -3,7 +3,7 @@
 use crate::clock::{next_period, since, WINDOW};
 use crate::common::turns::Results;
 use crate::common::{quick, xxh3, Random, RATE, STRANGERS};
-use crate::rings::{FastbloomRing, SbbfRing};
+use crate::rings::{FastbloomRing, ProbabilisticRing, SbbfRing};
 use crate::timer::Timer;
 use std::hint::black_box;
 use std::time::Instant;
@@ -156,6 +156,25 @@ pub fn calls<K: Key>(comparison: &str, expected_keys: u64) -> Results {
         measure(name, call, &keys, KEYS_PER_TURN, expected);
     }
     timer.results(comparison)
+}
+
+/// New strings, beside a peer that is too slow to take part in all of [`calls`].
+pub fn beside_probabilistic() -> Results {
+    let per_period = if quick() { 10_000 } else { MILLION / 3 };
+    let ours = filter_for(3 * per_period);
+    let mut peer = ProbabilisticRing::new(per_period);
+    let mut timer = Timer::default();
+    for period in 0..PERIODS_TO_FILL {
+        next_period();
+        peer.rotate();
+        let keys: Vec<_> = (period * per_period..(period + 1) * per_period).map(String::numbered).collect();
+        let name = if period + 1 < PERIODS_TO_FILL { "fill" } else { "new" };
+        timer.turn(format!("{name}/tollgate"), &keys, true, &mut |keys| count(keys, |key| ours.insert(key)));
+        timer.turn(format!("{name}/peer"), &keys, true, &mut |keys| {
+            count(keys, |key| peer.insert(key.as_bytes()))
+        });
+    }
+    timer.results("probabilistic")
 }
 
 /// The bits for each key of a window, at their highest in the third and the fourth window. The ring

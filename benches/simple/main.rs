@@ -19,6 +19,7 @@ fn main() {
             ("filter_million", || filter::calls::<u64>("million", 1_000_000)),
             ("filter_large", || filter::calls::<u64>("large", 10_000_000)),
             ("filter_strings", || filter::calls::<String>("strings", 1_000_000)),
+            ("filter_probabilistic", filter::beside_probabilistic),
             ("filter_memory", filter::memory),
             ("filter_slowest", filter::slowest),
             ("limiter", threads::limiter),

@@ -6,8 +6,14 @@
 use crate::clock::{since, PERIOD_SECONDS};
 use crate::common::RATE;
 use fastbloom::AtomicBloomFilter;
+use probabilistic_rs::ebloom::{
+    config::ExpiringFilterConfig, filter::ExpiringBloomFilter, traits::ExpiringBloomFilterOps,
+};
+use std::future::Future;
+use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::time::Instant;
+use std::task::{Context, Poll, Waker};
+use std::time::{Duration, Instant};
 
 /// Takes no lock. It may call a key new in two threads, and may lose one while a layer is cleared.
 pub struct FastbloomRing {
@@ -89,5 +95,42 @@ impl SbbfRing {
     pub fn insert(&mut self, newest: usize, hash: u64) -> bool {
         let was_in_newest = self.layers[newest].insert_hash(hash);
         !was_in_newest && !(1..4).any(|step| self.layers[(newest + step) % 4].contains_hash(hash))
+    }
+}
+
+/// The expiring filter of probabilistic-rs. It has a lock, and its caller rotates it.
+pub struct ProbabilisticRing {
+    filter: ExpiringBloomFilter,
+    start: Instant,
+    period: u64,
+}
+
+impl ProbabilisticRing {
+    pub fn new(per_layer: u64) -> Self {
+        let config = ExpiringFilterConfig {
+            capacity_per_level: per_layer as usize,
+            target_fpr: RATE / 4.0,
+            level_duration: Duration::from_secs(PERIOD_SECONDS),
+            num_levels: 4,
+            persistence: None,
+        };
+        Self { filter: ExpiringBloomFilter::new(config).unwrap(), start: Instant::now(), period: 0 }
+    }
+
+    /// A service does this from a timer, so it is no part of a call.
+    pub fn rotate(&mut self) {
+        while self.period < since(self.start).as_secs() / PERIOD_SECONDS {
+            self.period += 1;
+            let rotation = pin!(self.filter.rotate_levels()).poll(&mut Context::from_waker(Waker::noop()));
+            assert!(matches!(rotation, Poll::Ready(Ok(()))));
+        }
+    }
+
+    /// Its `insert` does not say whether the key was new.
+    #[inline]
+    pub fn insert(&self, key: &[u8]) -> bool {
+        let is_new = !self.filter.contains(key).unwrap();
+        self.filter.insert(key).unwrap();
+        is_new
     }
 }
