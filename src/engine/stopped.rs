@@ -233,7 +233,7 @@ fn no_call_of_a_full_limiter_looks_at_all_tenants() {
 #[test]
 fn a_lookup_in_a_filter_only_loads_even_if_a_sweep_is_due() {
     let filter = LayeredBloomFilter::new(1_000, Duration::from_millis(HOUR), 0.001).unwrap();
-    (0..1_000).for_each(|key| _ = filter.insert_at(Key::Integer(key), 0));
+    (0..1_000).for_each(|key| _ = filter.insert_at(Key::Integer(key), || 0));
     for (now_ms, is_live, loads) in [(0, true, 1), (HOUR, true, 1), (3 * HOUR, false, 2)] {
         assert_eq!(steps_of(|| assert_eq!(filter.contains_at(Key::Integer(999), || now_ms), is_live)), loads);
     }
@@ -244,7 +244,7 @@ fn a_lookup_in_a_filter_only_loads_even_if_a_sweep_is_due() {
 fn a_lookup_that_is_stopped_finds_a_key_that_was_always_live() {
     for keys in [1, 1_000] {
         let filter = LayeredBloomFilter::new(1_000, Duration::from_millis(HOUR), 0.001).unwrap();
-        let insert_all = |now_ms| (0..keys).for_each(|key| _ = filter.insert_at(Key::Integer(key), now_ms));
+        let insert_all = |now_ms| (0..keys).for_each(|key| _ = filter.insert_at(Key::Integer(key), || now_ms));
         insert_all(0);
         let slow_clock = || {
             (1..=8).for_each(|quarter| insert_all(quarter * HOUR / 4));

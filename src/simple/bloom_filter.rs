@@ -141,19 +141,21 @@ impl LayeredBloomFilter {
     /// `false`, and stays for a window like any other key.
     #[inline]
     pub fn insert(&self, key: impl ToKey) -> bool {
-        key.with_key(|key| self.insert_at(key, self.settings.clock.now_ms()))
+        key.with_key(|key| self.insert_at(key, || self.settings.clock.now_ms()))
     }
 
     #[inline]
-    pub(crate) fn insert_at(&self, key: Key<'_>, now_ms: u64) -> bool {
-        let window = self.window_at(self.time.advance(now_ms));
+    pub(crate) fn insert_at(&self, key: Key<'_>, read_clock_ms: impl FnOnce() -> u64) -> bool {
         let key = self.hashed(key);
         let mut loaded = self.state.load();
         let state = State::of(&loaded);
+        state.ring.prefetch(key.hash);
+        // The clock takes about as long as the cache misses, so the two overlap.
+        let window = self.window_at(self.time.advance(read_clock_ms()));
         if state.ring.recent(window).is_some_and(|newest| newest.contains(key.hash)) {
             return false;
         }
-        state.prefetch(key);
+        state.claims.prefetch(key.hash);
         self.releases.step();
         self.record(&mut loaded, key)
     }

@@ -111,7 +111,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_insert<'frame>(
         let mut key_buffer = KeyBuffer::new();
         let key = key_buffer.read(env, &key_bytes, key)?;
         Ok(match replaced_time(now_ms) {
-            Some(now_ms) => filter.insert_at(key, now_ms),
+            Some(now_ms) => filter.insert_at(key, || now_ms),
             None => filter.insert(key),
         })
     })
