@@ -180,11 +180,11 @@ test-quick: test-rust
 test-loom:
 	scripts/loom 1
 
-# Compares 200,000 drawn races with a sequential model. See loom-tests/README.md.
+# Compares 230,000 drawn races with a sequential model. See loom-tests/README.md.
 test-search:
 	scripts/loom search
 
-# Runs over 460,000 schedules.
+# Runs 490,000 schedules.
 loom:
 	scripts/loom
 

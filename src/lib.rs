@@ -9,7 +9,7 @@
 // Only src/ffi, src/jni, src/filter/vector.rs and src/filter/mapped.rs allow unsafe code.
 #![deny(unsafe_code)]
 
-/// How to use [`Engine`], which is below the filter and the limiter.
+/// How to use [`Engine`], which is below the limiter.
 ///
 /// [library]: crate
 /// [the-engines-speed]: crate#other-pages "docs/measurements.md"
