@@ -30,6 +30,7 @@ struct RatesPage;
 mod config;
 mod decision;
 mod error;
+mod file;
 mod memory;
 mod small_map;
 pub mod snapshot;

@@ -26,14 +26,13 @@
 //! layer count or false-positive rate holds for new layers. What no longer fits is left out and
 //! counted ([`Restored`]): the oldest layers first, and principals only if their names do not fit.
 
-use crate::sync::thread_number;
+use crate::file;
 use std::fmt;
-use std::fs::{self, File};
-use std::io::{self, Read, Write};
+use std::io;
 use std::path::Path;
 use xxhash_rust::xxh3::xxh3_64;
 
-const MAGIC: &[u8; 8] = b"TOLLGATE";
+pub(crate) const MAGIC: &[u8; 8] = b"TOLLGATE";
 /// Raise it when a snapshot holds something new. Read that with [`Reader::number_since`], so that
 /// older snapshots still open.
 const VERSION: u32 = 5;
@@ -242,45 +241,28 @@ impl<'a> Reader<'a> {
 /// Returns the error of the file system, or `OutOfMemory` if the file is larger than the free
 /// memory.
 pub fn read_file(path: &Path) -> io::Result<Vec<u8>> {
-    let file = File::open(path)?;
-    let length = file.metadata()?.len();
-    let mut bytes = Vec::new();
-    let room = usize::try_from(length).is_ok_and(|length| bytes.try_reserve_exact(length).is_ok());
-    if !room {
-        let why = format!("not enough memory for its {length} bytes");
-        return Err(io::Error::new(io::ErrorKind::OutOfMemory, why));
-    }
-    file.take(length).read_to_end(&mut bytes)?;
-    Ok(bytes)
+    file::read_if_it_begins_with(&[], path)
+}
+
+/// Like [`read_file`], but of any other file it returns only the first bytes. A restore refuses
+/// those.
+pub(crate) fn read_snapshot_file(path: &Path) -> io::Result<Vec<u8>> {
+    file::read_if_it_begins_with(MAGIC, path)
 }
 
 /// Writes a snapshot into a file, in place of an older one.
 ///
-/// Whenever the host stops, the file holds either the old snapshot or the new one, whole. For that
-/// the new one is written beside it, synced, and renamed. Only its owner may read it, because it
-/// holds the hash seed.
+/// Any number of threads and processes may write to one path, and may be killed at any time. The
+/// file always holds one whole snapshot. For that the new one is written beside it, synced, and
+/// renamed. The next write removes what a killed one has left. A symbolic link stays a link. Only
+/// the file's owner may read it, because it holds the hash seed.
+///
+/// The calls of one process write to a path in the order in which they began. So if several threads
+/// save one engine, each must hold a lock from before its snapshot until this call has returned.
 ///
 /// # Errors
 /// Returns the error of the file system. The old file is unchanged then, unless only the sync of
 /// its folder failed.
 pub fn write_file(path: &Path, snapshot: &[u8]) -> io::Result<()> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let mut beside = path.as_os_str().to_owned();
-    // Each thread uses a name of its own, because two may write to one path at once.
-    beside.push(format!(".{}-{}.new", std::process::id(), thread_number()));
-    let beside = Path::new(&beside);
-    let mut options = File::options();
-    options.write(true).create(true).truncate(true);
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let written = options
-        .open(beside)
-        .and_then(|mut file| file.write_all(snapshot).and_then(|()| file.sync_all()))
-        .and_then(|()| fs::rename(beside, path))
-        .and_then(|()| File::open(folder).and_then(|folder| folder.sync_all()));
-    if written.is_err() {
-        // If this fails too, the first error is the one to return.
-        let _ = fs::remove_file(beside);
-    }
-    written
+    file::save(path, || Ok(snapshot))
 }

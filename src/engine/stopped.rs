@@ -244,7 +244,8 @@ fn a_lookup_in_a_filter_only_loads_even_if_a_sweep_is_due() {
 fn a_lookup_that_is_stopped_finds_a_key_that_was_always_live() {
     for keys in [1, 1_000] {
         let filter = LayeredBloomFilter::new(1_000, Duration::from_millis(HOUR), 0.001).unwrap();
-        let insert_all = |now_ms| (0..keys).for_each(|key| _ = filter.insert_at(Key::Integer(key), || now_ms));
+        let insert_all =
+            |now_ms| (0..keys).for_each(|key| _ = filter.insert_at(Key::Integer(key), || now_ms));
         insert_all(0);
         let slow_clock = || {
             (1..=8).for_each(|quarter| insert_all(quarter * HOUR / 4));

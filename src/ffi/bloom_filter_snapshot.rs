@@ -25,8 +25,8 @@ pub unsafe extern "C" fn tollgate_bloom_filter_snapshot_new(
     unsafe { ask(filter, ptr::null_mut(), snapshot) }
 }
 
-/// Takes a snapshot and writes it into a file, like tollgate_snapshot_write. Returns
-/// TOLLGATE_STATUS_FULL if the system has no memory for it.
+/// Takes a snapshot and writes it into a file, like tollgate_snapshot_write. Of two saves to one
+/// path, the later one wins. Returns TOLLGATE_STATUS_FULL if the system has no memory for it.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_bloom_filter_save(
     filter: *const tollgate_bloom_filter,

@@ -4,7 +4,7 @@ use super::boundary::{give, guard, put, readable, shared, take, text};
 use super::config::tollgate_config;
 use super::engine::tollgate_engine;
 use super::status::{attempt, tollgate_status};
-use crate::snapshot::{read_file, write_file, Restored};
+use crate::snapshot::{read_snapshot_file, write_file, Restored};
 use crate::Engine;
 use std::fmt::Display;
 use std::io::ErrorKind;
@@ -84,9 +84,12 @@ pub unsafe extern "C" fn tollgate_snapshot_bytes(
 
 /// Writes a snapshot into a file, in place of an older one.
 ///
-/// Whenever the process stops, the file holds either the old snapshot or the new one, whole. After
-/// TOLLGATE_STATUS_IO the error text says why. The old file is unchanged then, unless only the sync
-/// of its folder failed.
+/// The file is always whole, whoever else writes to it and whenever a writer is killed. The calls
+/// of one process write to a path in the order in which they began. So if several threads save one
+/// engine, each must hold a lock from before its snapshot until this call has returned.
+///
+/// After TOLLGATE_STATUS_IO the error text says why. The old file is unchanged then, unless only
+/// the sync of its folder failed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_snapshot_write(
     snapshot: *const tollgate_snapshot,
@@ -220,7 +223,7 @@ pub unsafe extern "C" fn tollgate_engine_restore_file(
             Ok(path) => path,
             Err(problem) => return problem.into(),
         };
-        match read_file(Path::new(path)) {
+        match read_snapshot_file(Path::new(path)) {
             // SAFETY: NULL, live or writable, by the caller's promise.
             Ok(snapshot) => unsafe { outputs.restore(config, &snapshot, now_ms) },
             // SAFETY: NULL or writable, by the caller's promise.

@@ -2,7 +2,8 @@
 
 use super::boundary::{behind_or_defect, cold, count, time, Refused};
 use super::closable::{give_engine, open};
-use crate::snapshot::{out_of_memory, read_file, write_file};
+use crate::file;
+use crate::snapshot::{out_of_memory, read_snapshot_file};
 use crate::{Config, Engine};
 use jni::objects::{JByteArray, JClass, JLongArray, JString};
 use jni::sys::{jint, jlong};
@@ -52,8 +53,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_writeSnapshot<'frame>(
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let path = path.try_to_string(env)?;
-        let written =
-            engine.try_snapshot(time(now_ms)).and_then(|snapshot| write_file(Path::new(&path), &snapshot));
+        let written = file::save(Path::new(&path), || engine.try_snapshot(time(now_ms)));
         written.map_err(|failed| Refused::Io(format!("{path}: {failed}")))
     });
 }
@@ -120,8 +120,8 @@ extern "system" fn Java_io_tollgate_NativeEngine_restoreFile<'frame>(
         // SAFETY: 0 or live; see src/jni/config.rs.
         let config: &Config = unsafe { behind_or_defect(config) }?;
         let path = path.try_to_string(env)?;
-        let snapshot =
-            read_file(Path::new(&path)).map_err(|failed| Refused::Io(format!("{path}: {failed}")))?;
+        let snapshot = read_snapshot_file(Path::new(&path))
+            .map_err(|failed| Refused::Io(format!("{path}: {failed}")))?;
         restore(env, config, &snapshot, now_ms, &counts)
     })
 }

@@ -16,7 +16,7 @@ use super::{clock::Clock, exact_keys::ExactKeys, filter_file, Key, LayeredBloomF
 use crate::filter::{Claims, HashedKey, Layer, Losses, Releases, Ring, SoleGrowth, Window};
 use crate::sync::{Arc, Guard, Swap};
 use crate::time::EngineTime;
-use crate::{snapshot, ConfigError};
+use crate::{file, ConfigError};
 use crossbeam_utils::CachePadded;
 use std::path::Path;
 use std::time::Duration;
@@ -247,17 +247,15 @@ impl LayeredBloomFilter {
         filter_file::write(self, now_ms)
     }
 
-    /// Writes a snapshot to a file, for [`LayeredBloomFilterBuilder::restore_file`]. After a crash,
-    /// the file holds either the old snapshot or the new one.
+    /// Writes a snapshot to a file, for [`LayeredBloomFilterBuilder::restore_file`].
+    ///
+    /// The file is always whole, whoever else saves to it and whenever a saver is killed. Saves of
+    /// one process to one path wait for each other, so the later one wins.
     ///
     /// # Errors
     /// Returns the error of the file system, or `OutOfMemory`.
     pub fn save(&self, path: impl AsRef<Path>) -> io::Result<()> {
-        self.save_at(path.as_ref(), self.settings.clock.now_ms())
-    }
-
-    pub(crate) fn save_at(&self, path: &Path, now_ms: u64) -> io::Result<()> {
-        snapshot::write_file(path, &self.snapshot_at(now_ms)?)
+        file::save(path.as_ref(), || self.snapshot())
     }
 
     /// Returns about how many different keys the filter holds now.

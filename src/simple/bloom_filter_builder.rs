@@ -6,7 +6,7 @@ use crate::config::{check_false_positive_rate, MAX_MEMORY_BYTES, MIN_MEMORY_BYTE
 use crate::error::within;
 use crate::filter::{SoleGrowth, Window};
 use crate::sync::Arc;
-use crate::{snapshot, ConfigError};
+use crate::{file, snapshot, ConfigError};
 use std::io;
 use std::path::Path;
 use std::time::Duration;
@@ -82,7 +82,7 @@ impl LayeredBloomFilterBuilder {
     /// # Errors
     /// Returns the errors of `restore` and of the file system. The file stays as it is.
     pub fn restore_file(self, path: impl AsRef<Path>) -> io::Result<LayeredBloomFilter> {
-        match snapshot::read_file(path.as_ref()) {
+        match file::read_if_it_begins_with(filter_file::MAGIC, path.as_ref()) {
             Ok(bytes) => self.restore(&bytes),
             Err(error) if error.kind() == io::ErrorKind::NotFound => self.build().map_err(invalid_input),
             Err(error) => Err(error),

@@ -11,13 +11,13 @@
 use super::bloom_filter::{Settings, State};
 use super::{exact_keys::ExactKeys, LayeredBloomFilter};
 use crate::filter::{Layer, Losses, Ring, SavedLayer};
-use crate::snapshot::{out_of_memory, Head, Reader, Writer};
+use crate::snapshot::{self, out_of_memory, Head, Reader, Writer};
 use crate::SnapshotError;
 use std::error::Error;
 use std::io;
 use xxhash_rust::xxh3::xxh3_64;
 
-const MAGIC: &[u8; 8] = b"TGFILTER";
+pub(super) const MAGIC: &[u8; 8] = b"TGFILTER";
 const VERSION: u32 = 1;
 /// Two empty lists.
 const NO_TABLE: [u64; 2] = [0, 0];
@@ -147,7 +147,9 @@ fn add_header(snapshot: &mut Vec<u8>, lost_keys: u64) -> io::Result<()> {
 /// Returns the lost keys, and the engine's snapshot.
 fn split(bytes: &[u8]) -> io::Result<(u64, &[u8])> {
     let Some(fields) = bytes.strip_prefix(MAGIC) else {
-        Reader::new(bytes).map_err(invalid_data)?;
+        if !bytes.starts_with(snapshot::MAGIC) {
+            return Err(invalid_data(SnapshotError::NotASnapshot));
+        }
         return Err(invalid_data(
             "this is a snapshot of a KeyLimiter or an Engine, not of a LayeredBloomFilter",
         ));

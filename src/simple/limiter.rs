@@ -3,7 +3,7 @@
 use super::{clock::Clock, sweeper::Sweeper, tenant::NameBuffer};
 use super::{Key, KeyLimiterBuilder, Reason, Refused, ToKey};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
-use crate::{snapshot, Decision, Engine, PrincipalId, Refusal, Restored};
+use crate::{file, snapshot, Decision, Engine, PrincipalId, Refusal, Restored};
 use std::path::Path;
 use std::{fmt, io};
 
@@ -143,17 +143,15 @@ impl KeyLimiter {
         Ok(bytes)
     }
 
-    /// Writes a snapshot to a file, for [`KeyLimiterBuilder::restore_file`]. After a crash,
-    /// the file holds either the old snapshot or the new one.
+    /// Writes a snapshot to a file, for [`KeyLimiterBuilder::restore_file`].
+    ///
+    /// The file is always whole, whoever else saves to it and whenever a saver is killed. Saves of
+    /// one process to one path wait for each other, so the later one wins.
     ///
     /// # Errors
     /// Returns the error of the file system, or `OutOfMemory`.
     pub fn save(&self, path: impl AsRef<Path>) -> io::Result<()> {
-        self.save_at(path.as_ref(), self.clock.now_ms())
-    }
-
-    pub(crate) fn save_at(&self, path: &Path, now_ms: u64) -> io::Result<()> {
-        snapshot::write_file(path, &self.snapshot_at(now_ms)?)
+        file::save(path.as_ref(), || self.snapshot())
     }
 
     /// Returns what the restore has kept and left out. All counts are 0 if there was no restore.

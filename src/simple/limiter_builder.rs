@@ -112,7 +112,7 @@ impl KeyLimiterBuilder {
     /// # Errors
     /// Returns the errors of `restore` and of the file system. A damaged file stays as it is.
     pub fn restore_file(self, path: impl AsRef<Path>) -> io::Result<KeyLimiter> {
-        match snapshot::read_file(path.as_ref()) {
+        match snapshot::read_snapshot_file(path.as_ref()) {
             Ok(bytes) => self.restore(&bytes),
             Err(error) if error.kind() == io::ErrorKind::NotFound => self.build().map_err(invalid_input),
             Err(error) => Err(error),

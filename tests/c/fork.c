@@ -20,6 +20,8 @@
 static tollgate_engine *engine;
 static tollgate_bloom_filter *filter;
 static uint32_t alice;
+static tollgate_bloom_filter *small_filter;
+static char path[64];
 static atomic_bool stop;
 
 static uint64_t now_ms(void) {
@@ -38,6 +40,18 @@ static void *track_new_pids(void *first) {
         snprintf(name, sizeof name, "user %u", (unsigned)(pid % 5000));
         tollgate_intern(engine, name, strlen(name), now_ms(), &other);
         pid++;
+    }
+    return NULL;
+}
+
+static bool save(void) {
+    return tollgate_bloom_filter_save(small_filter, path, strlen(path), NULL, 0) == TOLLGATE_STATUS_OK;
+}
+
+/* A child must not wait for the save that this thread is making at the fork. */
+static void *keep_saving(void *has_failed) {
+    while (!atomic_load(&stop)) {
+        *(bool *)has_failed |= !save();
     }
     return NULL;
 }
@@ -74,7 +88,7 @@ static int child(void) {
         }
         tollgate_bloom_filter_insert(filter, tollgate_integer(pid));
     }
-    return count_keys_of_children() == NEW_PIDS ? 0 : 3;
+    return count_keys_of_children() == NEW_PIDS && save() ? 0 : 3;
 }
 
 int main(void) {
@@ -92,6 +106,12 @@ int main(void) {
         return 1;
     }
     tollgate_bloom_filter_insert(filter, tollgate_integer(NEW_PIDS));
+
+    bool has_save_failed = false;
+    pthread_t saver;
+    snprintf(path, sizeof path, "/tmp/tollgate-fork-%ld", (long)getpid());
+    tollgate_bloom_filter_new(100, 3600000, 0.01, &small_filter, NULL, 0);
+    pthread_create(&saver, NULL, keep_saving, &has_save_failed);
 
     pthread_t threads[THREADS];
     uint64_t first[THREADS];
@@ -116,6 +136,12 @@ int main(void) {
     atomic_store(&stop, true);
     for (int i = 0; i < THREADS; i++) {
         pthread_join(threads[i], NULL);
+    }
+    pthread_join(saver, NULL);
+    tollgate_bloom_filter_free(small_filter);
+    if (has_save_failed || remove(path) != 0) {
+        puts("fork: a save of the parent has failed");
+        return 1;
     }
     if (count_keys_of_children() > MOST_FALSE_POSITIVES) {
         puts("fork: the parent's filter has keys of a child");

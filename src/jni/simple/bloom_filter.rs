@@ -1,6 +1,7 @@
 //! The native methods of `io.tollgate.LayeredBloomFilter`.
 
 use super::{key::KeyBuffer, not_restored, replaced_time, window};
+use crate::file;
 use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Refused, Untouched};
 use crate::jni::closable::{open_as, Closable};
 use crate::jni::snapshot::{copy_of, to_array};
@@ -195,7 +196,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_save<'frame>(
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let path = path.try_to_string(env)?;
         let saved = match replaced_time(now_ms) {
-            Some(now_ms) => filter.save_at(Path::new(&path), now_ms),
+            Some(now_ms) => file::save(Path::new(&path), || filter.snapshot_at(now_ms)),
             None => filter.save(Path::new(&path)),
         };
         saved.map_err(|failed| Refused::Io(format!("{path}: {failed}")))

@@ -1,6 +1,7 @@
 //! The native methods of `io.tollgate.KeyLimiter`.
 
 use super::{key::KeyBuffer, not_restored, replaced_time, window};
+use crate::file;
 use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Refused, Untouched};
 use crate::jni::closable::{open_as, Closable};
 use crate::jni::quota::key_limit;
@@ -186,7 +187,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_save<'frame>(
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let path = path.try_to_string(env)?;
         let saved = match replaced_time(now_ms) {
-            Some(now_ms) => limiter.save_at(Path::new(&path), now_ms),
+            Some(now_ms) => file::save(Path::new(&path), || limiter.snapshot_at(now_ms)),
             None => limiter.save(Path::new(&path)),
         };
         saved.map_err(|failed| Refused::Io(format!("{path}: {failed}")))

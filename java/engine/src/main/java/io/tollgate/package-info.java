@@ -3,7 +3,7 @@
  *
  * <p>Begin with {@link io.tollgate.KeyLimiter}, which does that in one call, or with {@link
  * io.tollgate.LayeredBloomFilter}, a Bloom filter whose keys expire. Both read the clock and clean
- * up by themselves. The rest of this page is about the engine below them, {@link
+ * up by themselves. The rest of this page is about the limiter's engine, {@link
  * io.tollgate.Tollgate}.
  *
  * <p>Priorities, in this order:

@@ -1,0 +1,232 @@
+//! Lets each call to the disk fail in turn, and kills or overtakes the saver before each.
+
+use super::{read_if_it_begins_with, save};
+use crate::{KeyLimiter, LayeredBloomFilter, SnapshotError};
+use std::cell::RefCell;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write};
+use std::os::unix::fs::symlink;
+use std::panic::{catch_unwind, resume_unwind};
+use std::path::{Path, PathBuf};
+use std::sync::mpsc;
+use std::thread;
+use std::time::Duration;
+
+type Hook = Box<dyn FnMut() -> io::Result<()>>;
+
+thread_local! {
+    static BEFORE_CALL: RefCell<Option<Hook>> = const { RefCell::new(None) };
+}
+
+pub(super) fn before_call() -> io::Result<()> {
+    BEFORE_CALL.with_borrow_mut(|hook| hook.as_mut().map_or(Ok(()), |hook| hook()))
+}
+
+/// Runs `work`, and `hook` with the number of each of its calls to the disk. Returns their count, too.
+fn with_hook<T>(mut hook: impl FnMut(u32) -> io::Result<()> + 'static, work: impl FnOnce() -> T) -> (T, u32) {
+    let (called, calls) = mpsc::channel();
+    let mut numbers = 0..;
+    BEFORE_CALL.set(Some(Box::new(move || {
+        called.send(()).unwrap();
+        hook(numbers.next().unwrap())
+    })));
+    let result = work();
+    BEFORE_CALL.set(None);
+    (result, calls.iter().count() as u32)
+}
+
+/// Has a link to a file with the snapshot 0, and the leftover of a killed save.
+struct Folder(PathBuf);
+
+impl Folder {
+    fn new(name: &str) -> Self {
+        let folder = Self(std::env::temp_dir().join(format!("tollgate-{name}-{}", std::process::id())));
+        fs::create_dir_all(folder.0.join("volume")).unwrap();
+        symlink("volume/saved", folder.link()).unwrap();
+        fs::write(folder.link(), snapshot(0)).unwrap();
+        fs::write(folder.0.join("volume/saved.0123abcd.new"), "half").unwrap();
+        folder
+    }
+
+    fn link(&self) -> PathBuf {
+        self.0.join("link")
+    }
+
+    fn save(&self, number: u8) -> io::Result<()> {
+        save(&self.link(), || Ok(snapshot(number)))
+    }
+
+    /// The number of the snapshot in the file, which must be whole.
+    fn saved(&self) -> u8 {
+        assert!(self.link().is_symlink());
+        let bytes = fs::read(self.link()).unwrap();
+        assert!(bytes == snapshot(bytes[0]), "the file is damaged");
+        bytes[0]
+    }
+
+    fn leftovers(&self) -> usize {
+        fs::read_dir(self.0.join("volume")).unwrap().count() - 1
+    }
+}
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        fs::remove_dir_all(&self.0).unwrap();
+    }
+}
+
+/// It takes two writes.
+fn snapshot(number: u8) -> Vec<u8> {
+    vec![number; super::BYTES_PER_WRITE + 1 + usize::from(number)]
+}
+
+fn calls_of_a_save(name: &str) -> u32 {
+    let folder = Folder::new(name);
+    let (saved, calls) = with_hook(|_| Ok(()), || folder.save(1));
+    assert!(saved.is_ok() && calls > 12 && folder.leftovers() == 0);
+    calls
+}
+
+#[test]
+fn a_save_leaves_a_whole_file_whichever_call_fails() {
+    let calls = calls_of_a_save("fails");
+    for (first, last) in (0..calls).flat_map(|first| [(first, first), (first, u32::MAX)]) {
+        let folder = Folder::new("fails");
+        let fail = move |call| {
+            if (first..=last).contains(&call) {
+                Err(ErrorKind::StorageFull.into())
+            } else {
+                Ok(())
+            }
+        };
+        match with_hook(fail, || folder.save(1)).0 {
+            Ok(()) => assert_eq!(folder.saved(), 1, "call {first}"),
+            Err(error) => {
+                assert_eq!(error.kind(), ErrorKind::StorageFull, "call {first}");
+                // The last call syncs the folder, after the rename.
+                assert_eq!(folder.saved(), u8::from(first == calls - 1), "call {first}");
+            }
+        }
+        assert!(folder.leftovers() <= 1, "call {first}");
+        folder.save(2).unwrap();
+        assert_eq!((folder.saved(), folder.leftovers()), (2, 0), "call {first}");
+    }
+}
+
+/// A panic cleans up nothing on the disk, and closes the files as a kill does.
+#[test]
+fn savers_that_are_killed_anywhere_leave_a_whole_file_and_one_leftover() {
+    let calls = calls_of_a_save("killed");
+    let folder = Folder::new("killed");
+    let mut newest = 0;
+    for (number, last) in (1..).zip((0..calls).chain((0..calls).rev())) {
+        let kill = move |call| if call == last { resume_unwind(Box::new(())) } else { Ok(()) };
+        let _ = with_hook(kill, || catch_unwind(|| folder.save(number)));
+        assert!([newest, number].contains(&folder.saved()) && folder.leftovers() <= 1, "call {last}");
+        newest = folder.saved();
+    }
+    assert!(newest > 0);
+}
+
+/// The other saver stands for another process, so it does not wait for its turn.
+#[test]
+fn a_save_succeeds_wherever_another_process_cleans_up() {
+    for stop in 0..calls_of_a_save("overtaken") {
+        let folder = Folder::new("overtaken");
+        let link = folder.link();
+        let clean_up = move |call| {
+            if call == stop {
+                thread::scope(|scope| {
+                    _ = scope.spawn(|| super::Target::of(&link).unwrap().remove_leftovers());
+                });
+            }
+            Ok(())
+        };
+        with_hook(clean_up, || folder.save(1)).0.unwrap();
+        assert_eq!((folder.saved(), folder.leftovers()), (1, 0), "call {stop}");
+    }
+}
+
+/// The first save stops until the second has returned, or has evidently had to wait.
+#[test]
+fn of_two_saves_the_later_one_wins() {
+    let builder = || LayeredBloomFilter::builder(100, Duration::from_secs(3600), 0.000_001);
+    for stop in 0..calls_of_a_save("later") {
+        let folder = Folder::new("later");
+        let filter = builder().build().unwrap();
+        let (stopped, is_stopped) = mpsc::channel();
+        let (returned, has_returned) = mpsc::channel();
+        let wait = move |call| {
+            if call == stop {
+                stopped.send(()).unwrap();
+                let _ = has_returned.recv_timeout(Duration::from_millis(30));
+            }
+            Ok(())
+        };
+        thread::scope(|scope| {
+            scope.spawn(|| with_hook(wait, || filter.save(folder.link())).0.unwrap());
+            let _ = is_stopped.recv();
+            filter.insert("last");
+            filter.save(folder.0.join("volume/../volume/saved")).unwrap();
+            let _ = returned.send(());
+        });
+        assert!(builder().restore_file(folder.link()).unwrap().contains("last"), "call {stop}");
+    }
+}
+
+#[test]
+fn a_save_follows_a_link_to_a_missing_file_and_spares_other_files() {
+    let folder = Folder::new("others");
+    fs::remove_file(folder.0.join("volume/saved")).unwrap();
+    let others = ["saved.new", "saved.0123abcd", "saved.1-0.new", "saved.0123abcx.new", "other.0123abcd.new"];
+    others.iter().for_each(|name| fs::write(folder.0.join("volume").join(name), "").unwrap());
+    folder.save(1).unwrap();
+    assert_eq!((folder.saved(), folder.leftovers()), (1, others.len()));
+}
+
+#[test]
+fn a_save_replaces_neither_a_socket_nor_a_link_to_itself() {
+    let folder = Folder::new("special");
+    let [socket, circle] = ["socket", "circle"].map(|name| folder.0.join(name));
+    let _listener = std::os::unix::net::UnixListener::bind(&socket).unwrap();
+    symlink("circle", &circle).unwrap();
+    assert_eq!(save(&socket, || Ok([1])).unwrap_err().to_string(), "not a regular file");
+    assert!(save(&circle, || Ok([1])).is_err() && circle.is_symlink());
+}
+
+#[test]
+fn a_read_fails_whole_whichever_call_fails() {
+    let folder = Folder::new("read");
+    let read = |failing| {
+        let fail = move |call| if call == failing { Err(ErrorKind::TimedOut.into()) } else { Ok(()) };
+        with_hook(fail, || read_if_it_begins_with(&[0], &folder.link()))
+    };
+    let (bytes, calls) = read(u32::MAX);
+    assert!(bytes.unwrap() == snapshot(0));
+    assert!((0..calls).all(|failing| read(failing).0.is_err_and(|error| error.kind() == ErrorKind::TimedOut)));
+}
+
+/// No memory holds these sparse files, so a restore that read them would report that.
+#[test]
+fn a_wrong_file_is_refused_by_its_first_bytes() {
+    let folder = Folder::new("wrong");
+    let of_filter = |path: &Path| {
+        LayeredBloomFilter::builder(1, Duration::from_secs(1), 0.1).restore_file(path).unwrap_err()
+    };
+    let of_limiter = |path: &Path| KeyLimiter::builder().key_limit(1).restore_file(path).unwrap_err();
+    let beginning_with = |first_bytes: &[u8]| {
+        let mut file = File::create(folder.link()).unwrap();
+        file.write_all(first_bytes).unwrap();
+        file.set_len(1 << 40).unwrap();
+        folder.link()
+    };
+    for error in [of_filter(&beginning_with(b"SQLite format 3")), of_limiter(&beginning_with(b""))] {
+        assert_eq!(error.downcast::<SnapshotError>().unwrap(), SnapshotError::NotASnapshot);
+    }
+    assert!(of_filter(&beginning_with(b"TOLLGATE"))
+        .to_string()
+        .starts_with("this is a snapshot of a KeyLimiter"));
+    assert!(of_limiter(&beginning_with(b"TGFILTER"))
+        .to_string()
+        .starts_with("this is a snapshot of a Layered"));
+}
