@@ -154,7 +154,7 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      r"fence.*before the slots.*", "",
      "a_default_set_while_a_name_is_interned_holds"),
     ("a principal that has the quota is not swapped", "engine/quotas.rs",
-     r"with_quota\(old\) }\)", r"\g<0>.filter(|it| old.is_new || it.gate.quota != old.gate.quota)",
+     r"with_quota\(old\) }\)", r"\g<0>.filter(|it| old.is_new || it.gate.quota() != old.gate.quota())",
      "of_two_quotas_set_at_once_the_stored_one_holds"),
     ("an event's time is written relaxed", "rate/windowed.rs",
      r"now, Release", "now, Relaxed",

@@ -10,6 +10,7 @@
 //! principals: [ name, is_overflow u8, has_spare_slot u8, last_call u64,
 //!               known admitted throttled re_recorded ghost_hits u64,
 //!               tokens f64 (NaN: no quota), reserve f64,
+//!               per_hour burst f64 (of these tokens), is_own_quota u8,
 //!               taken: [ last_ms u64, count u64 ] (of a windowed quota), open u8,
 //!               small: [ key u64, recorded_ms u64 ],
 //!               layers: [ start_ms capacity growth recorded moved salt u64, words: [ u64 ] ],
@@ -35,7 +36,7 @@ use xxhash_rust::xxh3::xxh3_64;
 pub(crate) const MAGIC: &[u8; 8] = b"TOLLGATE";
 /// Raise it when a snapshot holds something new. Read that with [`Reader::number_since`], so that
 /// older snapshots still open.
-const VERSION: u32 = 5;
+pub(crate) const VERSION: u32 = 6;
 const OLDEST_VERSION: u32 = 2;
 
 /// Why the bytes of a snapshot were refused.
@@ -120,12 +121,12 @@ pub(crate) struct Writer {
 
 impl Writer {
     /// Reserves `expected_bytes` at once, if it can. The system provides them as they are filled.
-    pub(crate) fn new(expected_bytes: u64) -> Self {
+    pub(crate) fn new(version: u32, expected_bytes: u64) -> Self {
         let mut writer = Self { bytes: Vec::new(), has_failed: false };
         // A snapshot may need far less.
         let _ = writer.bytes.try_reserve_exact(expected_bytes as usize);
         writer.extend(MAGIC);
-        writer.extend(&VERSION.to_le_bytes());
+        writer.extend(&version.to_le_bytes());
         writer
     }
 

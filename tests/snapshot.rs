@@ -521,7 +521,34 @@ fn a_sweep_between_a_restore_and_the_quota_hands_out_no_token() {
     after.sweep(2 * HOUR);
     after.set_quota("alice", Quota::per_hour(0.1, 1.0).ok(), 2 * HOUR).unwrap();
     assert!(matches!(after.track(after.intern("alice", 2 * HOUR), 1, 2 * HOUR), Decision::Throttled { .. }));
-    assert_eq!(restore(builder(), &saved, 2 * HOUR).0.sweep(3 * HOUR).principals, 1, "no quota came");
+    // No quota comes. The name goes when it would have gone without the restart.
+    let (after, _) = restore(builder(), &saved, 2 * HOUR);
+    for now in [3 * HOUR, 9 * HOUR, 21 * HOUR] {
+        assert_eq!(after.sweep(now).principals, before.sweep(now).principals, "{now}");
+    }
+    assert_eq!(after.totals(21 * HOUR).principals, 0);
+}
+
+/// Version 5 has a balance without its quota. tests/compat/README.md describes the file.
+#[test]
+fn a_limiter_of_version_5_keeps_its_balances_through_a_second_restart() {
+    let old = fs::read("tests/compat/44aab977/limiter.tollgate").unwrap();
+    let one_a_second = Quota::per_hour(3600.0, 1.0).unwrap();
+    let at = |seconds: u64| {
+        let now = std::time::Duration::from_secs(1_796_004_200 + seconds);
+        tollgate::KeyLimiter::builder().key_limit(2000).clock(move || now)
+    };
+    let by_default = at(2).quota(one_a_second).restore(&old).unwrap();
+    let by_its_own = at(2).restore(&old).unwrap();
+    by_its_own.set_quota("spent", Some(one_a_second)).unwrap();
+    for limiter in [by_default, by_its_own] {
+        assert_eq!(limiter.remaining("spent"), 7);
+        // The new file has the quota, so a faster default does not refill the balance.
+        let again =
+            at(12).quota(Quota::per_hour(1e6, 1.0).unwrap()).restore(&limiter.snapshot().unwrap()).unwrap();
+        again.set_quota("spent", Some(one_a_second)).unwrap();
+        assert_eq!((again.remaining("spent"), again.remaining("full")), (17, 0));
+    }
 }
 
 /// With more bytes, the snapshot of an engine that was full of principals would not open whole.

@@ -10,7 +10,11 @@ use crate::filter::Window;
 /// What a call wants to do with a key that is not known.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Ask {
-    Charge { source: Option<u64> },
+    Charge {
+        source: Option<u64>,
+    },
+    /// A charge without a source, whose caller counts a refusal itself (check.rs).
+    Check,
     Touch,
     Record,
 }

@@ -16,6 +16,7 @@ use super::slot::Loaded;
 use super::tally::Tallied;
 use super::{Engine, Principal, PrincipalId};
 use crate::filter::{Found, HashedKey};
+use crate::quota::gate::Refused;
 use crate::sync::Ordering::Relaxed;
 
 /// The cache lines of so many keys are on their way while one is decided. A processor has room for
@@ -93,9 +94,14 @@ impl Engine {
                 break;
             };
             principal.catch_up(tallied);
-            if let Some(refusal) = self.refuse_without_draft(call, principal, tallied, keys) {
-                outcomes[0] = refusal;
-                return;
+            if let (&[key], Ask::Charge { source: None }) = (keys, call.ask) {
+                if let Some(refused) = Self::refuse_without_draft(call, principal, tallied, key) {
+                    principal.shared.throttled.fetch_add(1, Relaxed);
+                    let retry_after_ms =
+                        retry_after(refused, key.hash.spread(), self.config.max_throttle_ms());
+                    outcomes[0] = Outcome::Throttled { retry_after_ms };
+                    return;
+                }
             }
             let (filled, is_published) = {
                 let next = &mut None;
@@ -125,25 +131,16 @@ impl Engine {
     /// Refuses a single new key that is over a limit, as a draft would. Most calls of a flood end
     /// here. A call with a source needs a draft, because its refusal may change the principal.
     #[inline(always)]
-    fn refuse_without_draft(
-        &self,
+    pub(super) fn refuse_without_draft(
         call: &Call<'_>,
         principal: &Principal,
         tallied: Tallied,
-        keys: &[HashedKey],
-    ) -> Option<Outcome> {
-        let (&[key], Ask::Charge { source: None }) = (keys, call.ask) else { return None };
+        key: HashedKey,
+    ) -> Option<Refused> {
         // The limits come first, so that a key within them is not searched for twice.
         let refused = principal.payment(None, tallied, call.window).err()?;
-        let retry_after_ms = retry_after(refused, key.hash.spread(), self.config.max_throttle_ms());
-        if principal.keys.find(key, call.window) != Found::Absent {
-            return None;
-        }
-        if !call.seat.slot.agrees_with_table(principal) {
-            return None;
-        }
-        principal.shared.throttled.fetch_add(1, Relaxed);
-        Some(Outcome::Throttled { retry_after_ms })
+        let is_new = principal.keys.find(key, call.window) == Found::Absent;
+        (is_new && call.seat.slot.agrees_with_table(principal)).then_some(refused)
     }
 
     /// A call can be long, or pinned. At its own time it would revive keys that have expired for

@@ -104,6 +104,7 @@ impl<'a> Draft<'a> {
             (Found::Recent, _) => Ok(Outcome::Known),
             (Found::Absent, Ask::Touch) => Ok(Outcome::New),
             (Found::Absent, Ask::Charge { source }) => self.admit(key, source, attempt),
+            (Found::Absent, Ask::Check) => self.admit(key, None, attempt),
             (Found::Absent, Ask::Record)
             | (Found::OlderInLayer(_) | Found::OlderInSet | Found::OlderInTable, _) => {
                 self.record_uncharged(key, found, attempt)
@@ -277,7 +278,7 @@ impl<'a> Draft<'a> {
         if self.admitted > 0 {
             shared.rate.record_many(self.admitted, window.now_ms, window.window_ms);
         }
-        if self.throttled > 0 {
+        if self.throttled > 0 && self.call.ask != Ask::Check {
             shared.throttled.fetch_add(self.throttled.into(), Relaxed);
         }
         if self.refused_for_memory > 0 {

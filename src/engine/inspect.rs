@@ -1,14 +1,13 @@
 //! What a `KeyLimiter` reads from its engine, beside its public calls.
 
 use super::{Engine, Principal, PrincipalId};
-use crate::decision::Refusal;
 
 /// Where a name stands against its limits.
 pub(crate) struct Usage {
     pub(crate) key_limit: u64,
     pub(crate) live_keys: u64,
     /// `None` without a quota.
-    pub(crate) tokens: Option<f64>,
+    pub(crate) tokens: Option<u64>,
 }
 
 impl Engine {
@@ -23,21 +22,6 @@ impl Engine {
         self.registry.find(name)
     }
 
-    /// The limit that would refuse a new key, and the whole wait in milliseconds.
-    pub(crate) fn reached_limit(&self, id: PrincipalId, now_ms: u64) -> Option<(Refusal, u64)> {
-        let reached = |principal: &Principal| {
-            let tallied = principal.tallied();
-            // After the tally, so that none of its keys is later than this time.
-            let window = self.window(self.time.at(now_ms));
-            let wait_ms = principal.payment(None, tallied, window).err()?.wait_ms;
-            match principal.gate.payment(None, tallied.spent(), window.now_ms) {
-                Err(by_quota) if by_quota.wait_ms == wait_ms => Some((Refusal::Quota, wait_ms)),
-                _ => Some((Refusal::KeyLimit, wait_ms)),
-            }
-        };
-        self.registry.peek(id, reached).flatten()
-    }
-
     /// Creates no principal, and keeps none from going idle.
     pub(crate) fn usage_of(&self, name: &str, now_ms: u64) -> Usage {
         let usage = |principal: &Principal| {
@@ -46,7 +30,7 @@ impl Engine {
             (!principal.is_new).then(|| Usage {
                 key_limit: principal.key_limit,
                 live_keys: principal.keys.stats(window).live_pids,
-                tokens: principal.gate.tokens(window.now_ms),
+                tokens: principal.gate.whole_tokens(window.now_ms),
             })
         };
         if let Some(usage) = self.find(name).and_then(|id| self.registry.with(id, usage)).flatten() {
@@ -54,7 +38,7 @@ impl Engine {
         }
         let (quota, key_limit) = self.limits_of(name);
         let window_ms = self.config.limiter_config().window_ms;
-        Usage { key_limit, live_keys: 0, tokens: quota.map(|quota| quota.capacity(window_ms)) }
+        Usage { key_limit, live_keys: 0, tokens: quota.map(|quota| quota.capacity(window_ms) as u64) }
     }
 
     pub(crate) fn principal_count(&self) -> u32 {

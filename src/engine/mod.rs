@@ -19,6 +19,7 @@ use totals::LastingCounts;
 mod call;
 mod calls;
 mod capacity;
+mod check;
 mod decide;
 mod draft;
 mod expected;
@@ -44,6 +45,7 @@ mod sweep;
 mod tally;
 mod totals;
 
+pub(crate) use check::Checked;
 pub use pinned::Pinned;
 pub use principal::PrincipalId;
 
@@ -143,7 +145,7 @@ impl Engine {
     /// `max_principals`.
     #[inline]
     pub fn intern(&self, name: &str, now_ms: u64) -> PrincipalId {
-        self.registry.find_by_hint(name).unwrap_or_else(|| self.intern_by_map(name, now_ms))
+        self.registry.load_by_hint(name).map_or_else(|| self.intern_by_map(name, now_ms), |(id, ..)| id)
     }
 
     fn intern_by_map(&self, name: &str, now_ms: u64) -> PrincipalId {

@@ -338,7 +338,7 @@ impl Principal {
                 + sources_bytes,
             rate_per_hour: self.shared.rate.per_hour(window.now_ms, window.window_ms),
             tokens: self.gate.tokens(window.now_ms).unwrap_or(f64::NAN),
-            quota_per_hour: self.gate.quota.map_or(f64::NAN, |quota| quota.rate_per_hour()),
+            quota_per_hour: self.gate.quota().map_or(f64::NAN, |quota| quota.rate_per_hour()),
             ..self.keys.stats(window)
         }
     }

@@ -12,7 +12,8 @@
 //! A name with a key limit of its own must not share the overflow gate, where that limit would not
 //! hold. So if it finds the row full, a second row is made for such names.
 
-use super::{free::FreeSlots, hints::Hints, known::KnownCounts, names::Names, slot::Slot};
+use super::slot::{Loaded, Slot};
+use super::{free::FreeSlots, hints::Hints, known::KnownCounts, names::Names};
 use super::{Principal, PrincipalId};
 use crate::config::{Config, BYTES_PER_PRINCIPAL_SLOT};
 use crate::memory::NameMemory;
@@ -190,12 +191,14 @@ impl Registry {
     }
 
     /// The quick way to nearly all principals that are no longer new. Wait-free.
-    #[inline]
-    pub(super) fn find_by_hint(&self, name: &str) -> Option<PrincipalId> {
-        let loaded = self.seat_at(self.hints.slot_of(self.names.hash_of(name))?)?.slot.load();
+    #[inline(always)]
+    pub(super) fn load_by_hint(&self, name: &str) -> Option<(PrincipalId, Seat<'_>, Loaded)> {
+        let seat = self.seat_at(self.hints.slot_of(self.names.hash_of(name))?)?;
+        let loaded = seat.slot.load();
         let principal = loaded.as_deref()?;
         // Of two principals with one name, the loser of the race stays new.
-        (!principal.is_new && *principal.name == *name).then_some(principal.id)
+        let id = (!principal.is_new && *principal.name == *name).then_some(principal.id)?;
+        Some((id, seat, loaded))
     }
 
     /// The number of a free slot, which no other thread gets.

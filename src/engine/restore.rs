@@ -11,7 +11,7 @@ use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
 use crate::filter::{SavedKeys, Window, SLICES};
 use crate::memory::NameMemory;
 use crate::quota::gate::Gate;
-use crate::snapshot::{can_allocate, out_of_memory, Head, Reader, Restored, SnapshotError, Writer};
+use crate::snapshot::{can_allocate, out_of_memory, Head, Reader, Restored, SnapshotError, Writer, VERSION};
 use crate::sync::Ordering::Relaxed;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -33,8 +33,8 @@ impl Engine {
     /// Creates an engine that knows what a snapshot holds, and returns it with what could be kept.
     ///
     /// The engine goes on with the snapshot's seed, not with the config's. `now_ms` is by the clock
-    /// of the engine that made the snapshot. Set the quotas and key limits of names again: a
-    /// snapshot does not hold them.
+    /// of the engine that made the snapshot. Set the quotas and key limits of names again, before
+    /// their first call. Each name then has the tokens that it would have without the restart.
     ///
     /// # Errors
     /// Returns an error if the bytes are cut, damaged, or of another version. In that case, create
@@ -125,7 +125,8 @@ impl Engine {
         let rows = if reader.version >= 5 && reader.flag()? { Rows::MainOrSpare } else { Rows::Main };
         let [last_call_ms] = reader.numbers()?;
         let counts = reader.numbers()?;
-        let gate = Gate::read(reader, head.taken_ms, window.now_ms + window.window_ms)?;
+        let kept_ms = head.taken_ms..window.now_ms + window.window_ms;
+        let gate = Gate::read(reader, self.config.limiter_config(), self.config.default_quota(), kept_ms)?;
         let keys =
             SavedKeys::read(reader, window, |recorded_ms| head.converted(recorded_ms, window.period_ms))?;
         let id =
@@ -166,9 +167,9 @@ impl Engine {
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
     ///
-    /// Calls may go on. A key that is admitted meanwhile may or may not be in the snapshot. The
-    /// quotas and key limits of names are not in it, because the host keeps them. The seed is in
-    /// it, so keep the bytes secret.
+    /// Calls may go on. A key that is admitted meanwhile may or may not be in the snapshot. A restore
+    /// sets no quota or key limit of a name, because the host keeps them. The seed is in the
+    /// bytes, so keep them secret.
     ///
     /// # Panics
     /// Panics if the system has no memory for the bytes. [`try_snapshot`](Self::try_snapshot) does
@@ -186,7 +187,7 @@ impl Engine {
         let (now_ms, lead_ms) = self.time.with_lead_at(now_ms);
         let window = self.window(now_ms);
         let most_bytes = self.budget.used();
-        let mut writer = Writer::new(most_bytes);
+        let mut writer = Writer::new(VERSION, most_bytes);
         Head { seed: self.config.seed(), taken_ms: now_ms, lead_ms, period_ms: window.period_ms }
             .write(&mut writer);
         // A new principal holds nothing yet, and may still lose the race for its name.
@@ -212,7 +213,7 @@ impl Engine {
             shared.re_recorded.load(Relaxed),
             principal.ghost_hits,
         ]);
-        principal.gate.write(writer, window.now_ms);
+        principal.gate.write(writer, self.config.limiter_config(), window.now_ms);
         principal.keys.write(writer, window);
     }
 }

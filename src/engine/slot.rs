@@ -5,6 +5,7 @@
 
 use super::principal::Principal;
 use crate::filter::Window;
+use crate::quota::LimiterConfig;
 use crate::sync::Ordering::{Acquire, Relaxed};
 use crate::sync::{fence, Arc, AtomicU32, AtomicU64, Guard, Swap};
 
@@ -90,10 +91,10 @@ impl Slot {
     ///
     /// A slow call may still add a key to the tally. That key has expired by the sweep's time, but
     /// its token and its count must not be lost. So this closes the tally, and includes it.
-    pub(super) fn retire(&self, window: Window) -> Option<Principal> {
+    pub(super) fn retire(&self, config: LimiterConfig, window: Window) -> Option<Principal> {
         let loaded = self.load();
         let is_idle = !window.is_live(self.last_call_ms.load(Relaxed));
         let last = loaded.as_ref().filter(|principal| is_idle && principal.is_listed())?.successor();
-        (last.gate.is_as_new(window.now_ms) && self.replace(&loaded, None)).then_some(last)
+        (last.gate.is_as_new(config, window.now_ms) && self.replace(&loaded, None)).then_some(last)
     }
 }

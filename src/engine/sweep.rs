@@ -50,8 +50,18 @@ impl Engine {
         }
     }
 
+    /// Frees what has expired for one name, without waiting for the next sweep.
+    #[cold]
+    pub(crate) fn sweep_name(&self, name: &str, now_ms: u64) {
+        let window = self.window(self.time.advance(now_ms));
+        if let Some(seat) = self.registry.find(name).and_then(|id| self.registry.seat(id)) {
+            drop_expired(seat.slot, window);
+            self.drop_if_idle(seat.slot, window);
+        }
+    }
+
     fn drop_if_idle(&self, slot: &Slot, window: Window) -> bool {
-        let Some(idle) = slot.retire(window) else { return false };
+        let Some(idle) = slot.retire(self.config.limiter_config(), window) else { return false };
         self.registry.free(&idle);
         self.keep_counts_of_dropped(&idle, window);
         true

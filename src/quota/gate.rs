@@ -8,10 +8,9 @@
 //! next quota goes on from what it has left by then. So nobody gets a new burst by going unlimited
 //! and back.
 //!
-//! A snapshot keeps no quotas. So after a restore the default holds, until the host sets a name's
-//! quota again. A smaller default cuts tokens, and one with a shorter window drops admissions. The
-//! name's first quota within a window of the restore undoes both: the gate remembers what the
-//! snapshot had left, and what was charged since. Later changes only see the limiter in force.
+//! A snapshot has the limiter with its quota, so it goes on as if nothing had happened. But the
+//! host keeps the quotas of names. Until it has set one again, the default holds. If that is not
+//! the saved quota, the gate sets the saved limiter aside, and the name's next quota goes on from it.
 
 use super::bucket::Refill;
 use super::shared_bucket::{Balance, Level, SharedBucket, Spent};
@@ -19,11 +18,15 @@ use super::terms::{Limiter, LimiterConfig, Quota};
 use super::windowed_limiter::{SampleCount, Span, WindowedLimiter};
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
+use std::ops::Range;
 
 /// What a limiter had left when a snapshot was taken.
 struct SavedBalance {
     since_ms: u64,
-    /// Until then, it counts for the first quota that the host sets for the name.
+    /// `None` if there was no limiter, and then the level is full. Snapshots before version 6 have
+    /// none either: such a balance refills under the quota that it gets.
+    quota: Option<Quota>,
+    /// From then on it no longer counts, unless it has its quota and nothing was charged since.
     until_ms: u64,
     level: Level,
     /// What a windowed limiter had counted, the oldest sample first.
@@ -31,7 +34,18 @@ struct SavedBalance {
 }
 
 const FULL: SavedBalance =
-    SavedBalance { since_ms: 0, until_ms: u64::MAX, level: Level::FULL, taken: Vec::new() };
+    SavedBalance { since_ms: 0, quota: None, until_ms: u64::MAX, level: Level::FULL, taken: Vec::new() };
+
+impl SavedBalance {
+    fn lacks_its_quota(&self) -> bool {
+        self.quota.is_none() && self.level.bucket.is_finite()
+    }
+
+    /// The saved limiter, which has gone on since.
+    fn meter(&self, config: LimiterConfig) -> Option<Meter> {
+        self.quota.map(|quota| Meter::with(quota, config, self))
+    }
+}
 
 /// The limiter of one quota.
 #[derive(Clone)]
@@ -89,6 +103,38 @@ impl Meter {
             Self::Window(window) => window.tokens(now_ms),
         }
     }
+
+    /// Whether a new limiter would equal this one.
+    fn is_full(&self, now_ms: u64) -> bool {
+        match self {
+            Self::Bucket(bucket) => bucket.is_full(now_ms),
+            Self::Window(window) => window.taken(now_ms).is_empty(),
+        }
+    }
+
+    /// The limiter that a restore has set aside, less the keys that the `running` one has `charged`.
+    fn less(self, charged: u32, running: Self, now_ms: u64) -> Self {
+        match (self, running) {
+            // The running one may have refilled while the other was full, so the higher one counts.
+            (Self::Bucket(saved), Self::Bucket(running)) => {
+                let level = running.level(now_ms);
+                let tokens = (saved.level(now_ms).bucket - f64::from(charged)).max(level.bucket);
+                Self::Bucket(SharedBucket::holding(
+                    running.refill(),
+                    Level { bucket: tokens, ..level },
+                    now_ms,
+                ))
+            }
+            // A default quota with a shorter window has dropped older admissions. Add them back.
+            (Self::Window(saved), Self::Window(running)) => {
+                let count = charged.min(running.span.limit - running.tokens(now_ms) as u32);
+                let taken = [saved.taken(now_ms), &[SampleCount { last_ms: now_ms, count }]].concat();
+                let both = WindowedLimiter::after(running.span, &taken);
+                Self::Window(if both.tokens(now_ms) < running.tokens(now_ms) { both } else { running })
+            }
+            (_, running) => running,
+        }
+    }
 }
 
 /// There is no token. The next one comes after `wait_ms`, and then one every `interval_ms`.
@@ -110,44 +156,91 @@ pub(crate) enum Payment {
 /// A principal's quota at one moment.
 #[derive(Clone, Default)]
 pub(crate) struct Gate {
-    pub(crate) quota: Option<Quota>,
-    /// Counts against the quota. Without one, it is the limiter of the last quota, if any.
+    /// The quota in force, or else the last one.
+    metered: Option<Quota>,
+    /// Counts against that quota.
     meter: Option<Meter>,
+    is_in_force: bool,
+    /// The host has set this quota for the name, or has set that it has none.
+    is_own: bool,
+    /// What a restore has set aside for the name's next quota.
     restored: Option<Arc<SavedBalance>>,
-    /// Tokens that were charged, modulo 2^32. Only used after a restore.
+    /// Tokens that were charged. Only used after a restore.
     charged: u32,
 }
 
 impl Gate {
-    /// A gate without a quota. Its first one goes on with what was left at `since_ms`.
-    pub(crate) fn read(reader: &mut Reader<'_>, since_ms: u64, until_ms: u64) -> Option<Self> {
+    /// A gate without a quota in force. It will get the `default`. `kept_ms` is the time from the
+    /// snapshot until a window after the restore.
+    pub(crate) fn read(
+        reader: &mut Reader<'_>,
+        config: LimiterConfig,
+        default: Option<Quota>,
+        kept_ms: Range<u64>,
+    ) -> Option<Self> {
+        let Range { start: since_ms, end: until_ms } = kept_ms;
         let [bucket, reserve] = [reader.numbers::<1>()?[0], reader.number_since(4)?].map(f64::from_bits);
+        let [per_hour, burst] = [reader.number_since(6)?, reader.number_since(6)?].map(f64::from_bits);
+        let was_own = reader.version >= 6 && reader.flag()?;
         let taken = reader.list(|reader| {
             let [last_ms, count] = reader.numbers()?;
             // Nothing was taken after the snapshot, whatever it says.
             Some(SampleCount { last_ms: last_ms.min(since_ms), count: count.min(u32::MAX.into()) as u32 })
         })?;
-        let left = SavedBalance { since_ms, until_ms, level: Level { bucket, reserve }, taken };
-        Some(Self { restored: bucket.is_finite().then(|| Arc::new(left)), ..Self::default() })
+        let quota = Quota::per_hour(per_hour, burst).ok();
+        let saved = if bucket.is_finite() {
+            SavedBalance { since_ms, quota, until_ms, level: Level { bucket, reserve }, taken }
+        } else {
+            SavedBalance { since_ms, until_ms, ..FULL }
+        };
+        let (metered, meter) = (saved.quota, saved.meter(config));
+        let is_default =
+            !was_own && !saved.lacks_its_quota() && saved.quota.is_none_or(|quota| Some(quota) == default);
+        let restored = (!is_default).then(|| Arc::new(saved));
+        Some(Self { metered, meter, restored, ..Self::default() })
     }
 
-    pub(crate) fn write(&self, writer: &mut Writer, now_ms: u64) {
-        let (level, taken) = match (&self.meter, self.restored.as_deref()) {
+    pub(crate) fn write(&self, writer: &mut Writer, config: LimiterConfig, now_ms: u64) {
+        const NONE: Level = Level { bucket: f64::NAN, reserve: f64::NAN };
+        // What is set aside must outlast any number of restarts, until the host sets the quota.
+        let (quota, meter, is_own) = match self.untouched() {
+            Some(saved) => (saved.quota, saved.meter(config), true),
+            None => (self.metered, self.meter.clone(), self.is_own),
+        };
+        let (level, taken) = match (&meter, self.set_aside(now_ms)) {
             (Some(Meter::Bucket(bucket)), _) => (bucket.level(now_ms), &[][..]),
             (Some(Meter::Window(window)), _) => {
                 (Level { bucket: window.tokens(now_ms), reserve: 0.0 }, window.taken(now_ms))
             }
-            (None, Some(left)) if now_ms < left.until_ms => (left.level, &left.taken[..]),
-            (None, _) => (Level { bucket: f64::NAN, reserve: f64::NAN }, &[][..]),
+            (None, Some(saved)) if saved.lacks_its_quota() => (saved.level, &saved.taken[..]),
+            (None, _) => (NONE, &[][..]),
         };
-        writer.numbers([level.bucket, level.reserve].map(f64::to_bits));
+        let [per_hour, burst] = quota.map_or([f64::NAN; 2], |quota| [quota.rate_per_hour(), quota.burst()]);
+        writer.numbers([level.bucket, level.reserve, per_hour, burst].map(f64::to_bits));
+        writer.byte(is_own.into());
         writer.list(taken.iter().map(|taken| [taken.last_ms, taken.count.into()]), Writer::numbers);
+    }
+
+    /// What a restore has set aside, if it is exactly what the name would have without the restart.
+    fn untouched(&self) -> Option<&SavedBalance> {
+        self.restored.as_deref().filter(|saved| self.charged == 0 && !saved.lacks_its_quota())
+    }
+
+    /// What a restore has set aside, if it still counts.
+    fn set_aside(&self, now_ms: u64) -> Option<&SavedBalance> {
+        self.untouched().or(self.restored.as_deref().filter(|saved| now_ms < saved.until_ms))
+    }
+
+    /// The quota in force.
+    #[inline]
+    pub(crate) fn quota(&self) -> Option<Quota> {
+        self.metered.filter(|_| self.is_in_force)
     }
 
     /// The limiter in force.
     #[inline(always)]
     fn meter(&self) -> Option<&Meter> {
-        self.quota.and(self.meter.as_ref())
+        self.meter.as_ref().filter(|_| self.is_in_force)
     }
 
     /// What one new key would take. `count` is what the key's source brought within
@@ -172,7 +265,7 @@ impl Gate {
             (Payment::Place { at_ms }, Some(Meter::Window(window))) => window.take(at_ms),
             _ => unreachable!("the payment is of another gate"),
         }
-        self.charged = self.charged.wrapping_add(1);
+        self.charged = self.charged.saturating_add(1);
     }
 
     /// The ticks that are spent after a payment of a call without a source. `None` for a windowed
@@ -188,9 +281,9 @@ impl Gate {
 
     /// Makes all the payments that `spent` stands for.
     pub(crate) fn spend(&mut self, spent: Spent) {
-        if let (Some(_), Some(Meter::Bucket(bucket))) = (self.quota, &mut self.meter) {
+        if let (true, Some(Meter::Bucket(bucket))) = (self.is_in_force, &mut self.meter) {
             *bucket = bucket.after(spent);
-            self.charged = self.charged.wrapping_add(spent.tokens as u32);
+            self.charged = self.charged.saturating_add(spent.tokens as u32);
         }
     }
 
@@ -202,48 +295,39 @@ impl Gate {
         config: LimiterConfig,
         now_ms: u64,
     ) -> Self {
-        let Some(new) = quota else { return Self { quota, ..self.clone() } };
-        let meter = match (&self.meter, self.restored.as_deref()) {
-            (Some(meter), Some(restored)) if is_own && now_ms < restored.until_ms => {
-                self.corrected(meter.next(new, config, now_ms), restored, new, config, now_ms)
-            }
-            (Some(meter), _) if self.quota == quota => meter.clone(),
-            (Some(meter), _) => meter.next(new, config, now_ms),
-            (None, Some(restored)) => Meter::with(new, config, restored),
-            (None, None) => Meter::with(new, config, &SavedBalance { since_ms: now_ms, ..FULL }),
+        let running = self.with_quota(quota, config, now_ms);
+        let next = match self.set_aside(now_ms).filter(|_| is_own) {
+            Some(saved) => self.resumed(saved, running, config, now_ms),
+            None => running,
         };
-        Self { quota, meter: Some(meter), restored: self.restored.clone().filter(|_| !is_own), ..*self }
+        Self { is_own, restored: self.restored.clone().filter(|_| !is_own), ..next }
     }
 
-    /// The limiter of the first quota that is set for the name after a restore. `next` is made from
-    /// what the limiter in force has left.
-    fn corrected(
-        &self,
-        next: Meter,
-        restored: &SavedBalance,
-        quota: Quota,
-        config: LimiterConfig,
-        now_ms: u64,
-    ) -> Meter {
-        // As if the quota had been in force since the snapshot, without a charge.
-        let before = Meter::with(quota, config, restored);
-        match (next, &before) {
-            // A smaller default quota has cut the tokens.
-            (Meter::Bucket(bucket), _) => {
-                let level = bucket.level(now_ms);
-                let tokens = (before.tokens(now_ms) - f64::from(self.charged)).max(level.bucket);
-                let level = Level { bucket: tokens, ..level };
-                Meter::Bucket(SharedBucket::holding(bucket.refill(), level, now_ms))
-            }
-            // A default quota with a shorter window has dropped older admissions. Add them back.
-            (Meter::Window(window), Meter::Window(before)) => {
-                let count = self.charged.min(window.span.limit - window.tokens(now_ms) as u32);
-                let taken = [before.taken(now_ms), &[SampleCount { last_ms: now_ms, count }]].concat();
-                let both = WindowedLimiter::after(window.span, &taken);
-                Meter::Window(if both.tokens(now_ms) < window.tokens(now_ms) { both } else { window })
-            }
-            (next, _) => next,
+    fn with_quota(&self, quota: Option<Quota>, config: LimiterConfig, now_ms: u64) -> Self {
+        let Some(new) = quota else { return Self { is_in_force: false, ..self.clone() } };
+        let meter = match (&self.meter, self.restored.as_deref()) {
+            (Some(meter), _) if self.metered == quota => meter.clone(),
+            (Some(meter), _) => meter.next(new, config, now_ms),
+            (None, Some(saved)) if saved.lacks_its_quota() => Meter::with(new, config, saved),
+            (None, _) => Meter::with(new, config, &SavedBalance { since_ms: now_ms, ..FULL }),
+        };
+        Self { metered: quota, meter: Some(meter), is_in_force: true, ..self.clone() }
+    }
+
+    /// The gate for the name's first quota after a restore, which `running` has already.
+    fn resumed(&self, saved: &SavedBalance, running: Self, config: LimiterConfig, now_ms: u64) -> Self {
+        let aside = Self { metered: saved.quota, meter: saved.meter(config), ..self.clone() };
+        let mut next = aside.with_quota(running.quota(), config, now_ms);
+        if self.charged == 0 {
+            return next;
         }
+        next.meter = match (next.meter, running.meter) {
+            (Some(saved), Some(meter)) if running.is_in_force => {
+                Some(saved.less(self.charged, meter, now_ms))
+            }
+            (saved, _) => saved,
+        };
+        next
     }
 
     /// Milliseconds until there is a token beyond those for `ahead` others. 0 without a quota.
@@ -269,12 +353,21 @@ impl Gate {
     }
 
     /// Whether a new gate would equal this one, so that forgetting it hands out no token.
-    pub(crate) fn is_as_new(&self, now_ms: u64) -> bool {
-        match &self.meter {
-            Some(Meter::Bucket(bucket)) => bucket.is_full(now_ms),
-            Some(Meter::Window(window)) => window.taken(now_ms).is_empty(),
-            None => self.restored.as_ref().is_none_or(|left| now_ms >= left.until_ms),
-        }
+    pub(crate) fn is_as_new(&self, config: LimiterConfig, now_ms: u64) -> bool {
+        let is_saved_as_new = |saved: &SavedBalance| match saved.meter(config) {
+            Some(meter) => meter.is_full(now_ms),
+            None => self.meter.is_some() || !saved.lacks_its_quota(),
+        };
+        self.meter.as_ref().is_none_or(|meter| meter.is_full(now_ms))
+            && self.set_aside(now_ms).is_none_or(is_saved_as_new)
+    }
+
+    /// How many keys pass now, one after the other. `None` without a quota.
+    pub(crate) fn whole_tokens(&self, now_ms: u64) -> Option<u64> {
+        self.meter().map(|meter| match meter {
+            Meter::Bucket(bucket) => bucket.whole_tokens(now_ms),
+            Meter::Window(window) => window.tokens(now_ms) as u64,
+        })
     }
 }
 
@@ -389,7 +482,7 @@ mod tests {
             assert_eq!(test.admitted(7, 0), 7);
             test.set(None, true, 0);
             assert_eq!((test.admitted(1000, 0), test.gate.tokens(0)), (1000, None));
-            assert!(!test.gate.is_as_new(0), "{config:?}: a new one would be full");
+            assert!(!test.gate.is_as_new(config, 0), "{config:?}: a new one would be full");
             test.set(None, false, 0);
             test.set(quota(10.0, 1.0), true, 0);
             assert!((test.tokens(0) - 3.0).abs() < 1e-6, "{config:?}");

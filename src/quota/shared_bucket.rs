@@ -173,6 +173,11 @@ impl SharedBucket {
         Level { bucket: refill.tokens(self.bucket.level(now)), reserve }
     }
 
+    /// Unlike [`level`](Self::level), this counts all that a very fast bucket keeps for a moment.
+    pub(crate) fn whole_tokens(&self, now_ms: u64) -> u64 {
+        self.bucket.level(self.ticks(now_ms)) / self.refill().interval
+    }
+
     pub(crate) fn is_full(&self, now_ms: u64) -> bool {
         let (now, full) = (self.ticks(now_ms), self.refill().full);
         self.bucket.level(now) >= full && self.reserve(now) == full

@@ -19,6 +19,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 pub(super) const MAGIC: &[u8; 8] = b"TGFILTER";
 const VERSION: u32 = 1;
+/// Later versions add nothing that a filter uses, and older releases could not read them.
+const SNAPSHOT_VERSION: u32 = 5;
 /// Two empty lists.
 const NO_TABLE: [u64; 2] = [0, 0];
 
@@ -37,7 +39,7 @@ pub(super) fn write(filter: &LayeredBloomFilter, now_ms: u64) -> io::Result<Vec<
     let ring = state.counted_ring();
     let most_bytes = filter.memory_bytes();
 
-    let mut writer = Writer::new(most_bytes);
+    let mut writer = Writer::new(SNAPSHOT_VERSION, most_bytes);
     Head { seed: filter.seed, taken_ms, lead_ms, period_ms: window.period_ms }.write(&mut writer);
     write_principal(&mut writer, taken_ms, ring.live(window).is_empty());
     writer.list(filter.exact_keys.beside(&ring, filter.seed, window), Writer::numbers);
@@ -97,7 +99,10 @@ impl<'a> Saved<'a> {
         reader.rest.split_off(..PRINCIPAL_BYTES)?;
         let exact_keys = reader.list(Reader::numbers)?;
         let layers = reader.list(SavedLayer::read)?;
-        let is_whole = has_one_principal && reader.numbers()? == NO_TABLE && reader.rest.is_empty();
+        let is_whole = reader.version == SNAPSHOT_VERSION
+            && has_one_principal
+            && reader.numbers()? == NO_TABLE
+            && reader.rest.is_empty();
         is_whole.then_some(Self { head, exact_keys, layers })
     }
 }

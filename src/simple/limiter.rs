@@ -2,8 +2,9 @@
 
 use super::{clock::Clock, sweeper::Sweeper, tenant::NameBuffer};
 use super::{Key, KeyLimiterBuilder, Reason, Refused, ToKey};
+use crate::engine::Checked;
 use crate::sync::{AtomicU64, Ordering::Relaxed};
-use crate::{file, snapshot, Decision, Engine, PrincipalId, Refusal, Restored};
+use crate::{file, snapshot, Engine, Restored};
 use std::path::Path;
 use std::{fmt, io};
 
@@ -67,48 +68,28 @@ impl KeyLimiter {
     pub(crate) fn check_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> Result<(), Refused> {
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
-        self.decide(name, key.number(self.engine.config().seed()), now_ms)
+        self.decide(name, key.number(self.engine.config().seed()), now_ms).map(drop)
     }
 
-    fn decide(&self, name: &str, key: u64, now_ms: u64) -> Result<(), Refused> {
+    /// Returns whether the key was new.
+    fn decide(&self, name: &str, key: u64, now_ms: u64) -> Result<bool, Refused> {
         self.sweeper.step_if_due(&self.engine, now_ms);
         let mut steps = 0;
         loop {
-            let Err(refused) = self.ask_engine(name, key, now_ms) else { return Ok(()) };
-            if matches!(refused.reason, Reason::Quota | Reason::KeyLimit) {
-                return Err(refused);
-            }
+            let refused = |reason, retry_after_ms| Err(Refused { reason, retry_after_ms });
+            let reason = match self.engine.check(name, key, now_ms) {
+                Checked::Known => return Ok(false),
+                Checked::New => return Ok(true),
+                Checked::OverQuota { wait_ms } => return refused(Reason::Quota, wait_ms),
+                Checked::OverKeyLimit { wait_ms } => return refused(Reason::KeyLimit, wait_ms),
+                Checked::NoMemory => Reason::Memory,
+                Checked::NoSlot => Reason::TooManyTenants,
+            };
             if steps == MOST_STEPS_FOR_ROOM || !self.sweeper.step_if_due(&self.engine, now_ms) {
                 self.refused_for_room.fetch_add(1, Relaxed);
-                return Err(refused);
+                return refused(reason, self.engine.config().layer_period_ms());
             }
             steps += 1;
-        }
-    }
-
-    /// Lock-free: it begins again only if another call has dropped the tenant, or made room in it.
-    #[inline]
-    fn ask_engine(&self, name: &str, key: u64, now_ms: u64) -> Result<(), Refused> {
-        let engine = &self.engine;
-        let without_room = |reason| Refused { reason, retry_after_ms: engine.config().layer_period_ms() };
-        loop {
-            let tenant = engine.intern(name, now_ms);
-            if tenant == PrincipalId::OVERFLOW {
-                return Err(without_room(Reason::TooManyTenants));
-            }
-            let refused_for_memory = engine.refused_for_memory();
-            match engine.track(tenant, key, now_ms) {
-                Decision::Known | Decision::Admitted => return Ok(()),
-                Decision::Stale => continue,
-                Decision::Throttled { .. } => {}
-            }
-            if let Some((limit, retry_after_ms)) = engine.reached_limit(tenant, now_ms) {
-                let reason = if limit == Refusal::Quota { Reason::Quota } else { Reason::KeyLimit };
-                return Err(Refused { reason, retry_after_ms });
-            }
-            if engine.refused_for_memory() != refused_for_memory {
-                return Err(without_room(Reason::Memory));
-            }
         }
     }
 

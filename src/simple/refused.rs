@@ -35,7 +35,8 @@ impl Refused {
     /// Returns the time until the key would pass, if its tenant makes no other call until then.
     ///
     /// It is at least a millisecond. Nobody knows when there will be room again, so for
-    /// [`Reason::Memory`] and [`Reason::TooManyTenants`] it is a third of the window.
+    /// [`Reason::Memory`] and [`Reason::TooManyTenants`] it is a third of the window. Under a key
+    /// limit of 0 no key ever passes, and it is four thirds of the window.
     #[must_use]
     pub fn retry_after(&self) -> Duration {
         Duration::from_millis(self.retry_after_ms)

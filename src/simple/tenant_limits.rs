@@ -68,6 +68,8 @@ impl KeyLimiter {
         let engine = &self.engine;
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, engine.config().seed());
+        // An idle tenant gets the whole burst of a new quota, whether or not a sweep has come by.
+        engine.sweep_name(name, now_ms);
         let full = |_| self.too_many_own_limits();
         match change {
             Change::SetKeyLimit(keys) => {
@@ -105,7 +107,7 @@ impl KeyLimiter {
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
         let usage = self.engine.usage_of(name, now_ms);
-        let under_quota = usage.tokens.map_or(u64::MAX, |tokens| tokens as u64);
+        let under_quota = usage.tokens.unwrap_or(u64::MAX);
         if usage.key_limit == UNREACHABLE_KEY_LIMIT {
             return under_quota;
         }

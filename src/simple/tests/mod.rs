@@ -12,6 +12,7 @@ mod memory;
 mod promises;
 #[path = "../../../tests/shared/random.rs"]
 mod random;
+mod restarts;
 mod saved;
 mod saved_filter;
 mod tenant_limits;

@@ -1,0 +1,189 @@
+//! A limiter that restarts, beside a twin that never does. Each answer of the two must be the same.
+//!
+//! `TOLLGATE_PLAYS` sets how many plays are drawn.
+
+use super::{limiter::builder, random::Random, TestClock, LONGEST_MS, WINDOW_MS};
+use crate::{KeyLimiter, KeyLimiterBuilder, Quota, Reason, Refused};
+use std::time::Duration;
+
+const TENANTS: usize = 3;
+
+/// What the host knows about a tenant. `None` stands for the builder's limit.
+#[derive(Clone, Copy, Default)]
+struct Tenant {
+    quota: Option<Option<Quota>>,
+    key_limit: Option<Option<u64>>,
+    /// The host has not set these limits since the last restart.
+    is_unset: bool,
+}
+
+struct Play {
+    seed: u64,
+    random: Random,
+    clock: TestClock,
+    settings: KeyLimiterBuilder,
+    twin: KeyLimiter,
+    restarting: KeyLimiter,
+    tenants: [Tenant; TENANTS],
+    next_key: u64,
+}
+
+fn one_of<T: Copy>(random: &mut Random, values: &[T]) -> T {
+    values[random.below(values.len() as u64) as usize]
+}
+
+fn any_quota(random: &mut Random) -> Quota {
+    let per_hour = one_of(random, &[0.3, 7.0, 100.0, 333.3, 1_000.0]);
+    Quota::per_hour(per_hour, one_of(random, &[0.0, 0.2, 1.0])).unwrap()
+}
+
+fn any_key_limit(random: &mut Random) -> u64 {
+    one_of(random, &[0, 3, 60, 150])
+}
+
+impl Play {
+    fn new(seed: u64) -> Self {
+        let mut random = Random::new(seed);
+        let clock = TestClock::default();
+        let roomy = builder(&clock).max_tenants(50);
+        let settings = match random.below(4) {
+            0 => roomy.key_limit(150),
+            1 => roomy.key_limit(150).quota(any_quota(&mut random)),
+            _ => roomy.quota(any_quota(&mut random)),
+        };
+        let [twin, restarting] = [(); 2].map(|()| settings.clone().build().unwrap());
+        Self { seed, random, clock, settings, twin, restarting, tenants: Default::default(), next_key: 0 }
+    }
+
+    fn in_both<T: PartialEq + std::fmt::Debug>(&self, call: impl Fn(&KeyLimiter) -> T) -> T {
+        let answer = call(&self.twin);
+        assert_eq!(call(&self.restarting), answer, "seed {}, at {} ms", self.seed, self.clock.pass(0));
+        answer
+    }
+
+    fn pass_time(&mut self) {
+        let most_ms = one_of(&mut self.random, &[1, 1_000, 60_000, WINDOW_MS / 3, 3 * WINDOW_MS]);
+        self.clock.pass(self.random.below(most_ms));
+    }
+
+    fn restart(&mut self) {
+        let snapshot = self.restarting.snapshot().unwrap();
+        self.pass_time();
+        self.restarting = self.settings.clone().restore(&snapshot).unwrap();
+        self.tenants.iter_mut().for_each(|tenant| tenant.is_unset = true);
+    }
+
+    /// As the manual asks, the host sets a tenant's limits before its first call, and no earlier.
+    fn any_tenant(&mut self) -> usize {
+        let number = self.random.below(TENANTS as u64) as usize;
+        let tenant = &mut self.tenants[number];
+        if std::mem::take(&mut tenant.is_unset) {
+            if let Some(keys) = tenant.key_limit {
+                self.restarting.set_key_limit(number, keys).unwrap();
+            }
+            if let Some(quota) = tenant.quota {
+                self.restarting.set_quota(number, quota).unwrap();
+            }
+        }
+        number
+    }
+
+    fn change_quota(&mut self, tenant: usize) {
+        let drawn = Some(Some(any_quota(&mut self.random)));
+        let quota = one_of(&mut self.random, &[None, Some(None), drawn, drawn, drawn]);
+        self.tenants[tenant].quota = quota;
+        self.in_both(|limiter| match quota {
+            Some(quota) => limiter.set_quota(tenant, quota).unwrap(),
+            None => limiter.clear_quota(tenant),
+        });
+    }
+
+    fn change_key_limit(&mut self, tenant: usize) {
+        let drawn = Some(Some(any_key_limit(&mut self.random)));
+        let key_limit = one_of(&mut self.random, &[None, Some(None), drawn]);
+        self.tenants[tenant].key_limit = key_limit;
+        self.in_both(|limiter| match key_limit {
+            Some(keys) => limiter.set_key_limit(tenant, keys).unwrap(),
+            None => limiter.clear_key_limit(tenant),
+        });
+    }
+
+    fn check_new_key(&mut self, tenant: usize) -> Result<(), Refused> {
+        self.next_key += 1;
+        self.in_both(|limiter| limiter.check(tenant, self.next_key))
+    }
+
+    /// Exactly the remaining keys pass. Returns the refusal of the next one.
+    fn use_up(&mut self, tenant: usize) -> Option<Refused> {
+        let remaining = self.in_both(|limiter| limiter.remaining(tenant));
+        for _ in 0..if remaining == u64::MAX { 100 } else { remaining } {
+            assert_eq!(self.check_new_key(tenant), Ok(()), "seed {}: {remaining} remained", self.seed);
+        }
+        let refused = self.check_new_key(tenant).err();
+        assert_eq!(refused.is_none(), remaining == u64::MAX, "seed {}: {remaining} remained", self.seed);
+        refused
+    }
+
+    /// A key passes after the time that it was told, and not a millisecond before.
+    fn retry(&mut self, tenant: usize, refused: Refused) {
+        self.clock.pass(refused.retry_after().as_millis() as u64 - 1);
+        assert!(self.check_new_key(tenant).is_err(), "seed {}: {refused}", self.seed);
+        self.clock.pass(1);
+        let answer = self.check_new_key(tenant);
+        if self.tenants[tenant].key_limit == Some(Some(0)) {
+            let wait = answer.map_err(|refused| (refused.reason(), refused.retry_after()));
+            assert_eq!(
+                wait,
+                Err((Reason::KeyLimit, Duration::from_millis(LONGEST_MS))),
+                "seed {}",
+                self.seed
+            );
+        } else {
+            assert_eq!(answer, Ok(()), "seed {}: {refused}", self.seed);
+        }
+    }
+
+    fn use_old_keys(&mut self, tenant: usize) {
+        for _ in 0..self.random.below(40) {
+            let key = self.next_key.saturating_sub(self.random.below(300));
+            if self.random.below(10) == 0 {
+                self.in_both(|limiter| limiter.forget(tenant, key));
+            } else {
+                let _ = self.in_both(|limiter| limiter.check(tenant, key));
+            }
+        }
+    }
+
+    fn step(&mut self) {
+        let step = self.random.below(16);
+        match step {
+            0..=2 => return self.restart(),
+            3..=6 => return self.pass_time(),
+            _ => {}
+        }
+        let tenant = self.any_tenant();
+        match step {
+            7 | 8 => self.change_quota(tenant),
+            9 => self.change_key_limit(tenant),
+            10 => _ = self.check_new_key(tenant),
+            11 | 12 => self.use_old_keys(tenant),
+            13 | 14 => _ = self.use_up(tenant),
+            _ => {
+                if let Some(refused) = self.use_up(tenant) {
+                    self.retry(tenant, refused);
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_restart_changes_no_answer() {
+    /// In this play, a table has expired and waits for the sweep.
+    const RARE_SEED: u64 = 436;
+    let plays = std::env::var("TOLLGATE_PLAYS").map_or(100, |count| count.parse().unwrap());
+    for seed in (0..plays).chain([RARE_SEED]) {
+        let mut play = Play::new(seed);
+        (0..150).for_each(|_| play.step());
+    }
+}
