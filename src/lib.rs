@@ -60,7 +60,7 @@ pub use quota::{Limiter, Quota, SourceCount};
 pub use rate::DispatchEstimator;
 pub use simple::{
     AsKey, Key, KeyLimiter, KeyLimiterBuilder, LayeredBloomFilter, LayeredBloomFilterBuilder, Reason,
-    Refused, ToKey,
+    Refused, TenantUsage, ToKey,
 };
 pub use snapshot::{Restored, SnapshotError};
 pub use stats::{Stats, Swept, Totals};

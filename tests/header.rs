@@ -5,7 +5,7 @@ use std::fs;
 use std::path::PathBuf;
 
 /// In the order of the header: what a reader needs first comes first.
-const SOURCES: [&str; 22] = [
+const SOURCES: [&str; 23] = [
     "status.rs",
     "key.rs",
     "clock.rs",
@@ -15,6 +15,7 @@ const SOURCES: [&str; 22] = [
     "limiter_config.rs",
     "limiter.rs",
     "tenant_limits.rs",
+    "tenant_usage.rs",
     "limiter_snapshot.rs",
     "config.rs",
     "size.rs",

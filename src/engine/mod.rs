@@ -46,6 +46,7 @@ mod tally;
 mod totals;
 
 pub(crate) use check::Checked;
+pub(crate) use inspect::Usage;
 pub use pinned::Pinned;
 pub use principal::PrincipalId;
 

@@ -1,6 +1,6 @@
 //! A limiter with one call.
 
-use super::boundary::{ask, guard, take};
+use super::boundary::{ask, guard, put, take};
 use super::key::tollgate_key;
 use super::limiter_config::tollgate_key_limiter_config;
 use super::status::{attempt, tollgate_status};
@@ -41,7 +41,8 @@ pub struct tollgate_verdict {
     /// If both the quota and the key limit refuse, this is the one that lasts longer.
     pub reason: tollgate_verdict_reason,
     /// The time until a refused key would pass, at least 1, and 0 for an allowed key. If there is
-    /// no room for the key or its tenant, it is a third of the window.
+    /// no room for the key or its tenant, it is a third of the window. Under a key limit of 0 no key
+    /// ever passes, and it is four thirds of the window.
     pub retry_after_ms: u64,
 }
 
@@ -102,6 +103,25 @@ pub unsafe extern "C" fn tollgate_key_limiter_check(
             (Some(tenant), Some(key)) => verdict(limiter.0.check(tenant, key)),
             _ => FAULT,
         })
+    }
+}
+
+/// Like tollgate_key_limiter_check, but also writes whether the key has just become active.
+///
+/// Of the threads that bring one new key at once, exactly one gets true. A refused key gets false,
+/// and TOLLGATE_VERDICT_REASON_FAULT true. `is_new` may be NULL.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_key_limiter_insert(
+    limiter: *const tollgate_key_limiter,
+    tenant: tollgate_key,
+    key: tollgate_key,
+    is_new: *mut bool,
+) -> tollgate_verdict {
+    // SAFETY: NULL, live, readable or writable, by the caller's promise.
+    unsafe {
+        let answer = ask(limiter, None, |limiter| Some(limiter.0.insert(tenant.read()?, key.read()?)));
+        let _ = put(is_new, answer.is_none_or(|answer| answer == Ok(true)));
+        answer.map_or(FAULT, |answer| verdict(answer.map(drop)))
     }
 }
 

@@ -39,6 +39,7 @@ mod snapshot;
 mod stats;
 mod status;
 mod tenant_limits;
+mod tenant_usage;
 mod token_bucket;
 mod windowed;
 
@@ -49,6 +50,6 @@ pub mod exported {
         bloom_filter::*, bloom_filter_many::*, bloom_filter_snapshot::*, clock::*, config::*, dispatch::*,
         engine::*, gcra::*, key::*, limiter::*, limiter_config::*, limiter_snapshot::*, many::*,
         principals::*, quota::*, size::*, snapshot::*, stats::*, status::*, tenant_limits::*,
-        token_bucket::*, windowed::*,
+        tenant_usage::*, token_bucket::*, windowed::*,
     };
 }

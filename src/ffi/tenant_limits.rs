@@ -37,8 +37,8 @@ unsafe fn change(
 
 /// Gives a tenant its own key limit, in place of the config's. TOLLGATE_NO_KEY_LIMIT means none.
 ///
-/// It holds from the next call until it is cleared. A lower limit ends no active key. A snapshot
-/// holds no limits, so set them again after a restore. Returns TOLLGATE_STATUS_FULL if max_tenants
+/// It holds from the next call until it is cleared. A lower limit ends no active key. A restore
+/// sets no limits, so set them again after it. Returns TOLLGATE_STATUS_FULL if max_tenants
 /// tenants have limits of their own already, or if the memory is full.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_set_key_limit(

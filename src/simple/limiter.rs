@@ -61,14 +61,26 @@ impl KeyLimiter {
     /// Returns why a new key is refused, and when to try again.
     #[inline]
     pub fn check(&self, tenant: impl ToKey, key: impl ToKey) -> Result<(), Refused> {
-        tenant.with_key(|tenant| key.with_key(|key| self.check_at(tenant, key, self.clock.now_ms())))
+        self.insert(tenant, key).map(drop)
+    }
+
+    /// Like [`check`](Self::check), but also returns whether the key was new.
+    ///
+    /// Of the threads that bring one new key at once, exactly one gets `true`. After
+    /// [`forget`](Self::forget), the key is new again.
+    ///
+    /// # Errors
+    /// Returns why a new key is refused, and when to try again.
+    #[inline]
+    pub fn insert(&self, tenant: impl ToKey, key: impl ToKey) -> Result<bool, Refused> {
+        tenant.with_key(|tenant| key.with_key(|key| self.insert_at(tenant, key, self.clock.now_ms())))
     }
 
     #[inline]
-    pub(crate) fn check_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> Result<(), Refused> {
+    pub(crate) fn insert_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> Result<bool, Refused> {
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
-        self.decide(name, key.number(self.engine.config().seed()), now_ms).map(drop)
+        self.decide(name, key.number(self.engine.config().seed()), now_ms)
     }
 
     /// Returns whether the key was new.

@@ -18,6 +18,7 @@ mod tenant;
 pub(crate) mod tenant_limits;
 #[cfg(all(test, not(tollgate_loom)))]
 mod tests;
+mod usage;
 
 pub use bloom_filter::LayeredBloomFilter;
 pub use bloom_filter_builder::LayeredBloomFilterBuilder;
@@ -25,6 +26,7 @@ pub use key::{AsKey, Key, ToKey};
 pub use limiter::KeyLimiter;
 pub use limiter_builder::KeyLimiterBuilder;
 pub use refused::{Reason, Refused};
+pub use usage::TenantUsage;
 
 use crate::config::{MAX_WINDOW_MS, MIN_WINDOW_MS};
 use crate::ConfigError;

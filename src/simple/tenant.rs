@@ -49,6 +49,13 @@ impl NameBuffer {
     }
 }
 
+/// The tenant of a name. `None` if the name is a hash.
+pub(super) fn tenant_of(name: &str) -> Option<Key<'_>> {
+    let Some(digits) = name.as_bytes().strip_prefix(&[0]) else { return Some(Key::Text(name)) };
+    let number = digits.iter().rev().fold(0, |number, &digit| number << 7 | u64::from(digit));
+    (digits.len() == DIGITS).then_some(Key::Integer(number))
+}
+
 #[inline]
 fn is_plain(name: &[u8]) -> bool {
     name.len() <= LONGEST_PLAIN_NAME && name.first() != Some(&0)

@@ -17,7 +17,7 @@ impl KeyLimiter {
     ///
     /// It holds from the next call until it is cleared, however long the tenant is idle. A lower
     /// limit ends no active key. Such a tenant also gets a place beyond `max_tenants`, if there is
-    /// memory. A snapshot holds no limits, so set them again after a restore.
+    /// memory. A restore sets no limits, so set them again before the tenant's first call.
     ///
     /// # Errors
     /// Returns an error if `max_tenants` tenants have limits of their own already, or if the memory
@@ -45,8 +45,8 @@ impl KeyLimiter {
     /// Gives a tenant its own quota, in place of the builder's. `None` means no quota.
     ///
     /// It holds from the next call until it is cleared. An active tenant keeps what it had left, up
-    /// to the new burst, and refills at the new rate. So a change hands out no fresh burst. A
-    /// snapshot holds no quotas, so set them again after a restore.
+    /// to the new burst, and refills at the new rate. So a change hands out no fresh burst. After
+    /// a restore, set the quota again before the tenant's first call.
     ///
     /// # Errors
     /// Returns the error of [`set_key_limit`](Self::set_key_limit).
@@ -100,17 +100,6 @@ impl KeyLimiter {
     /// full can refuse a key although the tenant has some left.
     #[must_use]
     pub fn remaining(&self, tenant: impl ToKey) -> u64 {
-        tenant.with_key(|tenant| self.remaining_at(tenant, self.clock.now_ms()))
-    }
-
-    pub(crate) fn remaining_at(&self, tenant: Key<'_>, now_ms: u64) -> u64 {
-        let mut buffer = NameBuffer::default();
-        let name = buffer.name_of(tenant, self.engine.config().seed());
-        let usage = self.engine.usage_of(name, now_ms);
-        let under_quota = usage.tokens.unwrap_or(u64::MAX);
-        if usage.key_limit == UNREACHABLE_KEY_LIMIT {
-            return under_quota;
-        }
-        under_quota.min(usage.key_limit.saturating_sub(usage.live_keys))
+        self.usage(tenant).remaining
     }
 }

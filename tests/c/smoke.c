@@ -781,6 +781,12 @@ static int failed_restores_of_a_filter(void) {
     return 0;
 }
 
+static void count_active_keys(void *count, const tollgate_key *tenant, const tollgate_tenant_usage *usage) {
+    if (tenant != NULL && tenant->number == 5 && memcmp(tenant->bytes, "alice", 5) == 0) {
+        *(uint64_t *)count += usage->active_keys;
+    }
+}
+
 /* tests/cpp/simple.cpp has the limits, the clock and the files. */
 static int a_key_limiter(void) {
     const tollgate_key alice = tollgate_text("alice"), invalid = tollgate_bytes(NULL, 1);
@@ -815,6 +821,21 @@ static int a_key_limiter(void) {
     CHECK(tollgate_key_limiter_remaining(limiter, alice) == 0);
     CHECK(tollgate_key_limiter_remaining(limiter, invalid) == TOLLGATE_NO_KEY_LIMIT);
     CHECK(tollgate_key_limiter_remaining(NULL, alice) == TOLLGATE_NO_KEY_LIMIT);
+
+    bool is_new = true;
+    uint64_t active_keys = 0;
+    tollgate_tenant_usage usage;
+    CHECK(tollgate_key_limiter_insert(limiter, alice, tollgate_integer(1), &is_new).allowed && !is_new);
+    CHECK(tollgate_key_limiter_insert(NULL, alice, alice, &is_new).reason == TOLLGATE_VERDICT_REASON_FAULT && is_new);
+    CHECK(!tollgate_key_limiter_insert(limiter, alice, alice, &is_new).allowed && !is_new);
+    CHECK(tollgate_key_limiter_insert(limiter, alice, invalid, NULL).reason == TOLLGATE_VERDICT_REASON_FAULT);
+    CHECK(tollgate_key_limiter_read_usage(limiter, alice, &usage) == TOLLGATE_STATUS_OK);
+    CHECK(usage.active_keys == 1 && usage.key_limit == 1 && usage.refusals == 2 && isnan(usage.per_hour));
+    CHECK(tollgate_key_limiter_read_usage(limiter, invalid, &usage) == null);
+    CHECK(tollgate_key_limiter_read_usage(limiter, alice, NULL) == null);
+    CHECK(tollgate_key_limiter_for_each_tenant(limiter, count_active_keys, &active_keys) == TOLLGATE_STATUS_OK);
+    CHECK(active_keys == 1 && tollgate_key_limiter_for_each_tenant(limiter, NULL, NULL) == null);
+    CHECK(tollgate_key_limiter_for_each_tenant(NULL, count_active_keys, NULL) == null);
     CHECK(tollgate_key_limiter_save(limiter, NULL, 1, NULL, 0) == null);
     CHECK(tollgate_key_limiter_read_restored(limiter, NULL) == null);
     tollgate_key_limiter_free(limiter);

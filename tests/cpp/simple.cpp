@@ -181,6 +181,23 @@ void a_filter_from_rust_has_the_same_keys() {
     CHECK(filter.estimated_keys() == 5);
 }
 
+void a_limiter_tells_new_keys_and_lists_its_tenants() {
+    const KeyLimiter limiter = *KeyLimiter::try_make(one_key().max_tenants(3));
+    const std::string hashed(65, 'x');
+    CHECK(limiter.insert("alice", 1).is_new && limiter.insert(7, 1).is_new && limiter.insert(hashed, 1).is_new);
+    const auto [verdict, is_new] = limiter.insert("alice", 1);
+    CHECK(verdict && !is_new && !limiter.insert("alice", 2).verdict);
+    CHECK(limiter.try_usage("alice")->refusals == 1 && limiter.try_usage(hashed)->active_keys == 1);
+    CHECK(KeyLimiter::adopt(nullptr).try_usage("alice").status() == Status::NullPointer);
+    const tollgate::TenantName expected[] = {std::monostate(), std::uint64_t{7}, std::string_view("alice")};
+    unsigned listed = 0;
+    limiter.for_each_tenant([&](const tollgate::TenantName& name, const tollgate::TenantUsage& usage) {
+        CHECK(name == expected[name.index()] && usage.remaining == 0);
+        listed += 1u << name.index();
+    });
+    CHECK(listed == 7);
+}
+
 #if TOLLGATE_HAS_EXCEPTIONS
 void throwing_forms_do_the_same(const std::string& path) {
     const LayeredBloomFilter filter(100, 1h, 0.01);
@@ -191,7 +208,7 @@ void throwing_forms_do_the_same(const std::string& path) {
     const KeyLimiter limiter(one_key());
     limiter.set_key_limit("bob", 9);
     limiter.set_quota("bob", {5.0, 1.0});
-    CHECK(limiter.remaining("bob") == 5);
+    CHECK(limiter.remaining("bob") == 5 && limiter.usage("bob").key_limit == 9);
     limiter.set_unlimited("bob");
     CHECK(limiter.remaining("bob") == 9);
     CHECK(limiter.check("alice", 1));
@@ -222,6 +239,7 @@ void filter_and_limiter() {
     a_file_may_be_missing_but_not_damaged(path);
     many_keys_of_each_type();
     a_tenant_has_its_own_limits();
+    a_limiter_tells_new_keys_and_lists_its_tenants();
     a_filter_opens_only_a_filters_file(path);
     a_filter_from_rust_has_the_same_keys();
 #if TOLLGATE_HAS_EXCEPTIONS

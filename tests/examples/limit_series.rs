@@ -1,27 +1,16 @@
 //! Runs examples/rust/limit_series on scrapes of a real broker. scrapes/record says how they were
 //! made.
 
-use super::program::{errors, library, printed, root, run, scratch};
+use super::program::{errors, printed, root, run, rust_program, scratch};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::OnceLock;
 
-/// Built with rustc, because `cargo build --example` would first build all libraries of the tests.
 fn program() -> &'static Path {
     static BUILT: OnceLock<PathBuf> = OnceLock::new();
-    BUILT.get_or_init(|| {
-        let built = library().join("debug");
-        let program = scratch("limit_series");
-        run(Command::new("rustc")
-            .current_dir(root())
-            .args(["--edition", "2021", "examples/rust/limit_series/main.rs", "-o"])
-            .arg(&program)
-            .arg(format!("--extern=tollgate={}", built.join("libtollgate.rlib").display()))
-            .arg(format!("-Ldependency={}", built.join("deps").display())));
-        program
-    })
+    BUILT.get_or_init(|| rust_program("limit_series", "examples/rust/limit_series/main.rs"))
 }
 
 /// A state file that does not exist yet.

@@ -7,4 +7,5 @@ mod gateway;
 mod limit_series;
 mod login_guard;
 mod program;
+mod tenant_metrics;
 mod text_format;

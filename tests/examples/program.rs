@@ -42,6 +42,19 @@ pub fn program(name: &str) -> PathBuf {
     program
 }
 
+/// Builds with rustc, because `cargo build --example` would first build all libraries of the tests.
+pub fn rust_program(name: &str, source: &str) -> PathBuf {
+    let built = library().join("debug");
+    let program = scratch(name);
+    run(Command::new("rustc")
+        .current_dir(root())
+        .args(["--edition", "2021", source, "-o"])
+        .arg(&program)
+        .arg(format!("--extern=tollgate={}", built.join("libtollgate.rlib").display()))
+        .arg(format!("-Ldependency={}", built.join("deps").display())));
+    program
+}
+
 /// Runs a command that must succeed.
 pub fn run(command: &mut Command) -> Output {
     let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));

@@ -16,6 +16,9 @@ use std::time::Duration;
 pub(super) const CLASS: &str = "KeyLimiter";
 /// `KeyLimiter.Result.REASON_BITS`.
 const REASON_BITS: u32 = 8;
+/// The answers for a key that passes have no reason. `KeyLimiter.Insertion` has the same numbers.
+const KNOWN: jlong = 0;
+const NEW: jlong = 1 << REASON_BITS;
 
 /// The bits of `KeyLimiter.Builder` that say which settings were given.
 mod given {
@@ -104,7 +107,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_close(_: Untouched, _: Untouched,
     unsafe { hot(handle, (), |cell: &Closable<KeyLimiter>| cell.store(None)) };
 }
 
-/// Returns 0 if the key may pass, and otherwise the result of [`pack`].
+/// Returns `KNOWN` or `NEW` if the key may pass, and otherwise the result of [`pack`].
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_KeyLimiter_check<'frame>(
     mut env: EnvUnowned<'frame>,
@@ -124,10 +127,10 @@ extern "system" fn Java_io_tollgate_KeyLimiter_check<'frame>(
         let mut key_buffer = KeyBuffer::new();
         let key = key_buffer.read(env, &key_bytes, key)?;
         let answer = match replaced_time(now_ms) {
-            Some(now_ms) => limiter.check_at(tenant, key, now_ms),
-            None => limiter.check(tenant, key),
+            Some(now_ms) => limiter.insert_at(tenant, key, now_ms),
+            None => limiter.insert(tenant, key),
         };
-        Ok(answer.err().map_or(0, pack))
+        Ok(answer.map_or_else(pack, |is_new| if is_new { NEW } else { KNOWN }))
     })
 }
 

@@ -7,6 +7,7 @@ mod key;
 mod limiter;
 mod many;
 mod tenant_limits;
+mod tenant_usage;
 
 use super::boundary::{as_given, Refused};
 use crate::ConfigError;

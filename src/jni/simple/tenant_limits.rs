@@ -60,7 +60,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_remaining<'frame>(
         let mut tenant_buffer = KeyBuffer::new();
         let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
         Ok(count(match replaced_time(now_ms) {
-            Some(now_ms) => limiter.remaining_at(tenant, now_ms),
+            Some(now_ms) => limiter.usage_at(tenant, now_ms).remaining,
             None => limiter.remaining(tenant),
         }))
     })

@@ -17,6 +17,7 @@ mod saved;
 mod saved_filter;
 mod tenant_limits;
 mod turns;
+mod usage;
 
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use std::time::Duration;

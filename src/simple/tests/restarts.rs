@@ -149,7 +149,7 @@ impl Play {
             if self.random.below(10) == 0 {
                 self.in_both(|limiter| limiter.forget(tenant, key));
             } else {
-                let _ = self.in_both(|limiter| limiter.check(tenant, key));
+                let _ = self.in_both(|limiter| limiter.insert(tenant, key));
             }
         }
     }

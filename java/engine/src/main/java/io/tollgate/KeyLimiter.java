@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 
 /**
  * Limits each tenant's active keys, its new keys per hour, or both. Any number of threads may share
@@ -91,9 +92,66 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private Result check(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
+        return Result.of(decide(tenantBytes, tenant, keyBytes, key));
+    }
+
+    /**
+     * Like {@link #check(String, String)}, but also tells whether the key was new. Of the threads
+     * that bring one new key at once, exactly one gets that answer. After {@link #forget(String,
+     * String)}, the key is new again.
+     */
+    public Insertion insert(String tenant, String key) {
+        return insert(KeyBytes.of(tenant), KeyBytes.of(key));
+    }
+
+    /** See {@link #insert(String, String)}. */
+    public Insertion insert(String tenant, byte[] key) {
+        return insert(KeyBytes.of(tenant), key);
+    }
+
+    /** See {@link #insert(String, String)}. */
+    public Insertion insert(String tenant, long key) {
+        return insert(KeyBytes.of(tenant), key);
+    }
+
+    /** See {@link #insert(String, String)}. */
+    public Insertion insert(byte[] tenant, String key) {
+        return insert(tenant, KeyBytes.of(key));
+    }
+
+    /** See {@link #insert(String, String)}. */
+    public Insertion insert(byte[] tenant, byte[] key) {
+        return insert(tenant, tenant.length, key, key.length);
+    }
+
+    /** See {@link #insert(String, String)}. */
+    public Insertion insert(byte[] tenant, long key) {
+        return insert(tenant, tenant.length, null, key);
+    }
+
+    /** See {@link #insert(String, String)}. */
+    public Insertion insert(long tenant, String key) {
+        return insert(tenant, KeyBytes.of(key));
+    }
+
+    /** See {@link #insert(String, String)}. */
+    public Insertion insert(long tenant, byte[] key) {
+        return insert(null, tenant, key, key.length);
+    }
+
+    /** See {@link #insert(String, String)}. */
+    public Insertion insert(long tenant, long key) {
+        return insert(null, tenant, null, key);
+    }
+
+    private Insertion insert(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
+        return Insertion.of(decide(tenantBytes, tenant, keyBytes, key));
+    }
+
+    private long decide(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
         ensureOpen();
         try {
-            return Result.of(check(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock)));
+            return check(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -187,10 +245,55 @@ public final class KeyLimiter extends NativeObject {
     }
 
     /**
+     * Returns a tenant's active keys, limits and refusals. This charges nothing, holds up no other
+     * call, and does not keep the tenant from going idle. An unknown tenant has the limits that it
+     * would get, and takes no place.
+     */
+    public Usage usage(String tenant) {
+        return usage(KeyBytes.of(tenant));
+    }
+
+    /** See {@link #usage(String)}. */
+    public Usage usage(byte[] tenant) {
+        return usage(tenant, tenant.length);
+    }
+
+    /** See {@link #usage(String)}. */
+    public Usage usage(long tenant) {
+        return usage(null, tenant);
+    }
+
+    private Usage usage(byte[] tenantBytes, long tenant) {
+        ensureOpen();
+        try {
+            return TenantUsages.one(usage(handle, tenantBytes, tenant, ClockReading.of(clock)));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Calls {@code visit} with each tenant and its {@link #usage(String) usage}, in no order. Other
+     * calls go on, so a tenant that comes or goes may be missing or come twice.
+     *
+     * <p>A tenant comes as a {@link Long} or a {@link String}. It is null if the limiter has kept
+     * only its hash: if it has over 64 bytes, is not UTF-8, or begins with a zero byte.
+     */
+    public void forEachTenant(BiConsumer<Object, Usage> visit) {
+        Objects.requireNonNull(visit, "visit");
+        ensureOpen();
+        try {
+            TenantUsages.forEach(listTenants(handle, ClockReading.of(clock)), visit);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
      * Gives a tenant its own key limit, in place of the builder's.
      *
      * <p>It holds from the next call until it is cleared. A lower limit ends no active key. A
-     * snapshot holds no limits, so set them again after a restore.
+     * restore sets no limits, so set them again after it.
      *
      * @param keys 0 or more. {@link Long#MAX_VALUE} means no limit
      * @throws IllegalArgumentException if a value is out of its range
@@ -394,7 +497,8 @@ public final class KeyLimiter extends NativeObject {
      *
      * @param reason why the key was refused. If both limits refuse it, the one that lasts longer
      * @param retryAfter the time until the key would pass, if its tenant makes no other call until
-     *     then. It is zero for an allowed key, and a third of the window if the limiter has no room
+     *     then. It is zero for an allowed key, and a third of the window if the limiter has no room.
+     *     Under a key limit of 0 no key ever passes, and it is four thirds of the window
      */
     public record Result(Reason reason, Duration retryAfter) {
         private static final int REASON_BITS = 8;
@@ -402,10 +506,10 @@ public final class KeyLimiter extends NativeObject {
         private static final Result ALLOWED = new Result(Reason.NONE, Duration.ZERO);
 
         private static Result of(long packed) {
-            if (packed == 0) {
+            Reason reason = REASONS[(int) packed & ((1 << REASON_BITS) - 1)];
+            if (reason == Reason.NONE) {
                 return ALLOWED;
             }
-            Reason reason = REASONS[(int) packed & ((1 << REASON_BITS) - 1)];
             return new Result(reason, Duration.ofMillis(packed >>> REASON_BITS));
         }
 
@@ -414,6 +518,33 @@ public final class KeyLimiter extends NativeObject {
             return reason == Reason.NONE;
         }
     }
+
+    /**
+     * The answer of {@link KeyLimiter#insert(String, String)}.
+     *
+     * @param result what {@link KeyLimiter#check(String, String)} would have returned
+     * @param isNew whether the key has just become active. It is false for a refused key
+     */
+    public record Insertion(Result result, boolean isNew) {
+        private static final long NEW = 1 << Result.REASON_BITS;
+
+        private static Insertion of(long packed) {
+            return new Insertion(Result.of(packed), packed == NEW);
+        }
+    }
+
+    /**
+     * Where a tenant stands against its limits.
+     *
+     * @param activeKeys the keys that are active now
+     * @param keyLimit the key limit in force, or {@link Long#MAX_VALUE}
+     * @param remaining what {@link KeyLimiter#remaining(String)} returns
+     * @param refusals calls that the key limit or the quota has refused. The count goes on after a
+     *     restore, but begins again once the tenant has been idle and was dropped
+     * @param perHour the rate of the quota in force, or NaN
+     * @param burst the burst of the quota in force, or NaN
+     */
+    public record Usage(long activeKeys, long keyLimit, long remaining, long refusals, double perHour, double burst) {}
 
     /** The settings of a limiter. They are checked when it is created. Not thread-safe. */
     public static final class Builder {
@@ -573,6 +704,10 @@ public final class KeyLimiter extends NativeObject {
             long handle, byte[] tenantBytes, long tenant, byte[] keyBytes, long key, long nowMs);
 
     private static native long remaining(long handle, byte[] tenantBytes, long tenant, long nowMs);
+
+    private static native byte[] usage(long handle, byte[] tenantBytes, long tenant, long nowMs);
+
+    private static native byte[] listTenants(long handle, long nowMs);
 
     private static native void change(
             long handle,

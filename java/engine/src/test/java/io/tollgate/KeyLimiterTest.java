@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,6 +78,48 @@ class KeyLimiterTest {
             assertThrows(IllegalArgumentException.class, () -> limiter.setKeyLimit("acme", -1));
             assertThrows(IllegalArgumentException.class, () -> limiter.setQuota("acme", Double.NaN, 1));
             assertThrows(IllegalStateException.class, () -> limiter.setKeyLimit("globex", 2));
+        }
+    }
+
+    @Test
+    void insert_tells_whether_a_key_was_new_in_all_overloads() {
+        byte[] tenant = "acme".getBytes(UTF_8);
+        byte[] key = "key".getBytes(UTF_8);
+        var known = new KeyLimiter.Insertion(ALLOWED, false);
+        try (var limiter = builder().keyLimit(2).build()) {
+            assertEquals(new KeyLimiter.Insertion(ALLOWED, true), limiter.insert("acme", "key"));
+            assertEquals(known, limiter.insert("acme", key));
+            assertEquals(known, limiter.insert(tenant, "key"));
+            assertEquals(known, limiter.insert(tenant, key));
+            assertTrue(limiter.insert("acme", 3).isNew()
+                    && limiter.insert(4, "key").isNew());
+            assertEquals(known, limiter.insert(tenant, 3));
+            assertEquals(known, limiter.insert(4, key));
+            assertEquals(new KeyLimiter.Insertion(limiter.check("acme", 5), false), limiter.insert("acme", 5));
+            assertTrue(limiter.insert(4, 3).isNew()
+                    && limiter.forget(4, 3)
+                    && limiter.insert(4, 3).isNew());
+        }
+    }
+
+    @Test
+    void tenants_are_listed_with_their_usage() {
+        String hashed = "x".repeat(65);
+        try (var limiter = builder().keyLimit(1).build()) {
+            limiter.setKeyLimit(-7, Long.MAX_VALUE);
+            limiter.setQuota(-7, 10, 0.5);
+            limiter.check(-7, 1);
+            limiter.check(hashed, 1);
+            limiter.check("zo\u00eb", 1);
+            limiter.check("zo\u00eb", 2);
+            var listed = new HashMap<Object, KeyLimiter.Usage>();
+            limiter.forEachTenant(listed::put);
+            assertEquals(3, listed.size());
+            assertEquals(new KeyLimiter.Usage(1, Long.MAX_VALUE, 4, 0, 10, 0.5), listed.get(-7L));
+            assertEquals(new KeyLimiter.Usage(1, 1, 0, 1, Double.NaN, Double.NaN), listed.get("zo\u00eb"));
+            assertEquals(listed.get(-7L), limiter.usage(-7));
+            assertEquals(listed.get(null), limiter.usage(hashed));
+            assertEquals(0, limiter.usage(new byte[0]).activeKeys());
         }
     }
 

@@ -1,0 +1,89 @@
+//! The native methods of `io.tollgate.KeyLimiter` that list tenants and read their usage.
+//!
+//! Both return bytes, which `TenantUsages.java` reads. So no Java code runs within a native call.
+
+use super::{key::KeyBuffer, limiter::CLASS, replaced_time};
+use crate::jni::boundary::{cold, count, Refused};
+use crate::jni::closable::open_as;
+use crate::{Key, KeyLimiter, TenantUsage};
+use jni::objects::{JByteArray, JClass};
+use jni::sys::jlong;
+use jni::{Env, EnvUnowned};
+
+/// A tenant begins with one of these, or else with the length of its text.
+const INTEGER: u8 = 255;
+const HASH: u8 = 254;
+
+fn write_usage(bytes: &mut Vec<u8>, usage: TenantUsage) {
+    let quota = usage.quota.map_or([f64::NAN; 2], |quota| [quota.rate_per_hour(), quota.burst()]);
+    let counts = [usage.active_keys, usage.key_limit.unwrap_or(u64::MAX), usage.remaining, usage.refusals];
+    bytes.extend(counts.map(|number| count(number).to_be_bytes()).as_flattened());
+    bytes.extend(quota.map(f64::to_be_bytes).as_flattened());
+}
+
+fn write_tenant(bytes: &mut Vec<u8>, tenant: Option<Key<'_>>) {
+    match tenant {
+        Some(Key::Integer(number)) => {
+            bytes.push(INTEGER);
+            bytes.extend(number.to_be_bytes());
+        }
+        // Only an engine's snapshot can bring a longer name.
+        Some(Key::Text(text)) if text.len() < HASH.into() => {
+            bytes.push(text.len() as u8);
+            bytes.extend(text.as_bytes());
+        }
+        _ => bytes.push(HASH),
+    }
+}
+
+fn to_array<'frame>(env: &mut Env<'frame>, bytes: &[u8]) -> Result<JByteArray<'frame>, Refused> {
+    let failed = |_| Refused::Memory(format!("the heap has no room for {} bytes of tenants", bytes.len()));
+    env.byte_array_from_slice(bytes).map_err(failed)
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_usage<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    tenant_bytes: JByteArray<'frame>,
+    tenant: jlong,
+    now_ms: jlong,
+) -> JByteArray<'frame> {
+    let mut tenant_buffer = KeyBuffer::new();
+    let tenant = tenant_buffer.read(&env, &tenant_bytes, tenant);
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let usage = match replaced_time(now_ms) {
+            Some(now_ms) => limiter.usage_at(tenant?, now_ms),
+            None => limiter.usage(tenant?),
+        };
+        let mut bytes = Vec::new();
+        write_usage(&mut bytes, usage);
+        to_array(env, &bytes)
+    })
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_listTenants<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    now_ms: jlong,
+) -> JByteArray<'frame> {
+    cold(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let mut bytes = Vec::new();
+        let write = |tenant: Option<Key<'_>>, usage| {
+            write_tenant(&mut bytes, tenant);
+            write_usage(&mut bytes, usage);
+        };
+        match replaced_time(now_ms) {
+            Some(now_ms) => limiter.for_each_tenant_at(now_ms, write),
+            None => limiter.for_each_tenant(write),
+        }
+        to_array(env, &bytes)
+    })
+}
