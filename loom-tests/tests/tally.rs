@@ -3,8 +3,8 @@
 
 use loom::sync::Arc;
 use tollgate::Decision::{self, Admitted, Known};
-use tollgate::{Engine, PrincipalId};
-use tollgate_loom_tests::{config, explore, quota, race, WINDOW};
+use tollgate::{Engine, PrincipalId, Touch};
+use tollgate_loom_tests::{config, explore, quota, race, PERIOD, WINDOW};
 
 /// An engine and its only principal.
 struct Model(Engine, PrincipalId);
@@ -124,5 +124,62 @@ fn a_key_is_not_refused_beside_its_own_end() {
     explore(2, || {
         let passes = |model: &Model| matches!(model.track(3), Known | Admitted);
         assert_eq!(race(&model(Some(3)), [passes, |model| model.0.forget(model.1, 3, 0)]), [true, true]);
+    });
+}
+
+/// A table with the keys 1 to 3, of which the last has begun the second period. The others are due.
+fn model_with_due_keys() -> Arc<Model> {
+    let model = model(Some(3));
+    assert_eq!(model.0.track(model.1, 3, PERIOD), Known);
+    model
+}
+
+/// The keys that are live, and their count, once the first period has expired.
+fn renewed(model: &Model) -> ([bool; 3], u64) {
+    let are_live = [1, 2, 3].map(|key| model.0.contains(model.1, key, WINDOW));
+    (are_live, model.0.stats(model.1, WINDOW).unwrap().live_pids)
+}
+
+/// A thread may be stopped before it has written its key. Another one must not move it again.
+#[test]
+fn racers_on_one_renewed_key() {
+    explore(2, || {
+        let model = model_with_due_keys();
+        assert_eq!(race(&model, [|model| model.track(1), |model| model.track(1)]), [Known; 2]);
+        assert_eq!(renewed(&model), ([true, false, true], 2));
+    });
+}
+
+/// The key ends in whichever period counts it, and the next value has the other renewal.
+#[test]
+fn renewed_keys_against_an_end() {
+    explore(2, || {
+        let model = model_with_due_keys();
+        let renew = |model: &Model| model.track(2) == Known && model.0.touch(model.1, 1, 0) != Touch::Stale;
+        assert_eq!(race(&model, [renew, |model| model.0.forget(model.1, 1, 0)]), [true; 2]);
+        assert_eq!(renewed(&model), ([false, true, true], 2));
+    });
+}
+
+/// Many keys take a swap, whose draft must not miss a renewal of the tally.
+#[test]
+fn a_renewed_key_against_a_draft() {
+    explore(2, || {
+        let model = model_with_due_keys();
+        let renew_many = |model: &Model| model.0.track_many(model.1, &[2, 2], 0, &mut [Known; 2]);
+        race(&model, [|model| _ = model.track(1), renew_many]);
+        assert_eq!(renewed(&model), ([true; 3], 3));
+    });
+}
+
+/// A key that is renewed as it expires either keeps its place, or has lost it to the new key.
+#[test]
+fn a_renewal_against_a_new_key_for_its_place() {
+    explore(2, || {
+        let model = model_with_due_keys();
+        assert_eq!(model.track(2), Known);
+        let [old, new] = race(&model, [|model| model.track(1), |model| model.0.track(model.1, 7, WINDOW)]);
+        assert_ne!(matches!(old, Known | Admitted), new == Admitted, "{old:?}, {new:?}");
+        assert_eq!(renewed(&model).1, 3);
     });
 }

@@ -3,7 +3,7 @@
 use super::call::{Ask, Outcome};
 use super::{Engine, Principal, PrincipalId};
 use crate::decision::{Decision, Refusal, Touch};
-use crate::filter::{key_of, Destination, Found};
+use crate::filter::{key_of, Added, Destination, Found};
 use crate::quota::SourceCount;
 use std::cell::Cell;
 
@@ -171,7 +171,7 @@ impl Engine {
             }
             let need = keys.need_for(key.hash, principal.key_limit, window)?;
             let lacks_page = !self.budget.has_free(need.least_bytes());
-            let destination = keys.exact_destination(key, 0, window, lacks_page);
+            let destination = keys.exact_destination(key, Added::default(), window, lacks_page);
             (destination == Some(Destination::Nowhere)).then_some(Refusal::Memory)
         };
         let slot = self.registry.seat(id)?.slot;

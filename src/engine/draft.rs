@@ -185,9 +185,26 @@ impl<'a> Draft<'a> {
             }
             self.change().keys.ring.count_moved(index, 1);
         }
-        self.change().keys.record(key, destination, window);
         self.re_recorded += 1;
+        if found != Found::OlderInTable || !self.tally_renewal(key, destination) {
+            self.change().keys.record(key, destination, window);
+        }
         Ok(Outcome::Known)
+    }
+
+    /// Puts a table's key into the tally, at its first use in a period. `false` if it takes a swap.
+    fn tally_renewal(&mut self, key: HashedKey, destination: Destination) -> bool {
+        if !self.is_for_one_key || !self.loaded.has_key_limit() {
+            return false;
+        }
+        let keys = &self.loaded.keys;
+        let renewal =
+            keys.place_to_tally(key.hash, destination, self.call.window).zip(keys.age_at(destination));
+        self.next_tallied = renewal.and_then(|(place, age)| self.tallied.with_renewed(place, age));
+        if self.next_tallied.is_none() {
+            self.change().tally = Some(Box::new(Tally::new()));
+        }
+        self.next_tallied.is_some()
     }
 
     /// This holds even if the draft is thrown away, and does no harm then: the key is known anyway.
@@ -208,7 +225,7 @@ impl<'a> Draft<'a> {
     fn destination(&self, key: HashedKey, found: Found, attempt: &Attempt) -> Result<Destination, Lack> {
         let principal = self.current();
         let window = self.call.window;
-        let tallied = self.tallied().keys();
+        let tallied = self.tallied().added();
         let growth = &attempt.growth;
         if found == Found::OlderInTable {
             // Its page can always be rebuilt, whatever an earlier try for memory has given.
@@ -220,7 +237,7 @@ impl<'a> Draft<'a> {
                 .exact_destination(key, tallied, window, growth.lacks_page)
                 .ok_or(Lack::Page(key));
         }
-        principal.keys.destination(key.key, tallied, window, growth.overfill).ok_or(Lack::Layer)
+        principal.keys.destination(key.key, tallied.keys, window, growth.overfill).ok_or(Lack::Layer)
     }
 
     /// Makes the outcomes hold, and counts them. `false` if another thread was faster.
@@ -259,7 +276,7 @@ impl<'a> Draft<'a> {
 
     #[inline(always)]
     fn swap(&mut self, loaded: &Loaded) -> bool {
-        if self.loaded.close_tally().keys() != self.tallied.keys() {
+        if !self.loaded.close_tally().has_keys_of(self.tallied) {
             return false;
         }
         let next = Arc::new(self.next.take().expect("the draft has a change"));

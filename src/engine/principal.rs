@@ -6,7 +6,7 @@
 
 use super::tally::{Tallied, Tally};
 use crate::decision::Refusal;
-use crate::filter::{Keys, SmallSet, Window};
+use crate::filter::{Added, Keys, SmallSet, Window};
 use crate::quota::gate::{Gate, Payment, Refused};
 use crate::quota::{sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
@@ -143,17 +143,17 @@ impl Principal {
     /// A copy that includes the tally. `None` if that holds no key.
     pub(super) fn with_tally(&self) -> Option<Self> {
         let tallied = self.tallied();
-        (tallied.keys() > 0).then(|| self.with(tallied))
+        (!tallied.is_empty()).then(|| self.with(tallied))
     }
 
     #[inline(always)]
     pub(super) fn tallied(&self) -> Tallied {
-        self.tally.as_deref().map_or(Tallied::NONE, Tally::read)
+        self.tally.as_deref().map_or(Tallied::NONE, |tally| tally.read(self.has_key_limit()))
     }
 
     #[inline(always)]
     pub(super) fn close_tally(&self) -> Tallied {
-        self.tally.as_deref().map_or(Tallied::NONE, Tally::close)
+        self.tally.as_deref().map_or(Tallied::NONE, |tally| tally.close(self.has_key_limit()))
     }
 
     /// Writes what a slow call may have left unwritten. Do that before you answer from this value.
@@ -178,7 +178,7 @@ impl Principal {
     /// A copy that includes these keys, and has no tally.
     #[inline(always)]
     pub(super) fn with(&self, tallied: Tallied) -> Self {
-        if tallied.keys() == 0 {
+        if tallied.is_empty() {
             return self.copy();
         }
         self.copy_and_add(tallied)
@@ -188,7 +188,7 @@ impl Principal {
     fn copy_and_add(&self, tallied: Tallied) -> Self {
         self.settle(tallied);
         let mut next = self.copy();
-        next.keys.count_tallied(tallied.keys(), self.has_key_limit());
+        next.keys.count_tallied(tallied.added(), self.has_key_limit());
         next.gate.spend(tallied.spent());
         next.admitted = next.admitted.wrapping_add(tallied.keys());
         next
@@ -234,7 +234,7 @@ impl Principal {
         const SPREAD_MS: u64 = 1000;
         let brought = source.map(|source| self.count_of(source, window));
         let payment = self.gate.payment(brought, tallied.spent(), window.now_ms);
-        let wait_ms = self.wait_for_room_ms(brought, 0, tallied.keys(), window);
+        let wait_ms = self.wait_for_room_ms(brought, 0, tallied.added(), window);
         match payment {
             Ok(payment) if wait_ms == 0 => Ok(payment),
             Err(refused) if refused.wait_ms >= wait_ms => Err(refused),
@@ -252,7 +252,7 @@ impl Principal {
         gate.spend(tallied.spent());
         let brought = source.map(|source| self.count_of(source, window));
         let for_token_ms = gate.wait_ms(brought, ahead, window.now_ms);
-        (for_token_ms, self.wait_for_room_ms(brought, ahead, tallied.keys(), window))
+        (for_token_ms, self.wait_for_room_ms(brought, ahead, tallied.added(), window))
     }
 
     /// Milliseconds until a new key would pass, after `ahead` others. 0 means at once.
@@ -299,7 +299,7 @@ impl Principal {
     }
 
     #[inline(always)]
-    fn wait_for_room_ms(&self, brought: Option<f64>, ahead: u32, tallied: u64, window: Window) -> u64 {
+    fn wait_for_room_ms(&self, brought: Option<f64>, ahead: u32, tallied: Added, window: Window) -> u64 {
         if !self.has_key_limit() {
             return 0;
         }

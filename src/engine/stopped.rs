@@ -51,6 +51,10 @@ fn call(engine: &Engine, name: &str) -> [u8; 3] {
             return ["alice", "bob", "carol"]
                 .map(|name| (engine.track(engine.intern(name, 0), 1000, 0) == Decision::Admitted).into())
         }
+        "renewal" => {
+            let alice = engine.intern("alice", 0);
+            (0..3).for_each(|key| assert_eq!(engine.track(alice, key, HOUR / 4), Decision::Known));
+        }
         "many" => return track_all_among_many(engine),
         "next period" => return track_all(engine, HOUR / 4),
         "quota" => {
@@ -92,8 +96,18 @@ fn a_thread_that_is_stopped_anywhere_under_a_key_limit_holds_up_nobody() {
 }
 
 fn stop_at_each_step(key_limit: Option<u64>) {
-    for name in ["track", "tally", "many", "next period", "quota", "default quota", "sweep", "intern", "read"]
-    {
+    for name in [
+        "track",
+        "tally",
+        "renewal",
+        "many",
+        "next period",
+        "quota",
+        "default quota",
+        "sweep",
+        "intern",
+        "read",
+    ] {
         let stops_at = |&stop: &u32| {
             let (engine, (answer, answers), mut steps) = (Arc::new(engine(key_limit)), mpsc::channel(), 0..);
             let mut shared = Some(Arc::clone(&engine));

@@ -1,12 +1,17 @@
-//! Publishes a new key without a swap.
+//! Publishes a new or renewed key without a swap.
 //!
-//! A swap costs by the most threads that ever used engines at once. But most new keys change
-//! little: a count, the bucket, and one place in a layer or in the table. A value's *tally* holds
-//! such changes in one word, and a compare-and-swap of that word admits and charges a key:
+//! A swap costs by the most threads that ever used engines at once. But most keys change little:
+//! some counts, the bucket, and one place in a layer or in the table. A value's *tally* holds such
+//! changes in one word, and a compare-and-swap of that word admits and charges a key. The numbers
+//! are bits:
 //!
 //! ```text
-//! | closed: 1 bit | keys: 15 bits | spent ticks: 40 bits | place of the last key: 72 bits |
+//! for a layer   | closed: 1 | spent ticks: 40 | new keys: 15                      | place: 72 |
+//! for a table   | closed: 1 | spent ticks: 40 | new keys: 7 | renewed: 3 + 4 + 6 | place: 67 |
 //! ```
+//!
+//! The place is that of the last key. A table counts its keys by period, so a key's first use in a
+//! period moves it from one count to another. There are counts for each of three earlier periods.
 //!
 //! The tally decides nothing. A draft does that (draft.rs), on a value together with its tally, and
 //! swaps if the word cannot hold the result.
@@ -15,48 +20,130 @@
 //! whoever replaces a value first *closes* its tally, which then never changes, and adds it to the
 //! next value.
 
-use crate::filter::PLACE_BITS;
+use crate::filter::Added;
 use crate::quota::Spent;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{step, AtomicU128};
 
-const TICKS_BITS: u32 = 40;
-const KEYS_SHIFT: u32 = PLACE_BITS + TICKS_BITS;
 const CLOSED: u128 = 1 << 127;
-const MOST_KEYS: u64 = (CLOSED >> KEYS_SHIFT) as u64 - 1;
+const TICKS: Field = Field { shift: 87, bits: 40 };
+/// Enough for a layer of a gibibyte.
+const PLACE_IN_LAYER: Field = Field { shift: 0, bits: 72 };
+const KEYS_IN_LAYER: Field = Field { shift: 72, bits: 15 };
+/// Enough for a page of 16,384 words.
+const PLACE_IN_TABLE: Field = Field { shift: 0, bits: 67 };
+/// The keys that were last recorded one, two and three periods ago. Most come back within one.
+const RENEWED: [Field; 3] =
+    [Field { shift: 67, bits: 6 }, Field { shift: 73, bits: 4 }, Field { shift: 77, bits: 3 }];
+const KEYS_IN_TABLE: Field = Field { shift: 80, bits: 7 };
+
+#[derive(Clone, Copy)]
+struct Field {
+    shift: u32,
+    bits: u32,
+}
+
+impl Field {
+    #[inline(always)]
+    fn most(self) -> u128 {
+        (1 << self.bits) - 1
+    }
+
+    #[inline(always)]
+    fn of(self, word: u128) -> u128 {
+        word >> self.shift & self.most()
+    }
+
+    /// `None` if the value does not fit.
+    #[inline(always)]
+    fn set(self, word: u128, value: u128) -> Option<u128> {
+        (value <= self.most()).then_some(word & !(self.most() << self.shift) | value << self.shift)
+    }
+
+    #[inline(always)]
+    fn raise(self, word: u128) -> Option<u128> {
+        (self.of(word) < self.most()).then(|| word + (1 << self.shift))
+    }
+}
 
 pub(crate) struct Tally(AtomicU128);
 
 /// A tally at one moment.
 #[derive(Clone, Copy)]
-pub(super) struct Tallied(u128);
+pub(super) struct Tallied {
+    word: u128,
+    /// That is so under a key limit.
+    is_for_table: bool,
+}
 
 impl Tallied {
     /// What a value without a tally has.
-    pub(super) const NONE: Self = Self(CLOSED);
+    pub(super) const NONE: Self = Self { word: CLOSED, is_for_table: false };
 
+    /// Any key is in a count, so it leaves a bit in the word.
+    #[inline]
+    pub(super) fn is_empty(self) -> bool {
+        self.word & !CLOSED == 0
+    }
+
+    /// Whether both have the same keys, closed or not.
+    #[inline]
+    pub(super) fn has_keys_of(self, other: Self) -> bool {
+        self.word | CLOSED == other.word | CLOSED
+    }
+
+    /// The new keys.
     #[inline]
     pub(super) fn keys(self) -> u64 {
-        (self.0 >> KEYS_SHIFT) as u64 & MOST_KEYS
+        (if self.is_for_table { KEYS_IN_TABLE.of(self.word) } else { KEYS_IN_LAYER.of(self.word) }) as u64
+    }
+
+    #[inline(always)]
+    pub(super) fn added(self) -> Added {
+        let word = if self.is_for_table { self.word } else { 0 };
+        let [one, two, three] = RENEWED;
+        Added {
+            keys: self.keys(),
+            renewed: [one.of(word) as u64, two.of(word) as u64, three.of(word) as u64],
+        }
     }
 
     #[inline]
     pub(super) fn spent(self) -> Spent {
-        Spent { tokens: self.keys(), ticks: (self.0 >> PLACE_BITS) as u64 % (1 << TICKS_BITS) }
+        Spent { tokens: self.keys(), ticks: TICKS.of(self.word) as u64 }
     }
 
     #[inline]
     pub(super) fn last_place(self) -> Option<u128> {
-        (self.keys() > 0).then_some(self.0 % (1 << PLACE_BITS))
+        let place =
+            if self.is_for_table { PLACE_IN_TABLE.of(self.word) } else { PLACE_IN_LAYER.of(self.word) };
+        (!self.is_empty()).then_some(place)
     }
 
-    /// The tally with one more key. `ticks` is what all its keys have taken then. `None` if it is
-    /// closed or full.
+    /// The tally with one more new key. `ticks` is what all its keys have taken then. `None` if it
+    /// is closed or full.
     #[inline]
     pub(super) fn with(self, place: u128, ticks: u64) -> Option<Self> {
-        let fits = self.keys() < MOST_KEYS && ticks < 1 << TICKS_BITS && place < 1 << PLACE_BITS;
-        let word = u128::from(self.keys() + 1) << KEYS_SHIFT | u128::from(ticks) << PLACE_BITS | place;
-        (fits && self.0 & CLOSED == 0).then_some(Self(word))
+        let word = TICKS.set(self.open_word()?, ticks.into())?;
+        let word = if self.is_for_table {
+            PLACE_IN_TABLE.set(KEYS_IN_TABLE.raise(word)?, place)?
+        } else {
+            PLACE_IN_LAYER.set(KEYS_IN_LAYER.raise(word)?, place)?
+        };
+        Some(Self { word, ..self })
+    }
+
+    /// The tally with one more key of the table, which was last recorded `age` periods ago. `None`
+    /// if it is closed or full, or has no count for that age.
+    #[inline]
+    pub(super) fn with_renewed(self, place: u128, age: u64) -> Option<Self> {
+        let count = RENEWED.get(usize::try_from(age).ok()?.checked_sub(1)?).filter(|_| self.is_for_table)?;
+        Some(Self { word: PLACE_IN_TABLE.set(count.raise(self.open_word()?)?, place)?, ..self })
+    }
+
+    #[inline(always)]
+    fn open_word(self) -> Option<u128> {
+        (self.word & CLOSED == 0).then_some(self.word)
     }
 }
 
@@ -66,10 +153,10 @@ impl Tally {
     }
 
     #[inline]
-    pub(super) fn read(&self) -> Tallied {
+    pub(super) fn read(&self, is_for_table: bool) -> Tallied {
         step();
         // The word names only its last key. The reader must see the earlier ones written.
-        Tallied(self.0.load(Acquire))
+        Tallied { word: self.0.load(Acquire), is_for_table }
     }
 
     /// `false` if another thread was faster.
@@ -78,15 +165,15 @@ impl Tally {
     pub(super) fn replace(&self, read: Tallied, next: Tallied) -> bool {
         step();
         // This drops the name of the key before, which the caller has written.
-        self.0.compare_exchange(read.0, next.0, Release, Relaxed).is_ok()
+        self.0.compare_exchange(read.word, next.word, Release, Relaxed).is_ok()
     }
 
     /// Returns what the tally holds for good.
     #[inline]
-    pub(super) fn close(&self) -> Tallied {
+    pub(super) fn close(&self, is_for_table: bool) -> Tallied {
         step();
         // The next value names none of these keys, so it must publish them written.
-        Tallied(self.0.fetch_or(CLOSED, Acquire))
+        Tallied { word: self.0.fetch_or(CLOSED, Acquire), is_for_table }
     }
 }
 
@@ -96,12 +183,27 @@ mod tests {
 
     #[test]
     fn a_tally_holds_its_largest_numbers_and_refuses_larger_ones() {
-        let (place, ticks) = ((1 << PLACE_BITS) - 1, (1 << TICKS_BITS) - 1);
-        let empty = Tally::new().read();
-        let full = (0..MOST_KEYS).fold(empty, |tallied, _| tallied.with(place, ticks).unwrap());
-        assert_eq!((full.keys(), full.spent().ticks, full.last_place()), (MOST_KEYS, ticks, Some(place)));
-        let refused =
-            [full.with(0, 0), empty.with(place + 1, 0), empty.with(0, ticks + 1), Tallied::NONE.with(0, 0)];
-        assert!(refused.iter().all(Option::is_none));
+        for (is_for_table, place_bits, keys, renewed) in
+            [(false, 72, 32_767, [0; 3]), (true, 67, 127, [63, 15, 7])]
+        {
+            let (place, ticks) = ((1 << place_bits) - 1, (1 << 40) - 1);
+            let empty = Tally::new().read(is_for_table);
+            let mut full = empty;
+            while let Some(next) =
+                full.with(place, ticks).or((0..5).find_map(|age| full.with_renewed(place, age)))
+            {
+                full = next;
+            }
+            let added = full.added();
+            assert_eq!((added.keys, added.renewed), (keys, renewed));
+            assert_eq!((full.spent().ticks, full.last_place()), (ticks, Some(place)));
+            let refused = [
+                empty.with(place + 1, 0),
+                empty.with(0, ticks + 1),
+                empty.with_renewed(place + 1, 1),
+                Tallied::NONE.with(0, 0),
+            ];
+            assert!(refused.iter().all(Option::is_none));
+        }
     }
 }

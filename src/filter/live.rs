@@ -7,14 +7,15 @@
 
 use super::keys::Keys;
 use super::small::SMALL_CAPACITY;
+use super::tallied::Added;
 use super::window::{Cohort, Window};
 use crate::stats::Stats;
 
 impl Keys {
-    /// Visits one cohort for each key of the exact set, for each period of the table, for the keys
-    /// that a tally has added to the table, and for each layer.
+    /// Visits one cohort for each key of the exact set, for each period of the table, and for each
+    /// layer.
     #[inline(always)]
-    fn for_each_cohort(&self, tallied: u64, window: Window, mut visit: impl FnMut(Cohort)) {
+    fn for_each_cohort(&self, tallied: Added, window: Window, mut visit: impl FnMut(Cohort)) {
         let mut visit = |recorded_ms, count| {
             if count > 0 && window.is_live(recorded_ms) {
                 visit(Cohort { recorded_ms, count });
@@ -24,8 +25,7 @@ impl Keys {
             self.small.entries().for_each(|(_, recorded_ms)| visit(recorded_ms, 1));
         }
         if let Some(table) = &self.table {
-            table.periods().iter().for_each(|period| visit(period.recorded_ms, period.count));
-            visit(table.newest_start_ms(), tallied);
+            table.periods_with(tallied).for_each(|period| visit(period.recorded_ms, period.count));
         }
         for (layer, counts) in self.ring.counts() {
             visit(layer.start_ms, counts.held());
@@ -35,7 +35,7 @@ impl Keys {
     /// The live keys that were recorded at `since_ms` or later, and when the oldest of them was.
     /// The sum saturates, because a restored count may be any number.
     #[inline(always)]
-    fn live_since(&self, since_ms: u64, tallied: u64, window: Window) -> Cohort {
+    fn live_since(&self, since_ms: u64, tallied: Added, window: Window) -> Cohort {
         let mut all = Cohort { recorded_ms: u64::MAX, count: 0 };
         self.for_each_cohort(tallied, window, |cohort| {
             if cohort.recorded_ms >= since_ms {
@@ -48,7 +48,7 @@ impl Keys {
 
     /// Milliseconds until at most `most` keys are live, if none comes again. 0 if that is so now.
     #[inline(always)]
-    pub(crate) fn wait_for_at_most(&self, most: u64, tallied: u64, window: Window) -> u64 {
+    pub(crate) fn wait_for_at_most(&self, most: u64, tallied: Added, window: Window) -> u64 {
         // If the exact set holds all keys, and few enough, their ages do not matter.
         if self.table.is_none() && self.ring.is_empty() && self.small.len() as u64 <= most {
             return 0;
@@ -72,7 +72,7 @@ impl Keys {
 
     /// The part of the statistics that follows from what is remembered.
     pub(crate) fn stats(&self, window: Window) -> Stats {
-        let live_pids = self.live_since(0, 0, window).count;
+        let live_pids = self.live_since(0, Added::default(), window).count;
         let layers = self.ring.live(window);
         let exact_capacity = SMALL_CAPACITY as u64 + self.table.as_ref().map_or(0, |table| table.capacity());
         let fill = match layers.first() {

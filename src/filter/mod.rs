@@ -70,5 +70,5 @@ pub(crate) use small::SmallSet;
 pub(crate) use table::{
     most_bytes as most_table_bytes, Need, Page, Resize, Room, Table, FINGERPRINT_BITS, SLICES,
 };
-pub(crate) use tallied::PLACE_BITS;
+pub(crate) use tallied::Added;
 pub(crate) use window::Window;

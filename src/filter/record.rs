@@ -8,11 +8,12 @@
 //!
 //! A key of the table stays there until it expires, even if the limit is removed.
 //!
-//! `tallied` is the number of keys that a tally has added to this value (tallied.rs).
+//! `tallied` is what a tally has added to this value (tallied.rs).
 
 use super::hash::{HashedKey, KeyHash};
 use super::keys::{Found, Keys};
 use super::table::Spot;
+use super::tallied::Added;
 use super::window::Window;
 use crate::sync::Arc;
 
@@ -43,7 +44,7 @@ impl Keys {
     pub(crate) fn destination_in_table(
         &self,
         hash: KeyHash,
-        tallied: u64,
+        tallied: Added,
         window: Window,
     ) -> Option<Destination> {
         self.table.as_ref()?.spot_for(hash, tallied, window).map(Destination::Table)
@@ -54,7 +55,7 @@ impl Keys {
     pub(crate) fn exact_destination(
         &self,
         key: HashedKey,
-        tallied: u64,
+        tallied: Added,
         window: Window,
         lacks_page: bool,
     ) -> Option<Destination> {

@@ -10,11 +10,17 @@ use super::record::Destination;
 use super::window::Window;
 use crate::sync::Arc;
 
-/// Enough for a place in a layer of a gibibyte, and in a page of half a million keys.
-pub(crate) const PLACE_BITS: u32 = 72;
+/// What a tally adds to the counts of its value.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Added {
+    /// New keys.
+    pub(crate) keys: u64,
+    /// Keys of the table that have moved to its newest period, from each of the three before.
+    pub(crate) renewed: [u64; 3],
+}
 
 impl Keys {
-    /// A new key's place as one number. `None` if more must change than that place and a count.
+    /// A key's place as one number. `None` if more must change than that place and some counts.
     #[inline(always)]
     pub(crate) fn place_to_tally(
         &self,
@@ -29,6 +35,13 @@ impl Keys {
         }
     }
 
+    /// How many periods ago the table's word last recorded its key.
+    #[inline]
+    pub(crate) fn age_at(&self, destination: Destination) -> Option<u64> {
+        let Destination::Table(spot) = destination else { return None };
+        self.table.as_ref()?.age_of(spot)
+    }
+
     /// Doing that twice does no harm.
     #[inline(always)]
     pub(crate) fn write_tallied(&self, place: u128, is_exact: bool) {
@@ -39,10 +52,10 @@ impl Keys {
     }
 
     /// Counts the keys in this value alone. They must be written.
-    pub(crate) fn count_tallied(&mut self, keys: u64, is_exact: bool) {
+    pub(crate) fn count_tallied(&mut self, added: Added, is_exact: bool) {
         match &mut self.table {
-            Some(table) if is_exact => Arc::make_mut(table).count_tallied(keys),
-            _ => self.ring.count_recorded(keys),
+            Some(table) if is_exact => Arc::make_mut(table).count_tallied(added),
+            _ => self.ring.count_recorded(added.keys),
         }
     }
 }

@@ -87,6 +87,10 @@ impl Scenario {
             let at = one_of(&[calls.len(), below(calls.len() + 1)]);
             calls.insert(at, Call::Plain(Step::PassPeriod));
         }
+        if self.store == Store::Table && !self.old_keys.is_empty() && below(3) == 0 {
+            // This key begins a period and a tally, in which the racers renew theirs.
+            calls.extend([Step::PassPeriod, Step::Track(one_of(&self.old_keys))].map(Call::Plain));
+        }
         calls.extend((0..one_of(&[0, 0, 1, 2])).map(|_| self.any_call()));
         calls.extend(one_of(&[None, Some(Call::SetSameQuota)]));
         calls
@@ -120,7 +124,7 @@ impl Scenario {
         }
         for _ in 0..=PERIODS {
             steps.extend(self.hot_keys.iter().map(|&key| Step::Contains(key)));
-            steps.push(Step::PassPeriod);
+            steps.extend([self.count(), Step::PassPeriod]);
         }
         steps.into_iter().map(Call::Plain).collect()
     }

@@ -24,6 +24,7 @@ pub(crate) use saved::SLICES;
 use super::block::WORDS;
 use super::hash::KeyHash;
 use super::pending::MOST_PENDING;
+use super::tallied::Added;
 use super::window::{Cohort, Window};
 use crate::sync::Arc;
 use page::{Entry, EMPTY, FINGERPRINTS};
@@ -96,8 +97,17 @@ impl Table {
         self.writes.is_allocated()
     }
 
-    pub(super) fn periods(&self) -> &[Cohort] {
-        &self.periods
+    /// The periods, the newest first, with the keys of a tally.
+    #[inline(always)]
+    pub(super) fn periods_with(&self, tallied: Added) -> impl Iterator<Item = Cohort> + '_ {
+        let gained = tallied.keys + tallied.renewed.iter().sum::<u64>();
+        self.periods.iter().enumerate().map(move |(age, &period)| {
+            let count = match age.checked_sub(1) {
+                None => period.count + gained,
+                Some(index) => period.count.saturating_sub(tallied.renewed.get(index).copied().unwrap_or(0)),
+            };
+            Cohort { count, ..period }
+        })
     }
 
     pub(super) fn newest_start_ms(&self) -> u64 {
@@ -124,9 +134,9 @@ impl Table {
     }
 
     #[inline]
-    fn is_full(&self, tallied: u64, window: Window) -> bool {
-        let tallied = if window.is_live(self.newest_start_ms()) { tallied } else { 0 };
-        self.live_count(window) + tallied >= self.room.keys
+    fn is_full(&self, tallied: Added, window: Window) -> bool {
+        let live = self.periods_with(tallied).take_while(|period| window.is_live(period.recorded_ms));
+        live.map(|period| period.count).sum::<u64>() >= self.room.keys
     }
 
     /// The live keys of a page. The table must be settled.
@@ -242,7 +252,7 @@ impl Table {
     }
 
     /// Where a key can be recorded now. `None` if the table must grow first, or rebuild a page.
-    pub(super) fn spot_for(&self, hash: KeyHash, tallied: u64, window: Window) -> Option<Spot> {
+    pub(super) fn spot_for(&self, hash: KeyHash, tallied: Added, window: Window) -> Option<Spot> {
         let fingerprint = fingerprint_of(hash);
         let (number, page) = self.pages.find(fingerprint);
         if page.is_sealed() {
@@ -292,7 +302,7 @@ impl Table {
         self.writes.push(Write::new(spot.page, spot.place, word));
     }
 
-    /// For a key that is not live. `None` if it would begin a period.
+    /// `None` if it would begin a period.
     #[inline]
     pub(super) fn place_to_tally(&self, hash: KeyHash, spot: Spot, window: Window) -> Option<u128> {
         let place = (spot.place as u128) << FINGERPRINT_BITS | u128::from(fingerprint_of(hash));
@@ -307,8 +317,13 @@ impl Table {
         page.write((place >> FINGERPRINT_BITS) as usize, word);
     }
 
-    pub(super) fn count_tallied(&mut self, keys: u64) {
-        self.periods[0].count += keys;
+    #[inline]
+    pub(super) fn age_of(&self, spot: Spot) -> Option<u64> {
+        self.newest.checked_sub(spot.own_period?)
+    }
+
+    pub(super) fn count_tallied(&mut self, tallied: Added) {
+        self.periods = self.periods_with(tallied).collect();
     }
 
     /// Ends a key in this value alone. The caller must have found its page unsealed.

@@ -11,6 +11,7 @@ use super::room::{Resize, Room, MOST_KEYS_OF_A_PAGE};
 use super::tree::Pages;
 use super::{fingerprint_of, Table};
 use crate::filter::hash::KeyHash;
+use crate::filter::tallied::Added;
 use crate::filter::window::{Cohort, Window};
 use crate::memory::Reservation;
 use crate::sync::Arc;
@@ -86,7 +87,7 @@ impl Table {
 
     /// `None` if the key can have a word now. The table must be settled.
     pub(in crate::filter) fn need_for(&self, hash: KeyHash, key_limit: u64, window: Window) -> Option<Need> {
-        if self.spot_for(hash, 0, window).is_some() {
+        if self.spot_for(hash, Added::default(), window).is_some() {
             return None;
         }
         let page = self.pages.of(fingerprint_of(hash));
@@ -95,7 +96,7 @@ impl Table {
             let parts = self.parts(page, self.live_entries(page, window), window);
             parts.iter().all(|part| part.live < page::capacity(part.buckets))
         };
-        if is_live || (!self.is_full(0, window) && copy_has_room()) {
+        if is_live || (!self.is_full(Added::default(), window) && copy_has_room()) {
             return Some(Need::Copy(page.clone()));
         }
         let (large, small) = self.large_and_small_step(key_limit, window);
