@@ -1,4 +1,4 @@
-//! Decides about a key of a `KeyLimiter`, whose calls name their tenant and want a refusal's reason.
+//! Decides about a key of a `KeyLimiter`, whose calls name a tenant and want a refusal's reason.
 //!
 //! With the public calls, that would load the principal three times: to find it, to decide, and to
 //! explain. Here one load serves all three.
@@ -10,7 +10,7 @@ use super::call::{Ask, Call, Outcome};
 use super::slot::Loaded;
 use super::tally::Tallied;
 use super::{Engine, Principal, PrincipalId};
-use crate::filter::{HashedKey, Window};
+use crate::filter::{prefetch_to_write, HashedKey, Window};
 use crate::sync::Ordering::Relaxed;
 
 #[derive(Clone, Copy)]
@@ -70,6 +70,9 @@ impl Engine {
             call.count_known(1);
             return Some(Checked::Known);
         }
+        // The call ends with a locked write to one of them, whose cache miss would overlap nothing.
+        prefetch_to_write(&principal.shared.throttled);
+        prefetch_to_write(&principal.shared.rate);
         let tallied = principal.tallied();
         self.move_to_latest_time(&mut call);
         principal.catch_up(tallied);

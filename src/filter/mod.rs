@@ -71,4 +71,5 @@ pub(crate) use table::{
     most_bytes as most_table_bytes, Need, Page, Resize, Room, Table, FINGERPRINT_BITS, SLICES,
 };
 pub(crate) use tallied::Added;
+pub(crate) use vector::prefetch_to_write;
 pub(crate) use window::Window;

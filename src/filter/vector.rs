@@ -40,7 +40,7 @@ pub(super) fn prefetch(block: Block<'_>) {
 /// Like [`prefetch`], for a cache line that will be written. Otherwise the line would come twice
 /// from another processor: first to be read, and then to be owned.
 #[inline(always)]
-pub(super) fn prefetch_to_write<T>(line: &T) {
+pub(crate) fn prefetch_to_write<T>(line: &T) {
     if !IS_CHECKED {
         processor::prefetch_to_write(std::ptr::from_ref(line).cast());
     }
@@ -113,7 +113,7 @@ mod processor {
         if is_x86_feature_detected!("ssse3") {
             // SAFETY: it is a hint, which reads and writes nothing that the program sees.
             unsafe {
-                std::arch::asm!("prefetchw [{}]", in(reg) line, options(nostack, readonly, preserves_flags))
+                std::arch::asm!("prefetchw [{}]", in(reg) line, options(nostack, readonly, preserves_flags));
             };
         }
     }

@@ -256,11 +256,14 @@ impl Page {
     #[inline(always)]
     pub(super) fn is_near_home(&self, entry: Entry) -> bool {
         let Some(wanted) = self.word_of(entry) else { return false };
-        self.is_at_home(entry)
-            || self
-                .path_of(entry.fingerprint)
-                .nth(1)
-                .is_some_and(|second| is_among(self.read(second), wanted))
+        if self.is_at_home(entry) {
+            return true;
+        }
+        // That search would wait for one bucket after the other.
+        for later in self.path_of(entry.fingerprint).skip(2).take(2) {
+            vector::prefetch(Block(self.buckets[later].words()));
+        }
+        self.path_of(entry.fingerprint).nth(1).is_some_and(|second| is_among(self.read(second), wanted))
     }
 
     /// Whether the key was last recorded in just this period. Wait-free.
