@@ -165,14 +165,14 @@ docs:
 
 # The engine's rules, models and stored formats. test-rust has them, too.
 test-engine:
-	$(CARGO) test --locked --workspace --features jni --test rules --test oracle --test snapshot --test rates --test vectors
+	$(CARGO) test --locked --workspace --features jni --test engine
 
 test-rust:
-	$(CARGO) test --locked --workspace --features jni
+	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni
 
 # The tests with #[ignore] whose names begin with long_. The other ignored tests take longer still.
 test-rust-long:
-	$(CARGO) test --locked --workspace --features jni --tests -- --ignored long_
+	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni --tests -- --ignored long_
 
 # An old name.
 test-quick: test-rust
@@ -201,7 +201,7 @@ test-library: java lib
 
 test-c-all: lib
 	scripts/test-c all
-	$(CARGO) test --locked --workspace --features jni --test examples -- --ignored
+	$(CARGO) test --locked --workspace --features jni --test external -- --ignored
 
 tsan:
 	scripts/tsan
@@ -333,12 +333,12 @@ test-flood: engine-jni
 # The slowest tests, such as floods of up to three simulated days and a million principals. Takes
 # half an hour.
 slow: soak
-	$(CARGO) test --locked --workspace --test rules --test false_positives --test flood -- --ignored --nocapture
+	$(CARGO) test --locked --workspace --test engine -- --ignored --nocapture rules:: false_positives:: flood::
 
 # Compares the engine under eight threads with an exact model, for a minute. SECONDS=600 runs for
 # longer, and SEED=n repeats a run.
 soak:
-	$(CARGO) test --locked --workspace --test soak -- --ignored --nocapture
+	$(CARGO) test --locked --workspace --test engine -- --ignored --nocapture soak::
 
 # Gives random bytes to the C ABI, to restore, and to the readers of a broker's files. Each runs for
 # 60 seconds, or for SECONDS.
@@ -349,7 +349,7 @@ fuzz:
 
 header: ## include/tollgate.h, THIRD-PARTY.txt, and the texts of the statistics
 	scripts/generate
-	TOLLGATE_BLESS=1 $(CARGO) test --locked --workspace --test header --test third_party
+	TOLLGATE_BLESS=1 $(CARGO) test --locked --workspace --test external -- header:: third_party::
 
 # One after the other even with -j: at the same time, they would slow each other down. A neighbour
 # can slow the machine for minutes, so each benchmark runs in each of several rounds.
@@ -399,8 +399,8 @@ test-kafka-suite: engine-jni reports ## docs/measurements.md: Kafka's own tests 
 
 # The tests behind docs/rates.md.
 rates: engine-jni
-	$(CARGO) test --locked --workspace --features jni --test rates --test vectors
+	$(CARGO) test --locked --workspace --features jni --test engine -- rates:: vectors::
 	scripts/maven verify -pl engine -Dtest=KafkaRateTest,KafkaTokenBucketTest
 
 dispatch:
-	$(CARGO) test --locked --workspace --features jni --test vectors
+	$(CARGO) test --locked --workspace --features jni --test engine vectors::

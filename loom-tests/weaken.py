@@ -203,7 +203,7 @@ def main() -> None:
     unmatched = set(tests) ^ {model for row in ROWS for model in row[-1].split()}
     if unmatched:
         sys.exit(f"each model needs a row, and each row its models: {sorted(unmatched)}")
-    for folder in ["src", "docs", "loom-tests", "benches", "cli"]:
+    for folder in ["src", "docs", "loom-tests", "benches", "cli", "tests/external"]:
         shutil.rmtree(COPY / folder, ignore_errors=True)
         shutil.copytree(ROOT / folder, COPY / folder, copy_function=shutil.copy)
     for file in ["Cargo.toml", "Cargo.lock"]:

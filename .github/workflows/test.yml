@@ -56,4 +56,4 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
-      - run: cargo test --locked -p tollgate --lib --test oracle --test rates --test rules --test snapshot --test soak --test vectors
+      - run: cargo test --locked -p tollgate --lib --test engine -- --skip corpus:: --skip flood:: --skip false_positives::

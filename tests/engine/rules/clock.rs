@@ -1,0 +1,269 @@
+//! Times that come late, and clocks that are wrong. No order of times hands out a token.
+
+use super::{admitted, builder, engine, quota, remember, HOUR};
+use crate::random::Random;
+use tollgate::{Decision, Engine, Limiter, PrincipalId};
+
+const MINUTE: u64 = 60_000;
+const TODAY: u64 = 1_800_000_000_000;
+/// The bound that the docs state.
+const LATE_BOUND: u64 = 10 * MINUTE;
+
+/// How late the `n`th call is, at most `most`.
+type Lateness = fn(&mut Random, u64, u64) -> u64;
+
+const ORDERS: [(&str, Lateness); 4] = [
+    ("random", |random, _, most| random.below(most + 1)),
+    ("in time now and then", |_, n, most| if n % 700 == 0 { 0 } else { most }),
+    ("rising runs", |_, n, most| most - most * (n % 900) / 900),
+    ("either end", |random, _, most| random.below(2) * most),
+];
+
+/// A new key comes each second for three hours. At each moment, no more were admitted than the
+/// burst and the rate allow for the time that has really passed, and the first key is still known.
+fn flood_with_late_times(engine: &Engine, lateness: Lateness, most: u64, what: &str) {
+    let alice = engine.intern("alice", TODAY);
+    assert_eq!(engine.track(alice, 0, TODAY), Decision::Admitted);
+    let mut random = Random::new(most);
+    let mut count = 1;
+    for second in 1..3 * 3600 {
+        let passed = second * 1000;
+        let given = TODAY + passed - lateness(&mut random, second, most);
+        count += admitted(engine, alice, second..second + 1, given);
+        assert!(count <= 100 + 100 * passed / HOUR, "{what}: {count} after {second} s");
+        assert_eq!(engine.track(alice, 0, given), Decision::Known, "{what}, after {second} s");
+    }
+    assert!(count >= 200, "{what}: only {count} were admitted");
+    assert_eq!(engine.totals(TODAY).time_jumps, 0, "{what}");
+}
+
+#[test]
+fn no_order_of_times_within_the_bound_admits_more_than_the_quota() {
+    for limiter in [Limiter::TokenBucket, Limiter::Windowed] {
+        for most in [900, 5_000, 5 * MINUTE, LATE_BOUND] {
+            for (order, lateness) in ORDERS {
+                let engine = engine(builder().limiter(limiter).default_quota(quota(100.0, 1.0)));
+                flood_with_late_times(&engine, lateness, most, &format!("{limiter:?}, {order}, {most}"));
+            }
+        }
+    }
+}
+
+#[test]
+fn with_a_monotonic_clock_no_lateness_is_a_correction() {
+    for (order, lateness) in ORDERS {
+        let engine = engine(builder().monotonic_clock(true).default_quota(quota(100.0, 1.0)));
+        flood_with_late_times(&engine, lateness, HOUR / 2, order);
+    }
+}
+
+/// Alice has spent her quota. Returns what she gets after bob's calls at the given times.
+fn admitted_after(bobs_times: impl Iterator<Item = u64>) -> u64 {
+    let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+    let alice = engine.intern("alice", TODAY);
+    let bob = engine.intern("bob", TODAY);
+    assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
+    bobs_times.for_each(|now| _ = engine.track(bob, 1, now));
+    assert!(engine.contains(alice, 0, TODAY + 1), "a reader sees her key forgotten");
+    assert_eq!(engine.track(alice, 0, TODAY + 1), Decision::Known);
+    admitted(&engine, alice, 200..400, TODAY + 1)
+}
+
+#[test]
+fn late_calls_that_are_no_long_rising_run_change_nothing() {
+    let yesterday = TODAY - 24 * HOUR;
+    assert_eq!(admitted_after([yesterday, yesterday + 1000].into_iter()), 0, "two calls");
+    assert_eq!(admitted_after((0..4).map(|n| yesterday + n * HOUR)), 0, "few calls");
+    assert_eq!(admitted_after((0..240).map(|n| yesterday + n * 1000)), 0, "four minutes");
+    assert_eq!(admitted_after((0..600).map(|n| yesterday - n * MINUTE)), 0, "falling");
+    let interrupted = (0..600).map(|n| if n % 4 == 0 { TODAY } else { yesterday + n * MINUTE });
+    assert_eq!(admitted_after(interrupted), 0, "calls in time between them");
+}
+
+/// The engine can't tell these events from a clock that was set back, until today's come again.
+#[test]
+fn a_replay_of_old_events_hands_out_no_more_than_the_time_that_it_covers() {
+    let replay = (0..=360).map(|second| TODAY - 24 * HOUR + second * 1000);
+    assert!(admitted_after(replay) <= 10);
+}
+
+#[test]
+fn a_pause_after_a_replay_counts_by_the_clock_of_today() {
+    let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+    let alice = engine.intern("alice", TODAY);
+    assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
+    (0..=6).for_each(|minute| _ = engine.track(alice, 0, TODAY - 24 * HOUR + minute * MINUTE));
+    assert_eq!(admitted(&engine, alice, 200..400, TODAY + HOUR / 2), 50);
+    assert_eq!(admitted(&engine, alice, 400..600, TODAY + HOUR), 50);
+}
+
+/// One call was 300 days ahead. The right clock comes with an old event each half minute.
+#[test]
+fn stray_times_do_not_keep_the_engine_from_following_a_clock() {
+    let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+    let alice = engine.intern("alice", TODAY);
+    assert_eq!(admitted(&engine, alice, 0..200, TODAY + 300 * 24 * HOUR), 100);
+    let admit = |second: u64| {
+        let now = if second % 30 == 29 { TODAY - HOUR } else { TODAY + second * 1000 };
+        admitted(&engine, alice, 1000 + second..1001 + second, now)
+    };
+    assert_eq!((0..3600).map(admit).sum::<u64>(), 99);
+}
+
+/// Keys expire and the quota refills at the pace of the corrected clock, also when that clock gets
+/// to where the wrong one was.
+#[test]
+fn a_clock_set_back_stops_neither_expiry_nor_refill() {
+    for jitter in [1, 20_000] {
+        let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+        let alice = engine.intern("alice", TODAY + 3 * HOUR);
+        assert_eq!(admitted(&engine, alice, 0..200, TODAY + 3 * HOUR), 100);
+        let mut random = Random::new(jitter);
+        for hour in 0..6 {
+            let admit = |second: u64| {
+                let now = TODAY + second * 1000 - random.below(jitter);
+                admitted(&engine, alice, 1000 + second..1001 + second, now)
+            };
+            let count: u64 = (hour * 3600..(hour + 1) * 3600).map(admit).sum();
+            assert!((97..=101).contains(&count), "{count} in hour {hour}");
+        }
+        assert!(!engine.contains(alice, 0, TODAY + 6 * HOUR));
+        assert_eq!(engine.totals(TODAY).time_jumps, 1);
+        // An idle time counts again. This host was busy, so that takes five seconds.
+        engine.sweep(TODAY + 8 * HOUR - 5_000);
+        assert_eq!(admitted(&engine, alice, 200..400, TODAY + 8 * HOUR), 100);
+    }
+}
+
+/// Alice has 100 keys in use and no token left. She has called each minute until `TODAY`.
+fn busy_host() -> (Engine, PrincipalId) {
+    let engine = engine(builder().default_quota(quota(1.0, 1.0)));
+    let alice = engine.intern("alice", TODAY - 5 * MINUTE);
+    assert_eq!(admitted(&engine, alice, 0..2, TODAY - 5 * MINUTE), 1);
+    (0..5).rev().for_each(|ago| remember(&engine, alice, 0..100, TODAY - ago * MINUTE));
+    (engine, alice)
+}
+
+#[test]
+fn times_in_the_future_expire_nothing_on_a_busy_host() {
+    for ahead in [LATE_BOUND + 1, 61 * MINUTE, 300 * 24 * HOUR] {
+        let (engine, alice) = busy_host();
+        for minute in 0..20 {
+            let now = TODAY + minute * MINUTE;
+            let wrong = now + ahead + MINUTE;
+            let _ = engine.track(engine.intern("bob", wrong), 1, wrong);
+            assert_eq!(engine.track(alice, 0, wrong + 4_999), Decision::Known);
+            assert_eq!(engine.sweep(wrong).principals, 0);
+            let config = engine.config().clone();
+            let (restored, _) = Engine::restore(config, &engine.snapshot(wrong), now).unwrap();
+            assert!(restored.contains(restored.intern("alice", now), 1, now));
+
+            assert!((0..100).all(|key| engine.track(alice, key, now) == Decision::Known), "{ahead}");
+            assert_eq!(admitted(&engine, alice, 200..210, now), 0);
+            assert_eq!(engine.totals(now).time_jumps, minute + 1);
+        }
+    }
+}
+
+#[test]
+fn a_busy_host_that_was_silent_goes_on_after_five_seconds() {
+    let morning = TODAY + 8 * HOUR;
+    // Wrong times of both kinds come among the right ones.
+    for stray in [morning, morning + 24 * HOUR, TODAY - HOUR] {
+        let (engine, alice) = busy_host();
+        engine.sweep(stray);
+        engine.sweep(morning);
+        engine.sweep(stray.min(morning));
+        assert_eq!(admitted(&engine, alice, 200..201, morning + 4_999), 0);
+        assert_eq!(admitted(&engine, alice, 200..201, morning + 5_000), 1);
+        assert!(!engine.contains(alice, 0, morning + 5_000));
+        // It is no longer busy, so the next silence counts at once.
+        assert_eq!(admitted(&engine, alice, 300..301, morning + 8 * HOUR), 1);
+    }
+}
+
+/// Alice has had 900 of her 1,000 keys in use for ten minutes, until `TODAY`.
+fn busy_host_under_a_key_limit() -> (Engine, PrincipalId) {
+    let engine = engine(builder().default_key_limit(Some(1_000)));
+    let alice = engine.intern("alice", TODAY - 10 * MINUTE);
+    (0..=10).rev().for_each(|ago| remember(&engine, alice, 0..900, TODAY - ago * MINUTE));
+    (engine, alice)
+}
+
+#[test]
+fn all_calls_agree_on_the_time_while_a_leap_is_in_doubt() {
+    let (engine, alice) = busy_host_under_a_key_limit();
+    engine.set_key_limit("alice", Some(900), TODAY).unwrap();
+    for later in [0, 1, 4_999, 5_000] {
+        let now = TODAY + 6 * HOUR + later;
+        let is_believed = later == 5_000;
+        // The readers come first, so they must foresee what `track` will do.
+        assert_eq!(engine.wait_ms(alice, 0, now) == Some(0), is_believed);
+        assert_eq!(engine.refusal(alice, None, 5_000, now).is_none(), is_believed);
+        assert_eq!(engine.contains(alice, 0, now), !is_believed);
+        assert_eq!(engine.stats(alice, now).unwrap().live_pids, if is_believed { 0 } else { 900 });
+        assert_eq!(admitted(&engine, alice, 5_000..5_001, now) == 1, is_believed);
+    }
+}
+
+#[test]
+fn a_pause_bends_the_window_only_for_the_calls_of_five_seconds() {
+    for silence in [11 * MINUTE, 34 * MINUTE, 14 * HOUR] {
+        let (engine, alice) = busy_host_under_a_key_limit();
+        let back = TODAY + silence;
+        assert_eq!(admitted(&engine, alice, 5_000..5_001, back), 1);
+        assert_eq!(admitted(&engine, alice, 5_001..5_002, back + 5_000), 1);
+        for now in (back + 5_000..back + 2 * HOUR).step_by(5_000) {
+            let _ = engine.touch(alice, 0, now);
+            for (key, used) in [(1, TODAY), (5_000, TODAY), (5_001, back + 5_000)] {
+                let is_right = if engine.contains(alice, key, now) {
+                    now - used < HOUR
+                } else {
+                    now - used > 45 * MINUTE
+                };
+                assert!(is_right, "key {key}, {} ms after a silence of {silence} ms", now - back);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_host_that_works_in_runs_gets_its_limit_and_keeps_its_guard_in_each() {
+    let (engine, alice) = busy_host_under_a_key_limit();
+    for run in 1..=4 {
+        let start = TODAY + 6 * run * HOUR;
+        for minute in 0..10 {
+            let first = 10_000 * run + 90 * minute;
+            assert_eq!(admitted(&engine, alice, first..first + 90, start + minute * MINUTE), 90);
+        }
+        engine.sweep(start + 24 * HOUR);
+        assert_eq!(engine.track(alice, 10_000 * run + 90, start + 10 * MINUTE), Decision::Known);
+    }
+}
+
+#[test]
+fn a_monotonic_clock_may_leap_ahead_by_years() {
+    let engine = engine(builder().monotonic_clock(true).default_quota(quota(100.0, 1.0)));
+    let alice = engine.intern("alice", HOUR);
+    assert_eq!(admitted(&engine, alice, 0..200, HOUR), 100);
+    assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
+    assert_eq!(engine.totals(TODAY).time_jumps, 0);
+    // But the largest number and nanoseconds are mistakes, which would stop time for good.
+    for wrong in [u64::MAX, TODAY * 1_000_000] {
+        assert_eq!(admitted(&engine, alice, 200..201, wrong), 0);
+    }
+    assert_eq!(engine.totals(TODAY).time_jumps, 2);
+    assert_eq!(admitted(&engine, alice, 200..400, TODAY + HOUR / 2), 50);
+}
+
+#[test]
+fn a_monotonic_clock_may_begin_again_at_a_restore() {
+    let config = || builder().monotonic_clock(true).default_quota(quota(100.0, 1.0));
+    let before = engine(config());
+    assert_eq!(admitted(&before, before.intern("alice", 50 * HOUR), 0..200, 50 * HOUR), 100);
+    let (engine, _) = Engine::restore(config().build().unwrap(), &before.snapshot(50 * HOUR), 0).unwrap();
+    let alice = engine.intern("alice", 0);
+    assert_eq!(admitted(&engine, alice, 0..200, 0), 0);
+    assert_eq!(admitted(&engine, alice, 200..400, HOUR / 2), 50);
+    assert!(!engine.contains(alice, 0, HOUR));
+}

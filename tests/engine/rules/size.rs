@@ -1,0 +1,186 @@
+//! Layers that grow and shrink with the load, the exact set of a small principal, and false
+//! positives that do not grow with size. ../false_positives.rs has them by shape and fill.
+
+use super::{admitted, builder, engine, quota, remember, PERIOD};
+use tollgate::Decision;
+
+/// 10,000 long-lived producers under a quota of 100 new IDs an hour.
+#[test]
+fn many_long_lived_ids_under_a_small_quota() {
+    let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+    let alice = engine.intern("alice", 0);
+    remember(&engine, alice, 0..10_000, 0);
+    let peak_over_start: f64 = 10_000.0 / 25.0;
+    let most = 4.0 + peak_over_start.log2() + 1.0;
+    let mut settled = None;
+    for minute in 0..600u64 {
+        let now = minute * 60_000;
+        assert!((0..10_000).step_by(7).all(|pid| engine.track(alice, pid, now) == Decision::Known));
+        (0..10_000).for_each(|pid| assert_eq!(engine.track(alice, pid, now), Decision::Known));
+        let stats = engine.stats(alice, now).unwrap();
+        assert!(stats.layers as f64 <= most, "{} layers at minute {minute}", stats.layers);
+        assert!((9_900..=10_100).contains(&stats.live_pids), "{} live", stats.live_pids);
+        if minute >= 120 {
+            // After two windows a period needs one layer, and the memory stays the same.
+            assert!(stats.layers <= 4, "{} layers", stats.layers);
+            settled = settled.max(Some(stats.bytes));
+            assert!(stats.bytes <= 5 * 2 * 12_800 * 106 / 10 + 4096, "{} bytes", stats.bytes);
+        }
+    }
+    assert!(settled.is_some());
+    assert_eq!(engine.stats(alice, 600 * 60_000).unwrap().throttled, 0);
+}
+
+#[test]
+fn a_burst_grows_the_layers_and_two_windows_later_the_memory_is_small_again() {
+    let engine = engine(builder());
+    let alice = engine.intern("alice", 0);
+    assert_eq!(admitted(&engine, alice, 0..100, 0), 100);
+    let quiet = engine.stats(alice, 0).unwrap().bytes;
+    let wrong = 21_376 - admitted(&engine, alice, 1000..22_376, 1000);
+    assert!(wrong <= 22 + 5 * 5, "{wrong} called known wrongly"); // P and five standard deviations
+    let burst = engine.stats(alice, 1000).unwrap();
+    let most = 4.0 + (21_476.0f64).log2() + 1.0;
+    assert!(burst.layers as f64 <= most && burst.bytes > 10 * quiet);
+    for step in 1..=8u64 {
+        let now = 1000 + step * PERIOD;
+        (0..100).for_each(|pid| assert_eq!(engine.track(alice, pid, now), Decision::Known));
+        engine.sweep(now);
+    }
+    let after = engine.stats(alice, 1000 + 8 * PERIOD).unwrap();
+    assert!(after.bytes <= 4 * quiet, "{} bytes after, {quiet} before", after.bytes);
+    assert_eq!(after.live_pids, 100);
+}
+
+#[test]
+fn an_engine_with_the_calculated_memory_forgets_nothing() {
+    for (per_minute, has_quota) in [(17_000, false), (40_000, false), (40_000, true)] {
+        let quota = quota(60.0 * per_minute as f64, 1.0).filter(|_| has_quota);
+        let bytes = builder().build().unwrap().size_of_filter(60 * per_minute).bytes + (1 << 20);
+        let engine = engine(builder().max_principals(1).max_memory_bytes(bytes).default_quota(quota));
+        let alice = engine.intern("alice", 0);
+        for minute in 0..76 {
+            let now = minute * 60_000;
+            let end = (minute + 1) * per_minute;
+            remember(&engine, alice, end - per_minute..end, now);
+            let mut due = (end.saturating_sub(45 * per_minute)..end).step_by(997);
+            assert!(
+                due.all(|key| engine.contains(alice, key, now)),
+                "{per_minute}, {quota:?}, minute {minute}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_burst_that_has_fitted_is_not_evicted_for_layers_of_its_size() {
+    let engine = engine(builder().max_principals(1).max_memory_bytes(2 << 20));
+    let alice = engine.intern("alice", 0);
+    let mut end = 0;
+    for (period, keys) in (0..).zip([1_000, 250_000, 1_000, 1_000, 1_000]) {
+        remember(&engine, alice, end..end + keys, period * PERIOD);
+        end += keys;
+        assert!((1_000..end).step_by(97).all(|key| engine.contains(alice, key, period * PERIOD)), "{period}");
+    }
+}
+
+#[test]
+fn a_flood_takes_few_layers() {
+    let engine = engine(builder());
+    let alice = engine.intern("alice", 0);
+    (0..800).for_each(|second| remember(&engine, alice, second * 1000..(second + 1) * 1000, second * 1000));
+    let stats = engine.stats(alice, 800_000).unwrap();
+    assert!(stats.layers <= 7 && stats.false_positive_rate <= 0.001 / 4.0, "{stats:?}");
+}
+
+#[test]
+fn bursts_that_look_like_floods_do_not_fill_the_memory() {
+    let engine = engine(builder().max_principals(200).max_memory_bytes(6 << 20));
+    (0..200).for_each(|n| remember(&engine, engine.intern(&format!("user-{n}"), 0), 0..3_000, 0));
+    assert_eq!(engine.totals(0).evicted_layers, 0);
+}
+
+#[test]
+fn small_is_exact_and_growing_forgets_nothing() {
+    let engine = engine(builder().false_positive_rate(0.5));
+    let alice = engine.intern("alice", 0);
+    assert_eq!(admitted(&engine, alice, 0..64, 0), 64);
+    assert!((64..100_000).all(|pid| !engine.contains(alice, pid, 0)), "a false positive among 64");
+    let stats = engine.stats(alice, 0).unwrap();
+    assert_eq!((stats.live_pids, stats.layers), (64, 0));
+    assert!(stats.bytes <= 1536, "{} bytes", stats.bytes);
+    admitted(&engine, alice, 64..200, 1);
+    assert!((0..200).all(|pid| engine.track(alice, pid, 2) == Decision::Known));
+    // The IDs of the exact set stay there for their window, and are recorded again from there.
+    assert!((0..64).all(|pid| engine.track(alice, pid, PERIOD * 3) == Decision::Known));
+    assert!((0..64).all(|pid| engine.track(alice, pid, PERIOD * 6) == Decision::Known));
+}
+
+/// Four layers hold `ids` together. Returns the share of never-seen IDs that are called known, and
+/// the share that is allowed: P and four standard deviations.
+fn measured_and_allowed(ids: u64) -> (f64, f64) {
+    const RATE: f64 = 0.001;
+    const ASKED: u64 = 1_000_000;
+    let engine = engine(builder().max_memory_bytes(1 << 33).default_quota(quota(ids as f64, 1.0)));
+    let alice = engine.intern("alice", 0);
+    for layer in 0..4 {
+        remember(&engine, alice, layer * ids / 4..(layer + 1) * ids / 4, layer * PERIOD);
+    }
+    assert_eq!(engine.stats(alice, 3 * PERIOD).unwrap().layers, 4);
+    let wrong =
+        (1 << 40..(1 << 40) + ASKED).filter(|&pid| engine.contains(alice, pid, 3 * PERIOD)).count() as f64;
+    (wrong / ASKED as f64, RATE + 4.0 * (RATE / ASKED as f64).sqrt())
+}
+
+#[test]
+fn false_positives_do_not_grow_with_size() {
+    for ids in [150_000, 3_000_000] {
+        let (measured, allowed) = measured_and_allowed(ids);
+        assert!(measured <= allowed, "{ids} ids: {measured}");
+    }
+}
+
+#[test]
+#[ignore = "25 million IDs; make slow runs it"]
+fn false_positives_do_not_grow_with_size_up_to_25_million() {
+    let (measured, allowed) = measured_and_allowed(25_000_000);
+    println!("measured {measured}, allowed {allowed}");
+    assert!(measured <= allowed, "{measured}");
+}
+
+/// One user brings 55 new IDs a second. Memory stays what it was after the first windows.
+fn steady_stream(hours: u64) {
+    let engine = engine(builder());
+    let alice = engine.intern("alice", 0);
+    let mut pid = 0;
+    let mut bytes = Vec::new();
+    for second in 0..hours * 3600 {
+        for _ in 0..55 {
+            let _ = engine.track(alice, pid, second * 1000);
+            pid += 1;
+        }
+        if second % 900 == 0 {
+            engine.sweep(second * 1000);
+            if second >= 2 * 3600 {
+                bytes.push(engine.totals(second * 1000).memory_bytes);
+            }
+        }
+    }
+    let (least, most) = (bytes.iter().min().unwrap(), bytes.iter().max().unwrap());
+    // Memory may differ by one growth step, and not with the length of the stream.
+    assert!(*most <= 2 * least, "{least} to {most} bytes");
+    let live = engine.stats(alice, hours * 3_600_000).unwrap().live_pids;
+    assert!((100_000..=200_000).contains(&live), "{live} live");
+    assert_eq!(engine.totals(hours * 3_600_000).evicted_layers, 0);
+}
+
+#[test]
+fn a_steady_stream_of_new_ids_leaves_memory_flat() {
+    steady_stream(24);
+}
+
+#[test]
+#[ignore = "33 million IDs; make slow runs it"]
+fn seven_days_of_new_ids_leave_memory_flat() {
+    steady_stream(7 * 24);
+}

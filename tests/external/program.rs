@@ -1,0 +1,98 @@
+//! Builds the library and the programs of examples/, and runs commands.
+
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Output, Stdio};
+use std::sync::{Mutex, OnceLock, PoisonError};
+
+pub fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("it is tests/external").to_owned()
+}
+
+/// A file or directory that a test may write.
+pub fn scratch(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_TARGET_TMPDIR")).join(name)
+}
+
+/// The folder of the library as it is now. `cargo test` puts none where a linker finds it.
+///
+/// One build serves all tests, because `inject-panics` does nothing until a test asks for it.
+pub fn library() -> &'static Path {
+    static BUILT: OnceLock<PathBuf> = OnceLock::new();
+    BUILT.get_or_init(|| {
+        let target = scratch("c-abi");
+        run(Command::new(env!("CARGO"))
+            .current_dir(root())
+            .args(["build", "--quiet", "--locked", "-p", "tollgate", "--lib", "--features", "inject-panics"])
+            .arg("--target-dir")
+            .arg(&target));
+        target.join("debug")
+    })
+}
+
+/// Builds a program in C or C++.
+pub fn program(name: &str) -> PathBuf {
+    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+    let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+    let programs = scratch("examples-c");
+    let program = programs.join(name);
+    run(Command::new("make")
+        // If make runs this test, its own settings must not reach this make.
+        .env_remove("MAKEFLAGS")
+        .args(["--quiet", "CFLAGS=-O0", "CXXFLAGS=-O0"])
+        .arg("-C")
+        .arg(root().join("examples"))
+        .arg(format!("OUT={}", programs.display()))
+        .arg(format!("TOLLGATE_LIBS={} -lpthread -ldl -lm", library().join("libtollgate.a").display()))
+        .arg(&program));
+    program
+}
+
+/// Builds with rustc, because `cargo build --example` would first build all libraries of the tests.
+pub fn rust_program(name: &str, source: &str) -> PathBuf {
+    let built = library();
+    let program = scratch(name);
+    run(Command::new("rustc")
+        .current_dir(root())
+        .args(["--edition", "2021", source, "-o"])
+        .arg(&program)
+        .arg(format!("--extern=tollgate={}", built.join("libtollgate.rlib").display()))
+        .arg(format!("-Ldependency={}", built.join("deps").display())));
+    program
+}
+
+/// Runs a command that must succeed.
+pub fn run(command: &mut Command) -> Output {
+    let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
+    assert!(output.status.success(), "{command:?}: {}\n{}", output.status, errors(&output));
+    output
+}
+
+pub fn printed(output: &Output) -> &str {
+    std::str::from_utf8(&output.stdout).expect("the programs print UTF-8")
+}
+
+pub fn errors(output: &Output) -> &str {
+    std::str::from_utf8(&output.stderr).expect("the programs print UTF-8")
+}
+
+/// A started program that ends with the test, even when the test fails.
+pub struct Running(pub Child);
+
+impl Running {
+    pub fn start(command: &mut Command) -> Self {
+        let command = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        Self(command.spawn().unwrap_or_else(|error| panic!("{command:?}: {error}")))
+    }
+
+    pub fn signal(&self, name: &str) {
+        run(Command::new("kill").args(["-s", name, &self.0.id().to_string()]));
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        // Both calls fail when the program has ended, as it should.
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
