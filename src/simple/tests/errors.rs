@@ -60,5 +60,10 @@ fn debug_shows_neither_the_seed_nor_a_tenant() {
     let filter = LayeredBloomFilter::new(1, WINDOW, 0.01).unwrap();
     let shown = format!("{settings:?} {limiter:?} {filter:?}");
     assert!(shown.contains("refused_for_room: 0") && shown.contains("lost_keys: 0"), "{shown}");
-    assert!(!shown.contains("seed") && !shown.contains("acme"), "{shown}");
+    assert!(!shown.contains("acme"), "{shown}");
+    for seed in [limiter.engine.config().seed(), filter.seed] {
+        for digits in [format!("{seed}"), format!("{seed:x}"), format!("{seed:X}")] {
+            assert!(!shown.contains(&digits), "{shown} has the seed {digits}");
+        }
+    }
 }

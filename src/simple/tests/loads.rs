@@ -85,7 +85,6 @@ fn play(seed: u64) -> bool {
         let context = format!("seed {seed}, step {step}: {filter:?}, {load:?}");
         if filter.lost_keys() > lost_before {
             last_loss = Some(step);
-            println!("LOSS {:.2} {seed} {step}", load.limit as f64 / load.bytes(STEPS_OF_A_KEY, step));
             assert!(
                 MOST_OVERHEAD * load.bytes(STEPS_OF_A_KEY, step) > load.limit as f64,
                 "needless loss, {context}"
