@@ -1,7 +1,7 @@
 //! examples/README.md shows output as it was printed. Its commands for the first C and C++ programs
 //! work in their order. tests/install/library-page runs each program of docs/library.md.
 
-use crate::program::{printed, program, root, run, scratch, Running};
+use crate::program::{printed, program, root, run, rust_program, scratch, Running};
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::process::Command;
@@ -57,6 +57,15 @@ fn small_programs_print_what_is_shown() {
         let lines = run_here(name);
         assert!(text.contains(&lines.trim_end_matches('\n').to_owned()), "{lines}");
     }
+}
+
+#[test]
+fn the_tour_shows_a_key_expire_and_a_quota_refuse() {
+    assert!(blocks("README.md", "sh").contains(&"cargo run --example tour".to_owned()));
+    let output = run(&mut Command::new(rust_program("tour", "examples/rust/tour.rs")));
+    let answers: Vec<_> = printed(&output).lines().filter_map(|line| line.split(" is ").nth(1)).collect();
+    let [new, known] = ["new, and passes", "known, and passes"];
+    assert_eq!(answers, ["new", "known", "new", new, new, "refused for 30 minutes", known, new, new]);
 }
 
 #[test]
