@@ -91,7 +91,9 @@ fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
     let round = json!({
         "bits/expected/tollgate": [32.0],
         "bits/expected/fastbloom": [64.0],
-        "alone/first/tollgate": [200.0],
+        "alone/refused/tollgate": [200.0],
+        "alone/refused/dashmap": [100.0],
+        "alone/first/tollgate": [777.0],
         "alone/first/dashmap": [100.0],
     });
     let directory = report_after("simple.json", &[round.clone(), round]);
@@ -108,6 +110,8 @@ fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
     assert_eq!(bar(blue, "width"), bar(orange, "width"));
     assert_eq!(bar(blue, "x") + bar(blue, "width"), bar(orange, "x"));
     assert!(!directory.join("docs").exists(), "rows are missing");
+    let all_rows = fs::read_to_string(directory.join("bench/report.md")).unwrap();
+    assert!(all_rows.contains("777 ns") && !chart.contains("777 ns"), "a row that is not on the page");
 
     let report: Value =
         serde_json::from_slice(&fs::read(directory.join("bench/report.json")).unwrap()).unwrap();

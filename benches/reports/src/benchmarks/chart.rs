@@ -24,7 +24,7 @@ struct Scale {
 }
 
 impl Scale {
-    fn of(rows: &[&Measured]) -> Self {
+    fn of(rows: &[Measured]) -> Self {
         let ratios = rows.iter().map(|measured| measured.ratio.of_best);
         Self { lowest: ratios.clone().fold(0.25, f64::min), highest: ratios.fold(4.0, f64::max) }
     }
@@ -57,9 +57,8 @@ fn cells(y: f64, [name, peer, ours, peers, ratio]: [&str; 5]) -> [String; 5] {
     ]
 }
 
-pub fn svg(all: &[Measured], machine: &str) -> String {
-    let rows: Vec<_> = all.iter().filter(|measured| measured.row.is_in_chart).collect();
-    let scale = Scale::of(&rows);
+pub fn svg(rows: &[Measured], machine: &str) -> String {
+    let scale = Scale::of(rows);
     let tie_x = scale.x(1.0);
     let row_y = |index: usize| HEAD_Y + ROW_HEIGHT * (index + 1) as f64;
     let height = row_y(rows.len() + 1) + MARGIN;

@@ -1,7 +1,7 @@
-//! Writes the results of the benchmarks into docs/measurements.md and docs/benchmarks.svg.
+//! Writes the results of the benchmarks into README.md, docs/measurements.md and docs/benchmarks.svg.
 //!
-//! If a row was not measured, both stay as they are. target/bench always gets report.json and the
-//! chart.
+//! If a row was not measured, these stay as they are. target/bench always gets the chart, report.md
+//! with all rows, and report.json with those that have a target.
 
 mod chart;
 mod machine;
@@ -11,7 +11,7 @@ mod rows;
 
 use ratio::{least, Ratio};
 use results::Results;
-use rows::{Row, Target, ROWS};
+use rows::{Row, Target, ON_PAGE, OTHERS};
 use serde_json::{json, Value};
 use std::path::Path;
 use tollgate_cli::output;
@@ -97,38 +97,48 @@ fn with_targets(rows: &[Measured]) -> String {
 
 fn for_page(rows: &[Measured]) -> String {
     let mut table = Table::new(2, &COLUMNS);
-    for measured in rows.iter().filter(|measured| measured.row.is_on_page) {
+    for measured in rows {
         table.row(measured.cells());
+    }
+    table.markdown()
+}
+
+/// The times depend on the machine more than their ratio does, so they stand only on the page.
+fn for_readme(rows: &[Measured]) -> String {
+    let mut table = Table::new(2, &["what", "peer", "Tollgate's time"]);
+    for Measured { row, ratio, .. } in rows.iter().filter(|measured| measured.row.is_in_readme) {
+        let time = format!("{:.1} × the peer's", ratio.of_best);
+        table.row(vec![row.name.to_owned(), row.peer.to_owned(), time]);
     }
     table.markdown()
 }
 
 pub fn write() -> Result<(), String> {
     let results = Results::find();
-    let measured: Vec<_> = ROWS.iter().filter_map(|row| Measured::of(row, &results)).collect();
+    let measure = |rows: &'static [Row]| rows.iter().filter_map(|row| Measured::of(row, &results));
+    let on_page: Vec<_> = measure(ON_PAGE).collect();
+    let measured: Vec<_> = measure(ON_PAGE).chain(measure(OTHERS)).collect();
     let targets: Vec<_> = measured.iter().filter_map(Measured::json).collect();
     output::write(&crate::target_dir().join("bench/report.json"), &format!("{:#}\n", json!(targets)))?;
 
     let machine = machine::describe(results.rounds(), results.jvm());
-    let chart = chart::svg(&measured, &machine);
+    let chart = chart::svg(&on_page, &machine);
     output::write(&crate::target_dir().join("bench/benchmarks.svg"), &chart)?;
-    let missing = ROWS.len() - measured.len();
+    let missing = ON_PAGE.len() + OTHERS.len() - measured.len();
     // A quick run only shows that the benchmarks work. Its numbers are not good enough for the
     // page.
     let is_quick = std::env::var_os("QUICK").is_some_and(|value| value != "0" && !value.is_empty());
     if missing == 0 && !is_quick {
-        let on_page = for_page(&measured);
-        crate::replace_part(
-            Path::new("docs/measurements.md"),
-            "make bench",
-            &format!("{on_page}\n{machine}\n"),
-        )?;
+        let table = format!("{}\n{machine}\n", for_page(&on_page));
+        crate::replace_part(Path::new("docs/measurements.md"), "make bench", &table)?;
+        crate::replace_part(Path::new("README.md"), "make bench", &for_readme(&on_page))?;
         output::write(Path::new("docs/benchmarks.svg"), &chart)?;
     }
     let count = |is_met| measured.iter().filter(|row| row.is_met() == Some(is_met)).count();
     let [met, missed] = [true, false].map(count);
     let all = with_targets(&measured);
-    output::print(format!(
-        "{all}\n{machine}\n\n{met} targets met, {missed} missed; {missing} rows not measured\n"
-    ))
+    let report =
+        format!("{all}\n{machine}\n\n{met} targets met, {missed} missed; {missing} rows not measured\n");
+    output::write(&crate::target_dir().join("bench/report.md"), &report)?;
+    output::print(report)
 }

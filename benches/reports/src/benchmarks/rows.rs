@@ -1,4 +1,4 @@
-//! The rows of the report. To add one, add it to the list here.
+//! The rows of the report. To add one, add it to a list here.
 
 use super::results::Source::{self, Jmh, Ours, Quotient};
 
@@ -18,15 +18,13 @@ pub struct Row {
     pub peer: &'static str,
     pub peers: Source,
     pub target: Option<Target>,
-    /// The other rows are only in report.json and on the terminal.
-    pub is_on_page: bool,
-    pub is_in_chart: bool,
+    pub is_in_readme: bool,
 }
 
 impl Row {
     /// Nanoseconds, without a target.
     const fn new(name: &'static str, ours: Source, peer: &'static str, peers: Source) -> Self {
-        Self { name, unit: "ns", ours, peer, peers, target: None, is_on_page: true, is_in_chart: false }
+        Self { name, unit: "ns", ours, peer, peers, target: None, is_in_readme: false }
     }
 
     const fn at_most(self, ratio: f64) -> Self {
@@ -37,16 +35,12 @@ impl Row {
         Self { target: Some(Target::Figure(figure)), ..self }
     }
 
-    const fn in_chart(self) -> Self {
-        Self { is_in_chart: true, ..self }
+    const fn in_readme(self) -> Self {
+        Self { is_in_readme: true, ..self }
     }
 
     const fn in_unit(self, unit: &'static str) -> Self {
         Self { unit, ..self }
-    }
-
-    const fn off_page(self) -> Self {
-        Self { is_on_page: false, ..self }
     }
 }
 
@@ -80,8 +74,8 @@ const fn from_java(benchmark: &'static str) -> Source {
 }
 
 const FASTBLOOM: &str = "fastbloom";
-const RING: &str = "a ring of four fastblooms";
-const SBBF_RING: &str = "a ring of four of sbbf-rs";
+const RING: &str = "fastbloom in a ring";
+const SBBF_RING: &str = "sbbf-rs in a ring";
 const DASHMAP: &str = "governor with DashMap";
 const MOKA: &str = "governor with moka";
 const PAPAYA: &str = "papaya";
@@ -92,139 +86,153 @@ const APART: &str = "an engine for each thread";
 const SENSOR: &str = "Kafka's Sensor with a Rate";
 const SENSOR_TIME: Source = Jmh("RateRecord.kafkaSensor", None);
 
+/// What a user chooses by. docs/measurements.md and its chart show these.
 #[rustfmt::skip]
-pub const ROWS: &[Row] = &[
-    Row::new("LayeredBloomFilter, present, 10^6 keys", simple("million/present/tollgate"), RING, simple("million/present/fastbloom")).at_most(0.8).in_chart(),
-    Row::new("LayeredBloomFilter, present, 10^6 keys", simple("million/present/tollgate"), SBBF_RING, simple("million/present/sbbf")).at_most(1.3).in_chart(),
-    Row::new("LayeredBloomFilter, present, many, 10^6 keys", simple("million/present_many/tollgate"), RING, simple("million/present_many/fastbloom")).at_most(0.5).in_chart(),
-    Row::new("LayeredBloomFilter, present, many, 10^6 keys", simple("million/present_many/tollgate"), SBBF_RING, simple("million/present_many/sbbf")).in_chart(),
+pub const ON_PAGE: &[Row] = &[
+    Row::new("Filter: look up a key", simple("million/present/tollgate"), RING, simple("million/present/fastbloom")).at_most(0.8).in_readme(),
+    Row::new("Filter: look up 256 keys at once", simple("million/present_many/tollgate"), RING, simple("million/present_many/fastbloom")).at_most(0.5),
+    Row::new("Filter: insert a key again", simple("million/known/tollgate"), RING, simple("million/known/fastbloom")),
+    Row::new("Filter: insert a new key", simple("million/new/tollgate"), RING, simple("million/new/fastbloom")).at_most(0.85),
+    Row::new("Filter: insert a new key", simple("million/new/tollgate"), SBBF_RING, simple("million/new/sbbf")),
+    Row::new("Filter: insert a new key, on two threads", simple("filter_new/tollgate_two"), RING, simple("filter_new/peer_two")).at_most(1.0).in_readme(),
+    Row::new("Filter: insert a new key, on two threads", simple("filter_new/tollgate_two"), "the same on one thread", simple("filter_new/tollgate")).at_most(1.15),
+    Row::new("Filter: insert a new string", simple("probabilistic/new/tollgate"), "probabilistic-rs", simple("probabilistic/new/peer")),
+    Row::new("Filter: memory for a key", simple("bits/expected/tollgate"), RING, simple("bits/expected/fastbloom")).in_unit("bits").figure_at_most(30.0),
+    Row::new("Filter in Java: insert a new key", Jmh("FilterNew.tollgate", None), "commons-collections", Jmh("FilterNew.commons", None)).at_most(1.1),
+
+    Row::new("Limiter: allow an active key", simple("alone/known/tollgate"), DASHMAP, simple("alone/known/dashmap")).at_most(1.3),
+    Row::new("Limiter: allow a new key", simple("alone/new/tollgate"), DASHMAP, simple("alone/new/dashmap")).at_most(1.5),
+    Row::new("Limiter: refuse a key", simple("alone/refused/tollgate"), DASHMAP, simple("alone/refused/dashmap")).at_most(2.0).in_readme(),
+    Row::new("Limiter: allow an active key", simple("alone/known/tollgate"), MOKA, simple("alone/known/moka")),
+    Row::new("Limiter: renew a key, beside 200 idle threads", simple("sleepers/renewed/tollgate"), "the same without them", simple("alone/renewed/tollgate")).at_most(1.5),
+    Row::new("Limiter: first 64 keys, beside 200 idle threads", simple("sleepers/first/tollgate"), DASHMAP, simple("sleepers/first/dashmap")),
+    Row::new("Limiter: memory for a key", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
+    Row::new("Limiter in Java: check a key", Jmh("LimiterCheck.tollgate", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4j", None)).at_most(1.1),
+
+    Row::new("Engine: track a known key", track("known_250000/single"), FASTBLOOM, track("known_250000/fastbloom")).at_most(1.2),
+    Row::new("Engine: track 256 known keys at once", track("known_250000/many"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.45),
+    Row::new("Engine: replace a key, beside 100 idle threads", library("login_beside_sleepers/single"), REPLACE, library("login_beside_sleepers/papaya")),
+    Row::new("Rate: record an event", rate("windowed_record/sliding"), SENSOR, SENSOR_TIME).at_most(0.2),
+];
+
+/// These are only in the report.
+///
+/// *Present* and *absent* measure a filter's `contains`, and *known* and *new* its `insert`. *Many*
+/// is a batch of 256 keys, *pinned* is `pin` with as many, and *single* is `track`. "4 x 250,000"
+/// means four full layers of 250,000 keys each, which is also the size where a row names none.
+#[rustfmt::skip]
+pub const OTHERS: &[Row] = &[
+    Row::new("LayeredBloomFilter, present, 10^6 keys", simple("million/present/tollgate"), SBBF_RING, simple("million/present/sbbf")).at_most(1.3),
+    Row::new("LayeredBloomFilter, present, many, 10^6 keys", simple("million/present_many/tollgate"), SBBF_RING, simple("million/present_many/sbbf")),
     Row::new("LayeredBloomFilter, absent, 10^6 keys", simple("million/absent/tollgate"), RING, simple("million/absent/fastbloom")).at_most(0.8),
     Row::new("LayeredBloomFilter, absent, 10^6 keys", simple("million/absent/tollgate"), SBBF_RING, simple("million/absent/sbbf")).at_most(1.3),
     Row::new("LayeredBloomFilter, absent, many, 10^6 keys", simple("million/absent_many/tollgate"), RING, simple("million/absent_many/fastbloom")).at_most(0.5),
-    Row::new("LayeredBloomFilter, absent, many, 10^6 keys", simple("million/absent_many/tollgate"), SBBF_RING, simple("million/absent_many/sbbf")).off_page(),
-    Row::new("LayeredBloomFilter, known, 10^6 keys", simple("million/known/tollgate"), RING, simple("million/known/fastbloom")).in_chart(),
-    Row::new("LayeredBloomFilter, known, 10^6 keys", simple("million/known/tollgate"), SBBF_RING, simple("million/known/sbbf")).off_page(),
-    Row::new("LayeredBloomFilter, known, many, 10^6 keys", simple("million/known_many/tollgate"), RING, simple("million/known_many/fastbloom")).at_most(0.5).in_chart(),
-    Row::new("LayeredBloomFilter, known, many, 10^6 keys", simple("million/known_many/tollgate"), SBBF_RING, simple("million/known_many/sbbf")).off_page(),
-    Row::new("LayeredBloomFilter, new, 10^6 keys", simple("million/new/tollgate"), RING, simple("million/new/fastbloom")).at_most(0.85).in_chart(),
-    Row::new("LayeredBloomFilter, new, 10^6 keys", simple("million/new/tollgate"), SBBF_RING, simple("million/new/sbbf")),
-    Row::new("LayeredBloomFilter, new, many, 10^6 keys", simple("million/new_many/tollgate"), RING, simple("million/new_many/fastbloom")).at_most(0.55).in_chart(),
-    Row::new("LayeredBloomFilter, new, many, 10^6 keys", simple("million/new_many/tollgate"), SBBF_RING, simple("million/new_many/sbbf")).off_page(),
+    Row::new("LayeredBloomFilter, absent, many, 10^6 keys", simple("million/absent_many/tollgate"), SBBF_RING, simple("million/absent_many/sbbf")),
+    Row::new("LayeredBloomFilter, known, 10^6 keys", simple("million/known/tollgate"), SBBF_RING, simple("million/known/sbbf")),
+    Row::new("LayeredBloomFilter, known, many, 10^6 keys", simple("million/known_many/tollgate"), RING, simple("million/known_many/fastbloom")).at_most(0.5),
+    Row::new("LayeredBloomFilter, known, many, 10^6 keys", simple("million/known_many/tollgate"), SBBF_RING, simple("million/known_many/sbbf")),
+    Row::new("LayeredBloomFilter, new, many, 10^6 keys", simple("million/new_many/tollgate"), RING, simple("million/new_many/fastbloom")).at_most(0.55),
+    Row::new("LayeredBloomFilter, new, many, 10^6 keys", simple("million/new_many/tollgate"), SBBF_RING, simple("million/new_many/sbbf")),
 
-    Row::new("LayeredBloomFilter, present, 10^6 strings", simple("strings/present/tollgate"), RING, simple("strings/present/fastbloom")).at_most(0.8).in_chart(),
-    Row::new("LayeredBloomFilter, present, 10^6 strings", simple("strings/present/tollgate"), SBBF_RING, simple("strings/present/sbbf")).at_most(1.3).off_page(),
-    Row::new("LayeredBloomFilter, present, many, 10^6 strings", simple("strings/present_many/tollgate"), RING, simple("strings/present_many/fastbloom")).at_most(0.5).off_page(),
-    Row::new("LayeredBloomFilter, absent, 10^6 strings", simple("strings/absent/tollgate"), RING, simple("strings/absent/fastbloom")).at_most(0.8).off_page(),
-    Row::new("LayeredBloomFilter, absent, 10^6 strings", simple("strings/absent/tollgate"), SBBF_RING, simple("strings/absent/sbbf")).at_most(1.3).off_page(),
-    Row::new("LayeredBloomFilter, absent, many, 10^6 strings", simple("strings/absent_many/tollgate"), RING, simple("strings/absent_many/fastbloom")).at_most(0.5).off_page(),
-    Row::new("LayeredBloomFilter, known, 10^6 strings", simple("strings/known/tollgate"), RING, simple("strings/known/fastbloom")).off_page(),
-    Row::new("LayeredBloomFilter, known, many, 10^6 strings", simple("strings/known_many/tollgate"), RING, simple("strings/known_many/fastbloom")).at_most(0.5).off_page(),
+    Row::new("LayeredBloomFilter, present, 10^6 strings", simple("strings/present/tollgate"), RING, simple("strings/present/fastbloom")).at_most(0.8),
+    Row::new("LayeredBloomFilter, present, 10^6 strings", simple("strings/present/tollgate"), SBBF_RING, simple("strings/present/sbbf")).at_most(1.3),
+    Row::new("LayeredBloomFilter, present, many, 10^6 strings", simple("strings/present_many/tollgate"), RING, simple("strings/present_many/fastbloom")).at_most(0.5),
+    Row::new("LayeredBloomFilter, absent, 10^6 strings", simple("strings/absent/tollgate"), RING, simple("strings/absent/fastbloom")).at_most(0.8),
+    Row::new("LayeredBloomFilter, absent, 10^6 strings", simple("strings/absent/tollgate"), SBBF_RING, simple("strings/absent/sbbf")).at_most(1.3),
+    Row::new("LayeredBloomFilter, absent, many, 10^6 strings", simple("strings/absent_many/tollgate"), RING, simple("strings/absent_many/fastbloom")).at_most(0.5),
+    Row::new("LayeredBloomFilter, known, 10^6 strings", simple("strings/known/tollgate"), RING, simple("strings/known/fastbloom")),
+    Row::new("LayeredBloomFilter, known, many, 10^6 strings", simple("strings/known_many/tollgate"), RING, simple("strings/known_many/fastbloom")).at_most(0.5),
     Row::new("LayeredBloomFilter, new, 10^6 strings", simple("strings/new/tollgate"), RING, simple("strings/new/fastbloom")),
-    Row::new("LayeredBloomFilter, new, 10^6 strings", simple("probabilistic/new/tollgate"), "probabilistic-rs", simple("probabilistic/new/peer")),
-    Row::new("LayeredBloomFilter, new, many, 10^6 strings", simple("strings/new_many/tollgate"), RING, simple("strings/new_many/fastbloom")).at_most(0.5).off_page(),
+    Row::new("LayeredBloomFilter, new, many, 10^6 strings", simple("strings/new_many/tollgate"), RING, simple("strings/new_many/fastbloom")).at_most(0.5),
 
-    Row::new("LayeredBloomFilter, present, 10^4 keys", simple("small/present/tollgate"), RING, simple("small/present/fastbloom")).in_chart(),
-    Row::new("LayeredBloomFilter, present, 10^4 keys", simple("small/present/tollgate"), SBBF_RING, simple("small/present/sbbf")).off_page(),
-    Row::new("LayeredBloomFilter, absent, 10^4 keys", simple("small/absent/tollgate"), RING, simple("small/absent/fastbloom")).off_page(),
-    Row::new("LayeredBloomFilter, absent, 10^4 keys", simple("small/absent/tollgate"), SBBF_RING, simple("small/absent/sbbf")).off_page(),
+    Row::new("LayeredBloomFilter, present, 10^4 keys", simple("small/present/tollgate"), RING, simple("small/present/fastbloom")),
+    Row::new("LayeredBloomFilter, present, 10^4 keys", simple("small/present/tollgate"), SBBF_RING, simple("small/present/sbbf")),
+    Row::new("LayeredBloomFilter, absent, 10^4 keys", simple("small/absent/tollgate"), RING, simple("small/absent/fastbloom")),
+    Row::new("LayeredBloomFilter, absent, 10^4 keys", simple("small/absent/tollgate"), SBBF_RING, simple("small/absent/sbbf")),
     Row::new("LayeredBloomFilter, new, 10^4 keys", simple("small/new/tollgate"), RING, simple("small/new/fastbloom")).at_most(1.1),
 
-    Row::new("LayeredBloomFilter, present, 10^7 keys", simple("large/present/tollgate"), RING, simple("large/present/fastbloom")).at_most(0.8).in_chart(),
-    Row::new("LayeredBloomFilter, present, 10^7 keys", simple("large/present/tollgate"), SBBF_RING, simple("large/present/sbbf")).at_most(1.3).off_page(),
-    Row::new("LayeredBloomFilter, present, many, 10^7 keys", simple("large/present_many/tollgate"), RING, simple("large/present_many/fastbloom")).at_most(0.5).off_page(),
-    Row::new("LayeredBloomFilter, absent, 10^7 keys", simple("large/absent/tollgate"), RING, simple("large/absent/fastbloom")).at_most(0.8).off_page(),
-    Row::new("LayeredBloomFilter, absent, 10^7 keys", simple("large/absent/tollgate"), SBBF_RING, simple("large/absent/sbbf")).at_most(1.3).off_page(),
-    Row::new("LayeredBloomFilter, absent, many, 10^7 keys", simple("large/absent_many/tollgate"), RING, simple("large/absent_many/fastbloom")).at_most(0.5).off_page(),
-    Row::new("LayeredBloomFilter, known, 10^7 keys", simple("large/known/tollgate"), RING, simple("large/known/fastbloom")).off_page(),
-    Row::new("LayeredBloomFilter, known, many, 10^7 keys", simple("large/known_many/tollgate"), RING, simple("large/known_many/fastbloom")).at_most(0.5).off_page(),
+    Row::new("LayeredBloomFilter, present, 10^7 keys", simple("large/present/tollgate"), RING, simple("large/present/fastbloom")).at_most(0.8),
+    Row::new("LayeredBloomFilter, present, 10^7 keys", simple("large/present/tollgate"), SBBF_RING, simple("large/present/sbbf")).at_most(1.3),
+    Row::new("LayeredBloomFilter, present, many, 10^7 keys", simple("large/present_many/tollgate"), RING, simple("large/present_many/fastbloom")).at_most(0.5),
+    Row::new("LayeredBloomFilter, absent, 10^7 keys", simple("large/absent/tollgate"), RING, simple("large/absent/fastbloom")).at_most(0.8),
+    Row::new("LayeredBloomFilter, absent, 10^7 keys", simple("large/absent/tollgate"), SBBF_RING, simple("large/absent/sbbf")).at_most(1.3),
+    Row::new("LayeredBloomFilter, absent, many, 10^7 keys", simple("large/absent_many/tollgate"), RING, simple("large/absent_many/fastbloom")).at_most(0.5),
+    Row::new("LayeredBloomFilter, known, 10^7 keys", simple("large/known/tollgate"), RING, simple("large/known/fastbloom")),
+    Row::new("LayeredBloomFilter, known, many, 10^7 keys", simple("large/known_many/tollgate"), RING, simple("large/known_many/fastbloom")).at_most(0.5),
     Row::new("LayeredBloomFilter, new, 10^7 keys", simple("large/new/tollgate"), RING, simple("large/new/fastbloom")),
-    Row::new("LayeredBloomFilter, new, many, 10^7 keys", simple("large/new_many/tollgate"), RING, simple("large/new_many/fastbloom")).at_most(0.5).off_page(),
+    Row::new("LayeredBloomFilter, new, many, 10^7 keys", simple("large/new_many/tollgate"), RING, simple("large/new_many/fastbloom")).at_most(0.5),
 
-    Row::new("LayeredBloomFilter, memory for a key", simple("bits/expected/tollgate"), RING, simple("bits/expected/fastbloom")).in_unit("bits").figure_at_most(30.0).in_chart(),
     Row::new("the same with 5 % more keys than expected", simple("bits/more/tollgate"), RING, simple("bits/more/fastbloom")).in_unit("bits").figure_at_most(33.0),
     Row::new("the slowest insert, at 300 million expected keys", simple("slowest/300_million"), "the same at one million", simple("slowest/million")).in_unit("us").at_most(5.0),
-    Row::new("LayeredBloomFilter, known", simple("filter_known/tollgate"), RING, simple("filter_known/peer")).at_most(1.0).off_page(),
-    Row::new("LayeredBloomFilter, known, two threads", simple("filter_known/tollgate_two"), RING, simple("filter_known/peer_two")).at_most(1.0).off_page(),
-    Row::new("LayeredBloomFilter, absent", simple("filter_absent/tollgate"), RING, simple("filter_absent/peer")).at_most(1.0).off_page(),
-    Row::new("LayeredBloomFilter, absent, two threads", simple("filter_absent/tollgate_two"), RING, simple("filter_absent/peer_two")).at_most(1.0).off_page(),
-    Row::new("LayeredBloomFilter, new", simple("filter_new/tollgate"), RING, simple("filter_new/peer")).at_most(1.0).off_page(),
-    Row::new("LayeredBloomFilter, new, two threads", simple("filter_new/tollgate_two"), RING, simple("filter_new/peer_two")).at_most(1.0).in_chart(),
-    Row::new("LayeredBloomFilter, new, two threads", simple("filter_new/tollgate_two"), "the same on one thread", simple("filter_new/tollgate")).at_most(1.15),
-    Row::new("LayeredBloomFilter in Java, known", Jmh("FilterInsert.tollgate", None), "commons-collections", Jmh("FilterInsert.commons", None)).at_most(1.1).in_chart(),
+    Row::new("LayeredBloomFilter, known", simple("filter_known/tollgate"), RING, simple("filter_known/peer")).at_most(1.0),
+    Row::new("LayeredBloomFilter, known, two threads", simple("filter_known/tollgate_two"), RING, simple("filter_known/peer_two")).at_most(1.0),
+    Row::new("LayeredBloomFilter, absent", simple("filter_absent/tollgate"), RING, simple("filter_absent/peer")).at_most(1.0),
+    Row::new("LayeredBloomFilter, absent, two threads", simple("filter_absent/tollgate_two"), RING, simple("filter_absent/peer_two")).at_most(1.0),
+    Row::new("LayeredBloomFilter, new", simple("filter_new/tollgate"), RING, simple("filter_new/peer")).at_most(1.0),
+    Row::new("LayeredBloomFilter in Java, known", Jmh("FilterInsert.tollgate", None), "commons-collections", Jmh("FilterInsert.commons", None)).at_most(1.1),
     Row::new("LayeredBloomFilter in Java, known, two threads", Jmh("FilterInsert.tollgateTwoThreads", None), "commons-collections", Jmh("FilterInsert.commonsTwoThreads", None)).at_most(1.1),
-    Row::new("LayeredBloomFilter in Java, new", Jmh("FilterNew.tollgate", None), "commons-collections", Jmh("FilterNew.commons", None)).at_most(1.1),
-    Row::new("LayeredBloomFilter in Java, known, many", Jmh("FilterInsert.tollgateMany", None), "commons-collections", Jmh("FilterInsert.commonsMany", None)).at_most(0.3).in_chart(),
+    Row::new("LayeredBloomFilter in Java, known, many", Jmh("FilterInsert.tollgateMany", None), "commons-collections", Jmh("FilterInsert.commonsMany", None)).at_most(0.3),
     Row::new("LayeredBloomFilter in Java, new, many", Jmh("FilterNew.tollgateMany", None), "commons-collections", Jmh("FilterNew.commonsMany", None)).at_most(0.3),
 
-    Row::new("KeyLimiter, known, 10^6 keys", simple("alone/known/tollgate"), DASHMAP, simple("alone/known/dashmap")).at_most(1.3).in_chart(),
-    Row::new("KeyLimiter, known, 10^6 keys, 200 threads sleep", simple("sleepers/known/tollgate"), DASHMAP, simple("sleepers/known/dashmap")).at_most(1.3).off_page(),
-    Row::new("KeyLimiter, refused, 10^6 keys", simple("alone/refused/tollgate"), DASHMAP, simple("alone/refused/dashmap")).in_chart(),
-    Row::new("KeyLimiter, refused, 10^6 keys, 200 threads sleep", simple("sleepers/refused/tollgate"), DASHMAP, simple("sleepers/refused/dashmap")).off_page(),
-    Row::new("KeyLimiter, new, 10^6 keys", simple("alone/new/tollgate"), DASHMAP, simple("alone/new/dashmap")).in_chart(),
+    Row::new("KeyLimiter, known, 10^6 keys, 200 threads sleep", simple("sleepers/known/tollgate"), DASHMAP, simple("sleepers/known/dashmap")).at_most(1.3),
+    Row::new("KeyLimiter, refused, 10^6 keys, 200 threads sleep", simple("sleepers/refused/tollgate"), DASHMAP, simple("sleepers/refused/dashmap")),
     Row::new("KeyLimiter, new, 10^6 keys, 200 threads sleep", simple("sleepers/new/tollgate"), DASHMAP, simple("sleepers/new/dashmap")),
-    Row::new("KeyLimiter, a tenant's first 64 keys", simple("alone/first/tollgate"), DASHMAP, simple("alone/first/dashmap")).in_chart(),
-    Row::new("KeyLimiter, a tenant's first 64 keys, 200 threads sleep", simple("sleepers/first/tollgate"), DASHMAP, simple("sleepers/first/dashmap")).in_chart(),
-    Row::new("KeyLimiter, first use in a period", simple("alone/renewed/tollgate"), DASHMAP, simple("alone/renewed/dashmap")).in_chart(),
-    Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("sleepers/renewed/tollgate"), DASHMAP, simple("sleepers/renewed/dashmap")).in_chart(),
+    Row::new("KeyLimiter, a tenant's first 64 keys", simple("alone/first/tollgate"), DASHMAP, simple("alone/first/dashmap")),
+    Row::new("KeyLimiter, first use in a period", simple("alone/renewed/tollgate"), DASHMAP, simple("alone/renewed/dashmap")),
+    Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("sleepers/renewed/tollgate"), DASHMAP, simple("sleepers/renewed/dashmap")),
     Row::new("KeyLimiter, a tenant's first 64 keys", simple("alone/first/tollgate"), MOKA, simple("alone/first/moka")),
-    Row::new("KeyLimiter, a tenant's first 64 keys, 200 threads sleep", simple("sleepers/first/tollgate"), MOKA, simple("sleepers/first/moka")).off_page(),
+    Row::new("KeyLimiter, a tenant's first 64 keys, 200 threads sleep", simple("sleepers/first/tollgate"), MOKA, simple("sleepers/first/moka")),
     Row::new("KeyLimiter, first use in a period", simple("alone/renewed/tollgate"), MOKA, simple("alone/renewed/moka")),
-    Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("sleepers/renewed/tollgate"), MOKA, simple("sleepers/renewed/moka")).off_page(),
-    Row::new("KeyLimiter, known", simple("limiter_known/tollgate"), MOKA, simple("limiter_known/peer")).at_most(0.5).in_chart(),
-    Row::new("KeyLimiter, known, two threads", simple("limiter_known/tollgate_two"), MOKA, simple("limiter_known/peer_two")).at_most(0.5).off_page(),
+    Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("sleepers/renewed/tollgate"), MOKA, simple("sleepers/renewed/moka")),
+    Row::new("KeyLimiter, known", simple("limiter_known/tollgate"), MOKA, simple("limiter_known/peer")).at_most(0.5),
+    Row::new("KeyLimiter, known, two threads", simple("limiter_known/tollgate_two"), MOKA, simple("limiter_known/peer_two")).at_most(0.5),
     Row::new("KeyLimiter, refused", simple("limiter_refused/tollgate"), MOKA, simple("limiter_refused/peer")).at_most(1.0),
-    Row::new("KeyLimiter, refused, two threads", simple("limiter_refused/tollgate_two"), MOKA, simple("limiter_refused/peer_two")).at_most(1.0).off_page(),
-    Row::new("KeyLimiter, new", simple("limiter_new/tollgate"), MOKA, simple("limiter_new/peer")).at_most(0.5).off_page(),
-    Row::new("KeyLimiter, new, two threads", simple("limiter_new/tollgate_two"), MOKA, simple("limiter_new/peer_two")).at_most(0.5).off_page(),
-    Row::new("KeyLimiter in Java, mostly known", Jmh("LimiterCheck.tollgate", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4j", None)).at_most(1.1).in_chart(),
+    Row::new("KeyLimiter, refused, two threads", simple("limiter_refused/tollgate_two"), MOKA, simple("limiter_refused/peer_two")).at_most(1.0),
+    Row::new("KeyLimiter, new", simple("limiter_new/tollgate"), MOKA, simple("limiter_new/peer")).at_most(0.5),
+    Row::new("KeyLimiter, new, two threads", simple("limiter_new/tollgate_two"), MOKA, simple("limiter_new/peer_two")).at_most(0.5),
     Row::new("KeyLimiter in Java, mostly known, two threads", Jmh("LimiterCheck.tollgateTwoThreads", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4jTwoThreads", None)).at_most(1.1),
 
-    Row::new("known, many, 4 x 1,000", track("known_1000/many"), FASTBLOOM, track("known_1000/fastbloom")).at_most(0.6).off_page(),
-    Row::new("known, many, 4 x 250,000", track("known_250000/many"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.45),
-    Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(0.15).off_page(),
+    Row::new("known, many, 4 x 1,000", track("known_1000/many"), FASTBLOOM, track("known_1000/fastbloom")).at_most(0.6),
+    Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(0.15),
     Row::new("known, many, 4 x 1,000", track("known_1000/many"), "sbbf-rs", track("known_1000/sbbf")),
     Row::new("known, many, 4 x 250,000", track("known_250000/many"), "sbbf-rs", track("known_250000/sbbf")).at_most(1.0),
-    Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), "sbbf-rs", track("known_4000000/sbbf")).at_most(1.0).off_page(),
-    Row::new("known, pinned, 4 x 1,000", track("known_1000/pinned"), FASTBLOOM, track("known_1000/fastbloom")).at_most(0.75).off_page(),
+    Row::new("known, many, 4 x 4,000,000", track("known_4000000/many"), "sbbf-rs", track("known_4000000/sbbf")).at_most(1.0),
+    Row::new("known, pinned, 4 x 1,000", track("known_1000/pinned"), FASTBLOOM, track("known_1000/fastbloom")).at_most(0.75),
     Row::new("known, pinned, 4 x 250,000", track("known_250000/pinned"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.75),
-    Row::new("known, pinned, 4 x 4,000,000", track("known_4000000/pinned"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(0.75).off_page(),
-    Row::new("known, single, 4 x 1,000", track("known_1000/single"), FASTBLOOM, track("known_1000/fastbloom")).at_most(1.2).off_page(),
-    Row::new("known, single, 4 x 250,000", track("known_250000/single"), FASTBLOOM, track("known_250000/fastbloom")).at_most(1.2),
-    Row::new("known, single, 4 x 4,000,000", track("known_4000000/single"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(1.2).off_page(),
+    Row::new("known, pinned, 4 x 4,000,000", track("known_4000000/pinned"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(0.75),
+    Row::new("known, single, 4 x 1,000", track("known_1000/single"), FASTBLOOM, track("known_1000/fastbloom")).at_most(1.2),
+    Row::new("known, single, 4 x 4,000,000", track("known_4000000/single"), FASTBLOOM, track("known_4000000/fastbloom")).at_most(1.2),
     Row::new("known, single, 10,000 principals of 4 keys", library("by_handle/single"), PAPAYA, library("by_handle/papaya")).at_most(1.3),
     Row::new("the same by name", library("by_name/single"), "two maps of papaya", library("by_name/papaya")).at_most(1.5),
     Row::new("known, single, one key limit of 1,000", library("known_at_limit/single"), PAPAYA, library("known_at_limit/papaya")),
     Row::new("known, many, 10,000 key limits of 1,000", track("key_limit/many"), PAPAYA, track("key_limit/papaya")).at_most(0.5),
-    Row::new("known, 10,000 old keys under 100 an hour", track("long_lived/quota"), "no quota", track("long_lived/no_quota")).at_most(1.5).off_page(),
+    Row::new("known, 10,000 old keys under 100 an hour", track("long_lived/quota"), "no quota", track("long_lived/no_quota")).at_most(1.5),
 
     Row::new("known, two threads on one principal", contention("known_250000/shared"), APART, contention("known_250000/apart")).at_most(1.05),
-    Row::new("known, two threads on one principal, 4 x 1,000", contention("known_1000/shared"), APART, contention("known_1000/apart")).at_most(1.05).off_page(),
-    Row::new("known, two threads over one", two_over_one("known_250000/shared", "known_250000/alone"), FASTBLOOM, two_over_one("known_250000/fastbloom_shared", "known_250000/fastbloom_alone")).in_unit("x").at_most(1.05).off_page(),
-    Row::new("known, two threads over one, 4 x 1,000", two_over_one("known_1000/shared", "known_1000/alone"), FASTBLOOM, two_over_one("known_1000/fastbloom_shared", "known_1000/fastbloom_alone")).in_unit("x").at_most(1.05).off_page(),
+    Row::new("known, two threads on one principal, 4 x 1,000", contention("known_1000/shared"), APART, contention("known_1000/apart")).at_most(1.05),
+    Row::new("known, two threads over one", two_over_one("known_250000/shared", "known_250000/alone"), FASTBLOOM, two_over_one("known_250000/fastbloom_shared", "known_250000/fastbloom_alone")).in_unit("x").at_most(1.05),
+    Row::new("known, two threads over one, 4 x 1,000", two_over_one("known_1000/shared", "known_1000/alone"), FASTBLOOM, two_over_one("known_1000/fastbloom_shared", "known_1000/fastbloom_alone")).in_unit("x").at_most(1.05),
 
     Row::new("known from Java, many", from_java("KnownNewest.tollgateMany"), "ConcurrentHashMap's key set", from_java("KnownNewest.concurrentHashMap")).at_most(0.5),
-    Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")).off_page(),
+    Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")),
     Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine", Jmh("KnownNewest.caffeine", Some(1_000))).at_most(1.1),
     Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "ConcurrentHashMap's key set", Jmh("KnownNewest.concurrentHashMap", Some(1_000))),
 
     Row::new("refused by a quota, many", track("refused/many"), FOUR_LOOKUPS, track("refused/fastbloom")),
     Row::new("refused by a quota, single", track("refused/single"), FOUR_LOOKUPS, track("refused/fastbloom")),
     Row::new("refused by a key limit, single", library("refused_at_limit/single"), "a look-up in papaya", library("refused_at_limit/papaya")).at_most(8.22),
-    Row::new("only the search within that refusal", library("refused_at_limit/contains"), "a look-up in papaya", library("refused_at_limit/papaya")).off_page(),
+    Row::new("only the search within that refusal", library("refused_at_limit/contains"), "a look-up in papaya", library("refused_at_limit/papaya")),
     Row::new("new, many", track("new/many"), INSERT, track("new/fastbloom")).at_most(2.0),
     Row::new("new, single", track("new/single"), INSERT, track("new/fastbloom")).at_most(4.0),
     Row::new("new, many, while 100 threads sleep", track("new_beside_sleepers/many"), "no other threads", track("new/many")).at_most(1.5),
-    Row::new("new, single, while 100 threads sleep", track("new_beside_sleepers/single"), "no other threads", track("new/single")).at_most(1.5).off_page(),
+    Row::new("new, single, while 100 threads sleep", track("new_beside_sleepers/single"), "no other threads", track("new/single")).at_most(1.5),
     Row::new("a logout and a login", library("login/single"), REPLACE, library("login/papaya")),
-    Row::new("the same while 100 threads sleep", library("login_beside_sleepers/single"), REPLACE, library("login_beside_sleepers/papaya")),
     Row::new("the slowest of a million logins, at ten million keys", Ours("slowest", "ten_million"), "the same at one million", Ours("slowest", "one_million")).in_unit("us"),
 
     Row::new("memory for a live key", track("bytes_250000/tollgate"), FASTBLOOM, track("bytes_250000/fastbloom")).in_unit("bytes"),
-    Row::new("memory for a key under a key limit", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
 
-    Row::new("windowed rate, sliding, one event", rate("windowed_record/sliding"), SENSOR, SENSOR_TIME).at_most(0.2),
-    Row::new("windowed rate, grid, one event", rate("windowed_record/grid"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
-    Row::new("windowed rate, overlap, one event", rate("windowed_record/overlap"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
-    Row::new("sliding rate of the statistics, one event", rate("sliding_record/tollgate"), SENSOR, SENSOR_TIME).at_most(0.2).off_page(),
+    Row::new("windowed rate, grid, one event", rate("windowed_record/grid"), SENSOR, SENSOR_TIME).at_most(0.2),
+    Row::new("windowed rate, overlap, one event", rate("windowed_record/overlap"), SENSOR, SENSOR_TIME).at_most(0.2),
+    Row::new("sliding rate of the statistics, one event", rate("sliding_record/tollgate"), SENSOR, SENSOR_TIME).at_most(0.2),
     Row::new("token bucket, one charge", rate("bucket_charge/tollgate"), "governor", rate("bucket_charge/governor")).at_most(1.0),
 ];
