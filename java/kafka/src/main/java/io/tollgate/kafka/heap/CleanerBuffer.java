@@ -8,12 +8,16 @@ import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Takes the log cleaner's buffers before the logs load, and hands them to the cleaner. Kafka would
+ * Takes the log cleaner's buffers while a flood loads, and hands them to the cleaner. Kafka would
  * ask for them afterwards, each in one piece. By then a small heap may have no such piece left,
  * although most of it is free, because G1 does not move large objects.
+ *
+ * <p>It takes nothing while the state would fit into the heap budget unpacked. A recovery of large
+ * messages needs that room, and has it on a stock broker.
  *
  * <p>The references are soft. So a load that needs the room gets it, and a buffer that no cleaner
  * takes does not stay. But G1 also clears them when garbage fills the heap. So during startup the
@@ -22,6 +26,7 @@ import java.util.function.Supplier;
 public final class CleanerBuffer {
     private final Jvm jvm;
     private final Supplier<Policy> policyInForce;
+    private final LongSupplier stockBytes;
 
     // Guarded by this:
     private final Deque<Reference<ByteBuffer>> held = new ArrayDeque<>();
@@ -31,9 +36,11 @@ public final class CleanerBuffer {
     private boolean isExpected;
     private boolean isSettled;
 
-    CleanerBuffer(Jvm jvm, Supplier<Policy> policyInForce) {
+    /** @param stockBytes what the producer state would take if nothing were packed */
+    CleanerBuffer(Jvm jvm, Supplier<Policy> policyInForce, LongSupplier stockBytes) {
         this.jvm = jvm;
         this.policyInForce = policyInForce;
+        this.stockBytes = stockBytes;
     }
 
     /** The cleaner of this Kafka will call {@link #take}. */
@@ -41,10 +48,11 @@ public final class CleanerBuffer {
         isExpected = true;
     }
 
-    /** Kafka begins to load a log, or a segment of it. */
-    public synchronized void hold() {
+    /** A log that is loading has got further entries. */
+    synchronized void hold() {
         Policy policy = policyInForce.get();
-        if (isExpected && !isSettled && policy.allows(Capability.PACK)) {
+        boolean mayHold = isExpected && !isSettled && policy.allows(Capability.PACK);
+        if (mayHold && stockBytes.getAsLong() > policy.forForgetting().budget()) {
             isSettled = true;
             KafkaLimits kafka = policy.kafka();
             long spareBytes = jvm.heapBytes() - jvm.workingBytes() - kafka.cleanerBytes();

@@ -83,12 +83,25 @@ public final class HeapBudget {
         sensors = new Sensors(usage, jvm, steps, planner);
         space = new DiskSpace(jvm, logs, usage, shares);
         disks = new Disks(jvm, planner, logs, space, canPack, faults::add);
-        events = new LogEvents(
-                jvm, planner, logs, usage, packer, forgetter, refuser, shares, disks, oldProducers, this::wake, faults);
-        snapshots = new Snapshots(jvm, planner, logs, usage, shares, disks, space);
-        loads = new SnapshotLoads(logs, usage, shares, disks, planner, packer, forgetter, oldProducers);
         cleanerBuffer =
-                new CleanerBuffer(jvm, () -> planner.latest(Phase.LOADING).policy());
+                new CleanerBuffer(jvm, () -> planner.latest(Phase.LOADING).policy(), usage::allAsUnpacked);
+        events = new LogEvents(
+                jvm,
+                planner,
+                logs,
+                usage,
+                packer,
+                forgetter,
+                refuser,
+                shares,
+                disks,
+                oldProducers,
+                cleanerBuffer,
+                this::wake,
+                faults);
+        snapshots = new Snapshots(jvm, planner, logs, usage, shares, disks, space);
+        loads = new SnapshotLoads(
+                logs, usage, shares, disks, planner, packer, forgetter, oldProducers, cleanerBuffer::hold);
         removal = new Removal(planner, logs, shares, snapshots);
         tick = new Tick(
                 jvm,

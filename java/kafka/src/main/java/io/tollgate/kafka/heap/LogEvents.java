@@ -42,6 +42,7 @@ public final class LogEvents implements TrackedLog.Listener {
     private final SnapshotShares shares;
     private final Disks disks;
     private final OldProducers oldProducers;
+    private final CleanerBuffer cleanerBuffer;
     private final Runnable wakeBudget;
     private final Faults faults;
     /** The packed entries in the latest line about a load. */
@@ -60,6 +61,7 @@ public final class LogEvents implements TrackedLog.Listener {
             SnapshotShares shares,
             Disks disks,
             OldProducers oldProducers,
+            CleanerBuffer cleanerBuffer,
             Runnable wakeBudget,
             Faults faults) {
         this.jvm = jvm;
@@ -72,6 +74,7 @@ public final class LogEvents implements TrackedLog.Listener {
         this.shares = shares;
         this.disks = disks;
         this.oldProducers = oldProducers;
+        this.cleanerBuffer = cleanerBuffer;
         this.wakeBudget = wakeBudget;
         this.faults = faults;
     }
@@ -140,6 +143,9 @@ public final class LogEvents implements TrackedLog.Listener {
         refuser.chargeEntry(log, producerId);
         packer.help(plan, log);
         forgetter.help(plan, log);
+        if (log.isLoading()) {
+            cleanerBuffer.hold();
+        }
     }
 
     /** Kafka looks up a packed entry, with the same lock as in {@link #added}. */

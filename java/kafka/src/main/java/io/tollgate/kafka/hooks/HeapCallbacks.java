@@ -47,7 +47,6 @@ public final class HeapCallbacks {
         }
         try {
             budget().disks().willLoad(directory.toPath());
-            budget().cleanerBuffer().hold();
         } catch (Throwable e) {
             // The log must get its map all the same, or it could not load packed entries.
             failed(e);

@@ -14,7 +14,7 @@ class CleanerBufferTest {
 
     private final FakeMachine machine = new FakeMachine();
     private Policy policy = Policy.OFF;
-    private final CleanerBuffer buffer = new CleanerBuffer(machine, () -> policy);
+    private final CleanerBuffer buffer = new CleanerBuffer(machine, () -> policy, machine::heapBytes);
 
     private void load(long bytes, int threads, String mode) {
         Map<String, String> settings = Map.of(
@@ -55,8 +55,8 @@ class CleanerBufferTest {
         assertNull(buffer.take(bytes));
     }
 
-    @Test
-    void a_buffer_that_no_cleaner_has_taken_goes_after_startup() {
+    /** A broker that is starting, and has replayed so many producers of one log. */
+    private HeapBudget afterReplayOf(int producers) {
         HeapBudget budget = machine.budget();
         budget.configure(Simulation.settings(Map.of(
                 "log.cleaner.enable", "true",
@@ -65,7 +65,22 @@ class CleanerBufferTest {
         machine.isStarting = true;
         budget.join(new GuardedBroker(machine, user -> ""));
         budget.cleanerBuffer().expectCleaner();
-        budget.cleanerBuffer().hold();
+        FakeLog log = new FakeLog("loaded");
+        for (long id = 0; id < producers; id++) {
+            log.append(id, machine.wallMs());
+            budget.events().added(log.in(budget), id);
+        }
+        return budget;
+    }
+
+    @Test
+    void a_broker_below_its_budget_leaves_the_whole_heap_to_the_recovery() {
+        assertNull(afterReplayOf(Simulation.UNPACKED).cleanerBuffer().take(BYTES));
+    }
+
+    @Test
+    void a_buffer_that_no_cleaner_has_taken_goes_after_startup() {
+        HeapBudget budget = afterReplayOf(2 * Simulation.UNPACKED);
         budget.tick.run();
         System.gc();
         assertNotNull(budget.cleanerBuffer().take(BYTES));

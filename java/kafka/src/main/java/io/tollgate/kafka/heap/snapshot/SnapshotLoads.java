@@ -44,10 +44,12 @@ public final class SnapshotLoads {
     private final Packer packer;
     private final Forgetter forgetter;
     private final OldProducers oldProducers;
+    private final Runnable afterPart;
     private final Reservations reservations;
     /** A recovery may load one snapshot several times in a row, and loses its entries only once. */
     private final ThreadLocal<SplitSnapshot> lostAtStart = new ThreadLocal<>();
 
+    /** @param afterPart runs each time that a log has got a part of a snapshot */
     public SnapshotLoads(
             TrackedLogs logs,
             Usage usage,
@@ -56,7 +58,8 @@ public final class SnapshotLoads {
             Planner planner,
             Packer packer,
             Forgetter forgetter,
-            OldProducers oldProducers) {
+            OldProducers oldProducers,
+            Runnable afterPart) {
         this.logs = logs;
         this.usage = usage;
         this.shares = shares;
@@ -65,6 +68,7 @@ public final class SnapshotLoads {
         this.packer = packer;
         this.forgetter = forgetter;
         this.oldProducers = oldProducers;
+        this.afterPart = afterPart;
         this.reservations = new Reservations(usage, packer);
     }
 
@@ -239,6 +243,7 @@ public final class SnapshotLoads {
             clear();
             usage.addEntries(entries);
             forgetter.help(planner.current(log.phase()), log);
+            afterPart.run();
         }
 
         void discard() {

@@ -145,6 +145,11 @@ public final class Usage {
         return Amounts.from(this::held).all();
     }
 
+    /** The same if nothing were packed. */
+    public long allAsUnpacked() {
+        return all() - packed() + packedEntries() * Limits.ENTRY_BYTES;
+    }
+
     public long packedEntries() {
         return packedEntries.get();
     }
