@@ -8,6 +8,9 @@ import scala.Option;
 
 /** What takes heap in a Kafka broker of any supported version, beside the entries of its logs. */
 public final class KafkaHeap implements HeapAdapter {
+    /** Of a log's directory, while Kafka copies the log to another disk. */
+    private static final String FUTURE_SUFFIX = "-future";
+
     private final KafkaApis apis;
     private final KafkaMetadata metadata;
     private final Coordinator coordinator;
@@ -35,9 +38,7 @@ public final class KafkaHeap implements HeapAdapter {
         if (partition == null) {
             return NO_LEADER;
         }
-        Option<Object> leader = partition.leaderReplicaIdOpt();
-        boolean takesWrites = leader.isDefined()
-                && (Integer) leader.get() >= 0
+        boolean takesWrites = hasLeader(partition)
                 && (partition.isLeader() ? !partition.isUnderMinIsr() : metadata.hasEnoughInSync(partition));
         return takesWrites ? partition.getLeaderEpoch() : NO_LEADER;
     }
@@ -48,6 +49,20 @@ public final class KafkaHeap implements HeapAdapter {
         return partition != null && partition.isLeader()
                 ? partition.remoteReplicas().size() + 1
                 : 0;
+    }
+
+    @Override
+    public boolean isCatchingUp(ProducerState log) {
+        if (log.directory().toString().endsWith(FUTURE_SUFFIX)) {
+            return true;
+        }
+        Partition partition = partition(log);
+        return partition != null && hasLeader(partition) && !partition.isLeader() && !metadata.isInSync(partition);
+    }
+
+    private static boolean hasLeader(Partition partition) {
+        Option<Object> leader = partition.leaderReplicaIdOpt();
+        return leader.isDefined() && (Integer) leader.get() >= 0;
     }
 
     @Override

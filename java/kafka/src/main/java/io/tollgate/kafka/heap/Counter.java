@@ -66,6 +66,7 @@ final class Counter {
     /** Sets a mark in each log's {@link IdleClock}, and counts the log. */
     void markLogs(Policy policy, long elapsedMs, long nowMs) {
         for (TrackedLog log : logs.open()) {
+            log.observeSync(brokers, jvm.wallMs());
             log.observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), policy.minIdleMs());
             log.endReverifications(nowMs - policy.verificationMs());
         }

@@ -88,6 +88,7 @@ public final class HeapBudget {
         events = new LogEvents(
                 jvm,
                 planner,
+                brokers,
                 logs,
                 usage,
                 packer,

@@ -7,6 +7,7 @@ import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.snapshot.Disks;
 import io.tollgate.kafka.heap.snapshot.SnapshotShares;
+import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
@@ -34,6 +35,7 @@ import java.util.function.Function;
 public final class LogEvents implements TrackedLog.Listener {
     private final Jvm jvm;
     private final Planner planner;
+    private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
     private final Packer packer;
@@ -53,6 +55,7 @@ public final class LogEvents implements TrackedLog.Listener {
     LogEvents(
             Jvm jvm,
             Planner planner,
+            Brokers brokers,
             TrackedLogs logs,
             Usage usage,
             Packer packer,
@@ -66,6 +69,7 @@ public final class LogEvents implements TrackedLog.Listener {
             Faults faults) {
         this.jvm = jvm;
         this.planner = planner;
+        this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
         this.packer = packer;
@@ -140,6 +144,9 @@ public final class LogEvents implements TrackedLog.Listener {
             return;
         }
         usage.addEntries(entries);
+        if (log.isOpen()) {
+            log.observeSyncIfDue(brokers, jvm);
+        }
         refuser.chargeEntry(log, producerId);
         packer.help(plan, log);
         forgetter.help(plan, log);

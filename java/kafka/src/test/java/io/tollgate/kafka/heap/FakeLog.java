@@ -7,6 +7,7 @@ import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.TreeSet;
 import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * A log's producer state. It is its own lock. Its entries pack badly, and all
@@ -35,6 +37,9 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     int replicas = 1;
 
     boolean isFirstOrSecondReplica = true;
+    boolean isCatchingUp;
+    /** Null, or each entry that it has been given. A new replica would copy these. */
+    List<PackedEntry> records;
 
     /** A packed entry takes up to so many times {@link #PACKED_BYTES}. */
     int weight = 1;
@@ -111,12 +116,38 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
             twoBatches[0] += 2;
             twoBatches[PackedEntry.FIELDS] += 2;
         }
-        boolean isNew = entries.get(producerId) == null;
+        return put(new PackedEntry(producerId, (short) 0, coordinatorEpoch, timeMs, transactionOffset, batches));
+    }
+
+    private boolean put(PackedEntry entry) {
+        if (records != null) {
+            records.add(entry);
+        }
+        boolean isNew = entries.get(entry.producerId()) == null;
         added += isNew ? 1 : 0;
-        entries.put(
-                producerId,
-                new PackedEntry(producerId, (short) 0, coordinatorEpoch, timeMs, transactionOffset, batches));
+        entries.put(entry.producerId(), entry);
         return isNew;
+    }
+
+    /** Empties it, as a new disk does, and returns the records that it had. */
+    List<PackedEntry> erase() {
+        List<PackedEntry> all = records;
+        records = new ArrayList<>();
+        added -= entries();
+        endOffset = 0;
+        clear();
+        return all;
+    }
+
+    /** Appends the next of the leader's {@link #records}. */
+    boolean copy(PackedEntry record) {
+        endOffset++;
+        if (record.hasOpenTransaction()) {
+            open.add(record.producerId());
+        } else {
+            open.remove(record.producerId());
+        }
+        return put(record);
     }
 
     /** Kafka's part of a check that has begun. */
@@ -151,8 +182,12 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     TreeSet<Long> producerIds() {
         TreeSet<Long> ids = new TreeSet<>();
         entries.freeze().unpacked().forEach(entry -> ids.add(entry.producerId()));
-        entries.packed().blocks().forEach(block -> block.entries().forEach(entry -> ids.add(entry.producerId())));
+        packedEntries().forEach(entry -> ids.add(entry.producerId()));
         return ids;
+    }
+
+    Stream<PackedEntry> packedEntries() {
+        return entries.packed().blocks().stream().flatMap(block -> block.entries().stream());
     }
 
     @Override

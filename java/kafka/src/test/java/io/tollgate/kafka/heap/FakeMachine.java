@@ -165,6 +165,11 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     }
 
     @Override
+    public boolean isCatchingUp(ProducerState log) {
+        return ((FakeLog) log).isCatchingUp;
+    }
+
+    @Override
     public boolean mayLead(ProducerState log) {
         return ((FakeLog) log).isFirstOrSecondReplica;
     }

@@ -5,16 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
+import io.tollgate.kafka.heap.Scenario.Change;
 import io.tollgate.kafka.heap.Scenario.Event;
 import io.tollgate.kafka.heap.Scenario.Flood;
 import io.tollgate.kafka.heap.Scenario.Habit;
 import io.tollgate.kafka.log.Lines;
+import io.tollgate.kafka.pack.PackedEntry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -30,6 +33,8 @@ import java.util.stream.Stream;
  */
 final class FloodRun implements AutoCloseable {
     private static final int STEPS_IN_WINDOW = 64;
+    /** A reassigned topic has leaked for so long. */
+    private static final int HISTORY_WINDOWS = 90;
     /** The ID of a producer that keeps writing. */
     private static final long STEADY = 7;
     /** The same for one that keeps committing transactions. */
@@ -88,6 +93,9 @@ final class FloodRun implements AutoCloseable {
     private final SimulatedBroker broker;
     private final List<Flooder> flooders = new ArrayList<>();
     private final List<FakeLog> quiet;
+    /** The records that each log has copied since the latest start. */
+    private final Map<FakeLog, List<PackedEntry>> copied = new HashMap<>();
+
     private final Queue<Write> active = new ArrayDeque<>();
     private final Set<FloodExcuse> excuses = EnumSet.noneOf(FloodExcuse.class);
     /** Entries that were written before one of these times may go at step 3. */
@@ -130,11 +138,15 @@ final class FloodRun implements AutoCloseable {
         broker.beforeWrite = (log, id) -> active.add(new Write(log, id, nowMs(), nowMs() + minIdleMs));
         broker.afterRefusal = this::checkThatRefusalHasCause;
         quiet = broker.addPartition("quiet", 1);
+        quiet.get(0).afterRemoval = id -> checkThatHistoryWentFirst();
         broker.addPartition(Coordinator.TOPIC, scenario.coordinators());
         if (scenario.onLoneBroker() > 0) {
             broker.addLoneBroker(scenario.onLoneBroker());
         }
         addFloods();
+        if (scenario.has(Change.REPLACEMENT)) {
+            broker.logs.forEach(log -> log.records = new ArrayList<>());
+        }
     }
 
     /** The first numbers of neighbouring seeds would be alike. */
@@ -295,13 +307,11 @@ final class FloodRun implements AutoCloseable {
                 broker.advance(Tick.BUSY_MS);
             }
             case RESTART -> {
-                checkCountersAndLines();
-                linesBefore = lines.soFar().size();
-                forgottenBefore = forgotten();
-                observedRefusals = 0;
-                broker.restart();
+                restart();
                 loseControl();
             }
+            case REASSIGNMENT -> reassign();
+            case REPLACEMENT -> replace();
             case SMALLER_SHARE -> {
                 double part = random.nextDouble(0.6, 1);
                 budgetBytes *= part;
@@ -318,6 +328,54 @@ final class FloodRun implements AutoCloseable {
                 change(MODE, List.of("pack", "observe", "off").get(random.nextInt(3)));
             }
         }
+    }
+
+    private void restart() {
+        checkCountersAndLines();
+        linesBefore = lines.soFar().size();
+        forgottenBefore = forgotten();
+        observedRefusals = 0;
+        copied.clear();
+        broker.restart();
+    }
+
+    /** The leak was slow, so it brings hardly any active entries. */
+    private void reassign() {
+        int partitions = 1 + random.nextInt(3);
+        int producers = (int) (random.nextDouble(0.5, 4) * scenario.budgetEntries() / partitions);
+        for (int partition = 0; partition < partitions; partition++) {
+            FakeLog log = broker.addPartition("moved", 1).get(0);
+            log.replicas = 0;
+            log.records = new ArrayList<>();
+            catchUp(log, broker.history(producers, scenario.ms(HISTORY_WINDOWS), scenario.weight()));
+        }
+    }
+
+    /** What the old broker held counts as inherited. The history beyond that excuses nothing. */
+    private void replace() {
+        loseControl();
+        checkThatForgettingHasCause();
+        Map<FakeLog, List<PackedEntry>> records = new HashMap<>();
+        broker.logs.forEach(log -> records.put(log, log.erase()));
+        restart();
+        broker.logs.forEach(log -> catchUp(log, records.get(log)));
+    }
+
+    private void catchUp(FakeLog log, List<PackedEntry> records) {
+        copied.put(log, records);
+        broker.catchUp(log, records);
+    }
+
+    /** The quiet topic has lost an entry, so no fuller one may have history left to give. */
+    private void checkThatHistoryWentFirst() {
+        long idleBeforeMs = broker.machine.wallMs() - minIdleMs;
+        copied.forEach((log, records) -> {
+            Set<PackedEntry> ofLeader = new HashSet<>(records);
+            long history = log.packedEntries()
+                    .filter(entry -> ofLeader.contains(entry) && entry.lastTimeMs() < idleBeforeMs)
+                    .count();
+            assertTrue(history <= quiet.get(0).added, "a quiet topic pays for " + history + " entries of history");
+        });
     }
 
     private void change(String key, Object value) {
@@ -476,6 +534,7 @@ final class FloodRun implements AutoCloseable {
      */
     private void checkThatAllEnds() {
         broker.beforeWrite = (log, id) -> {};
+        copied.clear();
         long lifeMs = scenario.ms(scenario.transactionalIdWindows());
         broker.logs.forEach(log -> log.expirationMs = lifeMs);
         for (long leftMs = lifeMs + scenario.ms(scenario.transactionWindows() + 2);

@@ -17,6 +17,8 @@ import java.util.concurrent.Future;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** State that no refusal can keep out: on followers, and at a start. */
 class LastResortTest extends Simulation {
@@ -106,6 +108,53 @@ class LastResortTest extends Simulation {
         assertEquals(22 * BUDGET / 10, busy.entries(), 1);
         assertTrue(budget.forgetter.entries() > 0);
         assertEquals(0, budget.forgetter.early());
+    }
+
+    private FakeLog follower(String topic) {
+        FakeLog log = log(topic);
+        log.afterRemoval = null;
+        log.replicas = 0;
+        return log;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {64, Integer.MAX_VALUE})
+    void a_new_replica_pays_for_its_history_itself(int lag) {
+        FakeLog quiet = log("quiet");
+        fill(quiet, 0, BUDGET / 20);
+        idle(HOUR);
+        FakeLog busy = log("busy");
+        broker.lag = lag;
+        List<FakeLog> moved = List.of(follower("moved"), follower("moved"));
+        moved.forEach(log -> broker.catchUp(log, broker.history(2 * BUDGET, DAY, 1)));
+        run(MIN_IDLE / 2, second -> atRate(second, BUDGET / 2, () -> write(busy, newProducerId())));
+
+        assertEquals(BUDGET / 20, quiet.entries());
+        assertEquals(0, broker.jmx("ForgottenEarly"));
+        assertEquals(1, broker.jmx("HeapStep"));
+        assertTrue(held() < 2.6 * BUDGET, "held " + held());
+        moved.forEach(log -> assertEquals(BUDGET, log.entries(), BUDGET / 4, "each partition keeps its part"));
+    }
+
+    @Test
+    void old_record_times_forget_nothing_below_the_last_resort() {
+        FakeLog moved = follower("moved");
+        broker.catchUp(moved, broker.history(24 * BUDGET / 10, DAY, 1));
+        idle(14 * MINUTE);
+        assertEquals(24 * BUDGET / 10, moved.entries());
+    }
+
+    @Test
+    void old_record_times_make_no_entry_idle_once_the_replica_has_caught_up() {
+        FakeLog quiet = log("quiet");
+        quiet.isCompacted = true;
+        fill(quiet, 0, BUDGET / 2);
+        FakeLog moved = follower("moved");
+        broker.catchUp(moved, broker.history(10, DAY, 1));
+        idle(HOUR);
+        broker.recordsAheadMs = -DAY;
+        run(5 * MINUTE, second -> atRate(second, 6.6 * BUDGET, () -> broker.replicate(moved, newProducerId())));
+        assertEquals(22 * BUDGET / 10, moved.entries(), 10);
     }
 
     /** A snapshot has its entries in the order of a hash map. */

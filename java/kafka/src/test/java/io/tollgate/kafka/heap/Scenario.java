@@ -67,7 +67,11 @@ record Scenario(
         SMALLER_SHARE,
         LONGER_IDLE_TIME,
         /** Another mode than enforce, for a while. */
-        PAUSE
+        PAUSE,
+        /** This broker gets a replica of a topic that has leaked for long. */
+        REASSIGNMENT,
+        /** It starts with empty disks, and copies all that was ever written. */
+        REPLACEMENT
     }
 
     record Topic(String name, int partitions, int replicas, boolean isCompacted) {}
@@ -141,6 +145,10 @@ record Scenario(
                 random.nextBoolean() ? 1 : 1 + random.nextInt(4),
                 random.nextBoolean() ? 1 : 1 + random.nextInt(3),
                 random.nextInt(3) > 0 ? 1 : 2 + random.nextInt(15));
+    }
+
+    boolean has(Change change) {
+        return events.stream().anyMatch(event -> event.change == change);
     }
 
     int entryBytes() {

@@ -10,6 +10,7 @@ import io.tollgate.kafka.guard.Guard;
 import io.tollgate.kafka.heap.FakeRequests.Request;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.heap.state.Size;
+import io.tollgate.kafka.pack.PackedEntry;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -97,6 +98,36 @@ final class SimulatedBroker implements AutoCloseable {
         logs.forEach(log -> log.verifications.clear());
         machine.sensors.clear();
         start();
+    }
+
+    /** A follower copies records as fast as it can, and then joins the ISR. */
+    void catchUp(FakeLog log, List<PackedEntry> records) {
+        log.isCatchingUp = true;
+        for (PackedEntry record : records) {
+            if (++received % lag == 0) {
+                machine.tickIfDue();
+            }
+            synchronized (log) {
+                if (log.copy(record)) {
+                    budget.events().added(log.in(budget), record.producerId());
+                }
+                if (record.hasOpenTransaction()) {
+                    budget.events().began(log.in(budget));
+                }
+            }
+        }
+        log.isCatchingUp = false;
+    }
+
+    /** The records of so many new producers, evenly spread over a time that has just ended. */
+    List<PackedEntry> history(int producers, long spanMs, int weight) {
+        FakeLog leader = new FakeLog("leader", 0);
+        leader.weight = weight;
+        leader.records = new ArrayList<>();
+        for (int left = producers; left > 0; left--) {
+            leader.append(newProducerId(), machine.wallMs() + recordsAheadMs - spanMs * left / producers);
+        }
+        return leader.records;
     }
 
     void change(Settings next) {

@@ -17,7 +17,7 @@ public record Cut(long plainUpTo, long transactionalUpTo) {
     public enum Scope {
         /** Idle ones without transactions, unless their topic is compacted. */
         IDLE_PLAIN,
-        /** Idle ones, those of transactional producers last. */
+        /** Idle ones and the history that a replica has copied. Transactional producers go last. */
         IDLE,
         /**
          * Active ones, too. The kind with more entries pays. Otherwise a flood of transactional

@@ -166,6 +166,7 @@ public record Plan(
         long anyIdle = census.hasHeavyTransactions() ? forPacked(limits.refuseAbove(), harmless, census) : active;
         return List.of(
                 new Rung(Scope.IDLE_PLAIN, true, Room.of(harmless, slack)),
+                new Rung(Scope.IDLE, true, Room.of(anyIdle, slack)),
                 new Rung(Scope.IDLE, false, Room.of(anyIdle, slack)),
                 new Rung(Scope.ACTIVE, true, Room.of(active, slack)));
     }

@@ -14,6 +14,9 @@ import java.util.List;
  * <p>The clock starts with the broker, and runs only while the partition has a leader. At all other
  * times a client may be waiting to send a batch again.
  *
+ * <p>A replica that catches up gets hours of history within minutes, and no mark tells its age.
+ * Only there the clock goes by the times of the records: see {@link #history}.
+ *
  * <p>Bounded: {@value #MARKS} marks. They thin out with their age. A missing mark only makes
  * entries look younger. Not thread-safe.
  */
@@ -41,11 +44,26 @@ public final class IdleClock {
         }
     }
 
+    /** The entries that a replica has copied while it caught up, and whose records are old. */
+    record History(long endOffset, long beforeWallMs) {
+        boolean covers(PackedEntry entry) {
+            return entry.lastOffset() < endOffset && entry.lastTimeMs() < beforeWallMs;
+        }
+
+        boolean mayCover(Block block) {
+            return block.hasPlainUpTo(endOffset - 1) || block.hasTransactionalUpTo(beforeWallMs - 1);
+        }
+    }
+
     /** The oldest first. */
     private final List<Mark> marks = new ArrayList<>();
 
     private long clockMs;
     private int leaderEpoch = HeapAdapter.NO_LEADER;
+
+    private boolean isCatchingUp;
+    /** The log's end and the time when it had last caught up, or null. */
+    private History copied;
 
     /**
      * Adds a mark.
@@ -64,6 +82,14 @@ public final class IdleClock {
         if (marks.size() > MARKS) {
             marks.remove(leastNeeded(minIdleMs));
         }
+    }
+
+    /** Notes whether the replica is catching up. It has done so up to the first call that denies it. */
+    void observeSync(boolean isBehind, long endOffset, long wallMs) {
+        if (isCatchingUp) {
+            copied = new History(endOffset, wallMs);
+        }
+        isCatchingUp = isBehind;
     }
 
     /** The mark that leaves the smallest gap for its age. Marks within the least idle time stay. */
@@ -98,6 +124,9 @@ public final class IdleClock {
      */
     void truncate(long endOffset) {
         marks.replaceAll(mark -> new Mark(mark.clockMs, Math.min(mark.endOffset, endOffset), mark.wallMs));
+        if (copied != null && copied.endOffset > endOffset) {
+            copied = new History(endOffset, copied.beforeWallMs);
+        }
     }
 
     /** The newest mark that is at least so old, or null. */
@@ -110,6 +139,19 @@ public final class IdleClock {
             }
         }
         return null;
+    }
+
+    /**
+     * Clients choose the times of their records, so this is a guess. It may decide which entries
+     * go, but never that some have to.
+     *
+     * @return null if the log has copied nothing
+     */
+    History history(long idleMs, long wallMs) {
+        if (isCatchingUp) {
+            return new History(Long.MAX_VALUE, wallMs - idleMs);
+        }
+        return copied == null ? null : new History(copied.endOffset, Math.min(copied.beforeWallMs, wallMs - idleMs));
     }
 
     /** The entry has been idle for at least so long. */

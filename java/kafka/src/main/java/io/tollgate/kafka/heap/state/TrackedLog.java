@@ -4,7 +4,9 @@ import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.policy.Cut;
 import io.tollgate.kafka.heap.policy.Cut.Scope;
+import io.tollgate.kafka.heap.state.IdleClock.History;
 import io.tollgate.kafka.heap.state.IdleClock.Mark;
+import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.Frozen;
 import io.tollgate.kafka.pack.LeftOut;
@@ -53,6 +55,8 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
     public static final int SLICE = 1_024;
 
     private static final int LOADED_AT_ONCE = 128;
+    /** Asking the broker for each entry would slow a follower down. */
+    private static final int ADDED_BETWEEN_SYNC_CHECKS = 128;
     /** A cut rests on a sample and on a mean size, so it may fall a little short. */
     private static final int MOST_CUTS = 4;
 
@@ -112,6 +116,8 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
     private final AtomicLong packedBytesAtHelp = new AtomicLong();
     /** Only for the thread that adds entries. */
     private long uncounted;
+    /** The same. */
+    private long addedWhileOpen;
 
     /** @param newState makes the log's map for this owner, and reads Kafka's state around it */
     TrackedLog(
@@ -280,6 +286,20 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
         return counted;
     }
 
+    /** See {@link IdleClock#observeSync}. */
+    public void observeSync(Brokers brokers, long wallMs) {
+        synchronized (lock) {
+            clock.observeSync(brokers.isCatchingUp(state), state.endOffset(), wallMs);
+        }
+    }
+
+    /** Kafka has added an entry to the open log. A replica can catch up between two marks. */
+    public void observeSyncIfDue(Brokers brokers, Jvm jvm) {
+        if (addedWhileOpen++ % ADDED_BETWEEN_SYNC_CHECKS == 0) {
+            observeSync(brokers, jvm.wallMs());
+        }
+    }
+
     /** See {@link IdleClock#observe}. */
     public void observe(long elapsedMs, int leaderEpoch, long wallMs, long minIdleMs) {
         synchronized (lock) {
@@ -429,6 +449,8 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
         /** Read again for each slice, because Kafka may truncate the log between two. */
         private Mark idle;
 
+        private History history;
+
         private Forgotten forgotten = Forgotten.NOTHING;
 
         Pass(long keepBytes, Scope scope, long minIdleMs, LongSupplier wallMs, LongConsumer gone) {
@@ -442,10 +464,10 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
         /** @return whether an entry has gone */
         boolean cut() {
             synchronized (lock) {
-                idle = clock.before(minIdleMs, wallMs.getAsLong());
+                readClock();
             }
             PackedEntries packed = state.producers().packed();
-            if (packed.heapBytes() <= keepBytes || scope != Scope.ACTIVE && idle == null) {
+            if (packed.heapBytes() <= keepBytes || scope != Scope.ACTIVE && idle == null && history == null) {
                 return false;
             }
             List<Block> blocks = packed.blocks().stream().filter(this::mayGo).toList();
@@ -460,15 +482,20 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
             return forgotten.entries() > before;
         }
 
+        private void readClock() {
+            idle = clock.before(minIdleMs, wallMs.getAsLong());
+            history = scope == Scope.IDLE_PLAIN ? null : clock.history(minIdleMs, wallMs.getAsLong());
+        }
+
         private void remove(Range range, Cut cut) {
             synchronized (lock) {
-                idle = clock.before(minIdleMs, wallMs.getAsLong());
+                readClock();
                 stateToChange().producers().removePacked(range, entry -> {
                     boolean goes = cut.takes(entry) && mayGo(entry);
                     if (goes) {
                         state.producers().noteForgetting();
                         gone.accept(entry.producerId());
-                        forgotten = forgotten.and(new Forgotten(1, isIdle(entry) ? 0 : 1, clock.idleMs(entry)));
+                        forgotten = forgotten.and(new Forgotten(1, isIdle(entry) ? 0 : 1, idleMs(entry)));
                     }
                     return goes;
                 });
@@ -480,7 +507,9 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
         private boolean mayGo(Block block) {
             return switch (scope) {
                 case IDLE_PLAIN -> idle.mayCoverPlain(block);
-                case IDLE -> idle.mayCoverPlain(block) || idle.mayCoverTransactional(block);
+                case IDLE ->
+                    idle != null && (idle.mayCoverPlain(block) || idle.mayCoverTransactional(block))
+                            || history != null && history.mayCover(block);
                 case ACTIVE -> true;
             };
         }
@@ -494,7 +523,12 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
         }
 
         private boolean isIdle(PackedEntry entry) {
-            return idle != null && idle.covers(entry);
+            return idle != null && idle.covers(entry) || history != null && history.covers(entry);
+        }
+
+        /** A record's time may be wrong, so history counts as barely idle. */
+        private long idleMs(PackedEntry entry) {
+            return Math.max(clock.idleMs(entry), isIdle(entry) ? minIdleMs : 0);
         }
     }
 }

@@ -79,7 +79,7 @@ public final class Forgetter {
         for (Rung rung : plan.ladder()) {
             // The settings may change during each rung.
             if (plan.policy() == planner.policy()) {
-                cut(plan.policy(), rung, rung.room(), log -> !log.isLoading());
+                cut(plan.policy(), rung, log -> !log.isLoading());
             }
         }
     }
@@ -125,9 +125,10 @@ public final class Forgetter {
     }
 
     private void takeLastResort(Plan plan, TrackedLog own) {
-        Room room = plan.lastResort();
-        for (Rung rung : plan.ladder()) {
-            cut(plan.policy(), rung, room, log -> log == own || own.isLoading() && !log.isLoading());
+        for (Scope scope : Scope.values()) {
+            // A small topic must not pay for the logs that this thread cannot reach.
+            Rung rung = new Rung(scope, true, plan.lastResort());
+            cut(plan.policy(), rung, log -> log == own || own.isLoading() && !log.isLoading());
         }
         // Nobody can touch what other threads are loading.
         long excess = usage.packed() - plan.mostWhileLoading();
@@ -139,7 +140,8 @@ public final class Forgetter {
     }
 
     /** @param isMine whether this thread holds a log's lock, or may take it */
-    private void cut(Policy policy, Rung rung, Room room, Predicate<TrackedLog> isMine) {
+    private void cut(Policy policy, Rung rung, Predicate<TrackedLog> isMine) {
+        Room room = rung.room();
         if (usage.packed() > room.bytes()) {
             expire();
         }
