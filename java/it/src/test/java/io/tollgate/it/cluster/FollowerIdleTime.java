@@ -18,14 +18,17 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.Test;
 
-/** While too few replicas are in sync, clients wait to send their batches again. Nobody is idle. */
+/**
+ * Which entries a follower takes for idle. While too few replicas are in sync, clients wait to send
+ * their batches again, so none is. The history that a new replica copies is idle from the start.
+ */
 @Ci
 class FollowerIdleTime {
     private static final String TOPIC = "waiting";
     private static final int IDLE_MS = 1_000;
 
     @Test
-    void a_follower_forgets_nobody_while_its_partition_takes_no_writes() throws Exception {
+    void a_follower_forgets_only_idle_producers() throws Exception {
         try (BrokerCluster cluster = BrokerCluster.start(
                         3,
                         id -> Guarded.broker("idle-" + id)
@@ -59,8 +62,22 @@ class FollowerIdleTime {
                     .all()
                     .get();
             Eventually.assertAbove(0, () -> Guarded.total(follower, "Forgotten"));
+
+            copyHistory(cluster, admin);
+            assertEquals(0, Guarded.total(follower, "ForgottenEarly"));
             assertEquals(0, Guarded.total(follower, "PartsOff"));
         }
+    }
+
+    /** Broker 2 gets a replica with about five budgets of producers that wrote an hour ago. */
+    private static void copyHistory(BrokerCluster cluster, Admin admin) throws Exception {
+        Topics.create(admin, "moved", Map.of(0, List.of(1)), 1);
+        try (BatchSender client = new BatchSender(cluster.node(1), "", "127.0.0.2")) {
+            client.setClockAhead(-3_600_000);
+            assertEquals(0, client.flood("moved", 1, 1_000_000, 50_000));
+        }
+        cluster.reassign(admin, "moved", replicas -> List.of(1, 2));
+        Eventually.assertAtMost(2.5, () -> packedBudgets(cluster.node(2)));
     }
 
     private static double packedBudgets(BrokerProcess broker) throws Exception {
