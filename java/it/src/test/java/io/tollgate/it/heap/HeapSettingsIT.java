@@ -117,6 +117,10 @@ class HeapSettingsIT {
         Eventually.assertEquals((long) entries * Heap.ENTRY_BYTES, () -> heap.get("HeapUsedBytes"));
         assertEquals(0, heap.get("PackedEntries"), "below the budget");
 
+        // In so small a heap, the log cleaner's buffer moves the thresholds.
+        heap.set("log.cleaner.dedupe.buffer.size", 4 << 20);
+        heap.set("log.cleaner.dedupe.buffer.size", null);
+
         // Even packed, what came meanwhile is over this budget. But none of it is idle.
         heap.set(Heap.SHARE, 2 * SHARE);
         assertEquals((long) (2 * SHARE * HEAP_BYTES), heap.get("HeapBudgetBytes"));

@@ -35,7 +35,7 @@ public interface BrokerAdapter {
     Map<String, ?> properties();
 
     /**
-     * Calls {@code changed} each time that an operator changes the agent's settings.
+     * Calls {@code changed} each time that an operator changes a setting that the agent reads.
      *
      * @param atStart the settings that this broker started with
      */

@@ -5,11 +5,12 @@ import java.net.InetAddress;
 /**
  * The client that sent a request.
  *
+ * @param listener the name of the listener that it is connected to
  * @param id its client.id
  * @param software the name that its library sends, or {@link #UNKNOWN}
  * @param version the version that its library sends, or {@link #UNKNOWN}
  */
-public record Client(InetAddress address, String id, String software, String version) {
+public record Client(InetAddress address, String listener, String id, String software, String version) {
     /** What Kafka fills in for a library that sends no name and version. */
     public static final String UNKNOWN = "unknown";
 }

@@ -100,6 +100,7 @@ final class KafkaAdapter implements BrokerAdapter {
         String id = Objects.requireNonNullElse(context.clientId(), "");
         return new Client(
                 context.clientAddress(),
+                context.listenerName(),
                 id,
                 context.clientInformation.softwareName(),
                 context.clientInformation.softwareVersion());

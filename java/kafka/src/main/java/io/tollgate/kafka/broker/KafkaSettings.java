@@ -1,5 +1,6 @@
 package io.tollgate.kafka.broker;
 
+import io.tollgate.kafka.config.KafkaLimits;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.log.AgentLog;
@@ -8,12 +9,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import kafka.server.KafkaApis;
 import kafka.server.KafkaConfig;
 import org.apache.kafka.common.Reconfigurable;
 import org.apache.kafka.common.config.ConfigException;
 
-/** Hears of the agent's settings that an operator changes with kafka-configs, as Kafka's own plugins do. */
+/** Hears of the settings that an operator changes with kafka-configs, as Kafka's own plugins do. */
 public final class KafkaSettings implements Reconfigurable {
     private final KafkaConfig config;
     private final Consumer<Settings> changed;
@@ -37,7 +39,8 @@ public final class KafkaSettings implements Reconfigurable {
 
     @Override
     public Set<String> reconfigurableConfigs() {
-        return Arrays.stream(Setting.values()).map(setting -> setting.key).collect(Collectors.toSet());
+        Stream<String> own = Arrays.stream(Setting.values()).map(setting -> setting.key);
+        return Stream.concat(own, KafkaLimits.DYNAMIC.stream()).collect(Collectors.toSet());
     }
 
     /**

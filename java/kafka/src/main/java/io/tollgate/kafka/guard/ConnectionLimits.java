@@ -1,12 +1,22 @@
 package io.tollgate.kafka.guard;
 
+import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.config.KafkaLimits.Connections;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.HashMap;
 import java.util.Map;
 
 /**
  * How many connections refusals and delays may hold. They get a sixteenth of the heap, and a
  * quarter of each limit that other clients need, too.
+ *
+ * @param byAddress Kafka's limits for the addresses of {@link Connections#byHost}
  */
-record ConnectionLimits(long total, long perAddress) {
+record ConnectionLimits(long total, Connections kafka, Map<InetAddress, Long> byAddress) {
+    /** Before the first reading. */
+    static final ConnectionLimits NONE = new ConnectionLimits(0, Connections.read(Map.of()), Map.of());
+
     /** A connection with its TLS buffers, as KIP-1015 gives it. */
     private static final int CONNECTION_BYTES = 100 << 10;
 
@@ -14,32 +24,38 @@ record ConnectionLimits(long total, long perAddress) {
     private static final int LIMIT_DIVISOR = 4;
 
     /**
+     * Like Kafka, it looks up host names only when the overrides have changed.
+     *
      * @param descriptors the file descriptors that would be free without the held connections
      * @param properties the broker's, with its dynamic configs
      */
-    static ConnectionLimits of(long heapBytes, long descriptors, Map<String, ?> properties) {
-        long lowest = descriptors;
-        for (Map.Entry<String, ?> property : properties.entrySet()) {
-            if (limitsConnections(property.getKey())) {
-                lowest = Math.min(lowest, limit(property.getValue()));
-            }
-        }
+    ConnectionLimits renewed(long heapBytes, long descriptors, Map<String, ?> properties) {
+        Connections next = Connections.read(properties);
         return new ConnectionLimits(
-                Math.min(heapBytes / HEAP_DIVISOR / CONNECTION_BYTES, lowest / LIMIT_DIVISOR),
-                limit(properties.get("max.connections.per.ip")) / LIMIT_DIVISOR);
+                Math.min(
+                        heapBytes / HEAP_DIVISOR / CONNECTION_BYTES,
+                        Math.min(descriptors, next.total()) / LIMIT_DIVISOR),
+                next,
+                next.byHost().equals(kafka.byHost()) ? byAddress : resolved(next.byHost()));
     }
 
-    private static boolean limitsConnections(String key) {
-        return key.equals("max.connections") || key.startsWith("listener.name.") && key.endsWith(".max.connections");
+    private static Map<InetAddress, Long> resolved(Map<String, Long> byHost) {
+        Map<InetAddress, Long> byAddress = new HashMap<>();
+        byHost.forEach((host, limit) -> {
+            try {
+                byAddress.put(InetAddress.getByName(host), limit);
+            } catch (UnknownHostException e) {
+                // Kafka has reported it, and its clients get the limit of all addresses.
+            }
+        });
+        return byAddress;
     }
 
-    /**
-     * Ignores a limit of 0. It blocks clients altogether, so it cannot apply to one that is
-     * connected.
-     */
-    private static long limit(Object value) {
-        String text = String.valueOf(value).trim();
-        long limit = text.matches("\\+?[0-9]{1,10}") ? Long.parseLong(text) : 0;
-        return limit > 0 ? limit : Integer.MAX_VALUE;
+    long ofListener(Client client) {
+        return Math.min(total, kafka.ofListener(client.listener()) / LIMIT_DIVISOR);
+    }
+
+    long ofAddress(Client client) {
+        return byAddress.getOrDefault(client.address(), kafka.perAddress()) / LIMIT_DIVISOR;
     }
 }

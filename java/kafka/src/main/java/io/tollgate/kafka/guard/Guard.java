@@ -71,13 +71,13 @@ public final class Guard implements BrokerGuard {
         this.faults = context.faults();
         this.beans = context.beans();
         this.users = new Users(context, engine, clients);
-        this.throttles = new ThrottleLog(context, liveQuotas, clients, new RaiseCommand(broker.properties()));
+        this.throttles = new ThrottleLog(context, liveQuotas, clients, new RaiseCommand(broker::properties));
         this.quota = new ProducerIdQuota(context, engine, users, clients, throttles);
         this.member = new BudgetMember(context, budget, heapAdapter, user -> clients.howMany(user, clock.getAsLong()));
         HeapGuard heap = member.guard();
         this.waits = new TransactionalWaits(context, quota);
         this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota, waits, heap);
-        this.held = new HeldConnections(context, connectionLimits(0));
+        this.held = new HeldConnections(context, renewed(ConnectionLimits.NONE, 0));
         this.produce = new ProduceGuard(
                 context, broker, quota, waits, users, oldProducers, heap, throttles, newTransactionalIds, held);
         this.transactions =
@@ -102,7 +102,8 @@ public final class Guard implements BrokerGuard {
         scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(clock.getAsLong()));
         scheduler.every(ThrottleLog.TICK_MS, users::warnIfAddressesAreIgnored);
         scheduler.every(ThrottleLog.TICK_MS, this::sweepWaiters);
-        scheduler.every(CONNECTION_LIMITS_MS, () -> held.setLimits(connectionLimits(held.count(clock.getAsLong()))));
+        scheduler.every(
+                CONNECTION_LIMITS_MS, () -> held.setLimits(renewed(held.limits(), held.count(clock.getAsLong()))));
         scheduler.start();
         liveQuotas.onRaise(new RaiseLog(context, quota, throttles)::raised);
         liveQuotas.attach(engine, context.settings());
@@ -180,8 +181,8 @@ public final class Guard implements BrokerGuard {
         return beans.totalsName();
     }
 
-    private ConnectionLimits connectionLimits(long heldNow) {
-        return ConnectionLimits.of(jvm.heapBytes(), jvm.freeDescriptors() + heldNow, broker.properties());
+    private ConnectionLimits renewed(ConnectionLimits before, long heldNow) {
+        return before.renewed(jvm.heapBytes(), jvm.freeDescriptors() + heldNow, broker.properties());
     }
 
     private void sweep() {

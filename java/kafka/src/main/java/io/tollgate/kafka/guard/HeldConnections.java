@@ -26,16 +26,16 @@ import java.util.TreeSet;
 final class HeldConnections {
     static final int BRIEF_MS = 250;
 
-    /** A user may have so many full waits for each one that is still free. */
+    /** One user may hold at most 6/7 of the full waits. */
     private static final int USER_FACTOR = 6;
 
-    /** The same for a user's clients at one address. */
+    /** A user's clients at one address may hold at most 2/3 of them. */
     private static final int SENDER_FACTOR = 2;
 
     private record Sender(String user, InetAddress address) {}
 
     /** @param number tells apart those that end together */
-    record Hold(Sender sender, boolean isFull, long endMs, long number) {}
+    record Hold(Sender sender, String listener, boolean isFull, long endMs, long number) {}
 
     private final Lasting shortage = new Lasting();
 
@@ -43,6 +43,8 @@ final class HeldConnections {
     private final TreeSet<Hold> holds =
             new TreeSet<>(Comparator.comparingLong(Hold::endMs).thenComparingLong(Hold::number));
     private final Map<InetAddress, Integer> ofAddress = new HashMap<>();
+    private final Map<String, Integer> briefOfListener = new HashMap<>();
+    private final Map<String, Integer> fullOfListener = new HashMap<>();
     private final Map<String, Integer> fullOfUser = new HashMap<>();
     private final Map<Sender, Integer> fullOfSender = new HashMap<>();
     private ConnectionLimits limits;
@@ -53,7 +55,7 @@ final class HeldConnections {
     HeldConnections(Context context, ConnectionLimits limits) {
         this.limits = limits;
         context.beans().attribute("HeldConnections", () -> count(context.clock().getAsLong()));
-        context.beans().attribute("MaxHeldConnections", this::most);
+        context.beans().attribute("MaxHeldConnections", () -> limits().total());
         context.beans().attribute("ShortenedThrottles", this::shortened);
     }
 
@@ -82,9 +84,10 @@ final class HeldConnections {
         }
         int mutedMs = 0;
         if (holds.size() - full < briefPart(limits.total())
-                && ofAddress.getOrDefault(client.address(), 0) < limits.perAddress()) {
+                && briefOfListener.getOrDefault(client.listener(), 0) < briefPart(limits.ofListener(client))
+                && ofAddress.getOrDefault(client.address(), 0) < limits.ofAddress(client)) {
             mutedMs = Math.min(waitMs, BRIEF_MS);
-            add(new Sender(user, client.address()), false, nowMs + mutedMs);
+            add(new Sender(user, client.address()), client.listener(), false, nowMs + mutedMs);
         }
         if (mutedMs < waitMs) {
             shortened++;
@@ -100,11 +103,12 @@ final class HeldConnections {
     synchronized Hold hold(String user, Client client, long endMs, long nowMs) {
         expire(nowMs);
         Sender sender = new Sender(user, client.address());
-        long free = fullPart(limits.total()) - full;
+        long freeOfListener = fullPart(limits.ofListener(client)) - fullOfListener.getOrDefault(client.listener(), 0);
+        long free = Math.min(fullPart(limits.total()) - full, freeOfListener);
         boolean fits = fullOfUser.getOrDefault(user, 0) < USER_FACTOR * free
                 && fullOfSender.getOrDefault(sender, 0) < SENDER_FACTOR * free
-                && ofAddress.getOrDefault(sender.address, 0) < fullPart(limits.perAddress());
-        return fits ? add(sender, true, endMs) : null;
+                && ofAddress.getOrDefault(sender.address, 0) < fullPart(limits.ofAddress(client));
+        return fits ? add(sender, client.listener(), true, endMs) : null;
     }
 
     /** Ends a wait early. Does nothing if it has ended. */
@@ -122,8 +126,8 @@ final class HeldConnections {
         return limit - briefPart(limit);
     }
 
-    private Hold add(Sender sender, boolean isFull, long endMs) {
-        Hold hold = new Hold(sender, isFull, endMs, nextNumber++);
+    private Hold add(Sender sender, String listener, boolean isFull, long endMs) {
+        Hold hold = new Hold(sender, listener, isFull, endMs, nextNumber++);
         holds.add(hold);
         addToCounts(hold, 1);
         return hold;
@@ -137,6 +141,7 @@ final class HeldConnections {
 
     private void addToCounts(Hold hold, int change) {
         ofAddress.merge(hold.sender.address, change, HeldConnections::sumUnlessZero);
+        (hold.isFull ? fullOfListener : briefOfListener).merge(hold.listener, change, HeldConnections::sumUnlessZero);
         if (hold.isFull) {
             full += change;
             fullOfUser.merge(hold.sender.user, change, HeldConnections::sumUnlessZero);
@@ -153,13 +158,13 @@ final class HeldConnections {
         this.limits = limits;
     }
 
+    synchronized ConnectionLimits limits() {
+        return limits;
+    }
+
     synchronized long count(long nowMs) {
         expire(nowMs);
         return holds.size();
-    }
-
-    private synchronized long most() {
-        return limits.total();
     }
 
     synchronized long shortened() {

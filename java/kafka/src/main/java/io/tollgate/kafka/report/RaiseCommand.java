@@ -6,6 +6,7 @@ import io.tollgate.kafka.log.AgentLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** The shell command that raises a user's quota, to be copied from the log. */
 public final class RaiseCommand {
@@ -14,11 +15,11 @@ public final class RaiseCommand {
 
     private record Listener(String name, String address) {}
 
-    private final String bootstrap;
+    private final Supplier<Map<String, ?>> properties;
 
-    /** @param properties the broker's own, with its listeners */
-    public RaiseCommand(Map<String, ?> properties) {
-        bootstrap = forClients(properties).address;
+    /** @param properties the broker's own, with its listeners, which can change while it runs */
+    public RaiseCommand(Supplier<Map<String, ?>> properties) {
+        this.properties = properties;
     }
 
     /** What follows "raise the quota" in a line. The command comes last, to be copied. */
@@ -32,6 +33,7 @@ public final class RaiseCommand {
 
     /** @param perHour the user's current quota or rate; the command doubles it */
     String of(String user, double perHour) {
+        String bootstrap = forClients(properties.get()).address;
         return "kafka-configs.sh --bootstrap-server " + bootstrap + " --alter --add-config " + LiveQuotas.KEY
                 + "=" + AgentLog.plain(2 * perHour) + " --entity-type users --entity-name"
                 + (user.startsWith("-") ? "=" : " ") + quoted(user);

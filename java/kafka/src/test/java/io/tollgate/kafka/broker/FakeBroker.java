@@ -40,7 +40,7 @@ public abstract class FakeBroker implements BrokerAdapter {
 
     @Override
     public Client client(Object request) {
-        return new Client(InetAddress.getLoopbackAddress(), "rdkafka", software, "2.16.0");
+        return new Client(InetAddress.getLoopbackAddress(), "CLIENT", "rdkafka", software, "2.16.0");
     }
 
     @Override

@@ -90,7 +90,7 @@ class Kafka44RequestsTest {
         Request request = request(12, idempotent(7, 0));
         assertEquals("alice", ADAPTER.user(request));
         assertEquals(
-                new Client(InetAddress.getLoopbackAddress(), "client", "apache-kafka-java", "4.4.0"),
+                new Client(InetAddress.getLoopbackAddress(), "CLIENT", "client", "apache-kafka-java", "4.4.0"),
                 ADAPTER.client(request));
     }
 

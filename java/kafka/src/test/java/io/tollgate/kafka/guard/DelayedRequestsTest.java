@@ -68,9 +68,9 @@ class DelayedRequestsTest {
         faults = context.faults();
         beans = context.beans();
         Users users = new Users(context, engine, clients);
-        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new RaiseCommand(Map.of()));
+        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new RaiseCommand(Map::of));
         quota = new ProducerIdQuota(context, engine, users, clients, throttles);
-        held = new HeldConnections(context, new ConnectionLimits(100_000, 100_000));
+        held = new HeldConnections(context, HeldConnectionsTest.limits(100_000, 100_000));
         delayed = new DelayedRequests(context, broker, quota, users, held, (request, throttleMs) -> {
             assertTrue(throttleMs > 0);
             refused.add(request);
@@ -88,7 +88,7 @@ class DelayedRequestsTest {
     private static Client client(int address) {
         try {
             byte[] bytes = {10, 0, 0, (byte) address};
-            return new Client(InetAddress.getByAddress(bytes), "", "", "");
+            return new Client(InetAddress.getByAddress(bytes), "CLIENT", "", "", "");
         } catch (UnknownHostException e) {
             throw new AssertionError(e);
         }
@@ -362,7 +362,7 @@ class DelayedRequestsTest {
     @Test
     void a_request_holds_a_connection_until_it_passes() throws Exception {
         open();
-        held.setLimits(new ConnectionLimits(1, 1));
+        held.setLimits(HeldConnectionsTest.limits(1, 1));
         assertTrue(add("first", "alice", 10));
         assertFalse(add("second", "alice", 10));
         assertEquals(1, delayed.rejected());

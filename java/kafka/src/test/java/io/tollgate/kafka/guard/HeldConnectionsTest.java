@@ -4,7 +4,9 @@ import static io.tollgate.kafka.guard.QuotaRig.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.Throttle;
+import io.tollgate.kafka.config.KafkaLimits.Connections;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.report.Context;
@@ -26,8 +28,17 @@ class HeldConnectionsTest {
         lines.close();
     }
 
+    /** Kafka's own limits are four times as high. */
+    static ConnectionLimits limits(long total, long perAddress) {
+        return new ConnectionLimits(total, new Connections(4 * total, Map.of(), 4 * perAddress, Map.of()), Map.of());
+    }
+
     private static HeldConnections held(long total, long perAddress) throws Exception {
-        return new HeldConnections(Context.of(Settings.read(Map.of())), new ConnectionLimits(total, perAddress));
+        return held(limits(total, perAddress));
+    }
+
+    private static HeldConnections held(ConnectionLimits limits) throws Exception {
+        return new HeldConnections(Context.of(Settings.read(Map.of())), limits);
     }
 
     @Test
@@ -92,14 +103,58 @@ class HeldConnectionsTest {
         assertEquals(3_932, total(100_000, Map.of()));
         assertEquals(200, total(800, Map.of()));
         assertEquals(250, total(100_000, Map.of("max.connections", " 1000 ")));
-        assertEquals(25, total(100_000, Map.of("max.connections", 1_000, "listener.name.tls.max.connections", "100")));
-        assertEquals(3_932, total(100_000, Map.of("listener.name.old.max.connections", "0", "max.connections", "x")));
-        assertEquals(
-                new ConnectionLimits(3_932, 10),
-                ConnectionLimits.of(HEAP, 100_000, Map.of("max.connections.per.ip", "40")));
+        assertEquals(3_932, total(100_000, Map.of("max.connections", "x")));
     }
 
     private static long total(long descriptors, Map<String, ?> properties) {
-        return ConnectionLimits.of(HEAP, descriptors, properties).total();
+        return ConnectionLimits.NONE.renewed(HEAP, descriptors, properties).total();
+    }
+
+    /** @return how many of 1,000 refused connections are muted, each of another user */
+    private static long muted(Map<String, ?> properties, String listener, int host) throws Exception {
+        HeldConnections held = held(ConnectionLimits.NONE.renewed(HEAP, 100_000, properties));
+        Client client = new Client(client(host).address(), listener, "app", Client.UNKNOWN, Client.UNKNOWN);
+        for (int i = 0; i < 1_000; i++) {
+            held.throttle("user-" + i, client, WAIT_MS, true, 0);
+        }
+        return held.count(0);
+    }
+
+    @Test
+    void the_limit_of_a_listener_holds_only_for_its_own_clients() throws Exception {
+        Map<String, ?> properties = Map.of(
+                "listener.name.inner.max.connections", "20",
+                "listener.name.old.max.connections", "0",
+                "listener.name.LOUD.max.connections", "20");
+        assertEquals(5, muted(properties, "INNER", 1));
+        for (String listener : List.of("CLIENT", "OLD", "LOUD")) {
+            assertEquals(1_000, muted(properties, listener, 1), listener);
+        }
+    }
+
+    @Test
+    void an_override_replaces_the_limit_of_its_address() throws Exception {
+        Map<String, ?> properties = Map.of(
+                "max.connections.per.ip", "40",
+                "max.connections.per.ip.overrides", "127.0.0.2:400 , ::1:4,127.0.0.3: 8");
+        assertEquals(10, muted(properties, "CLIENT", 1));
+        assertEquals(100, muted(properties, "CLIENT", 2));
+        assertEquals(2, muted(properties, "CLIENT", 3));
+    }
+
+    @Test
+    void any_text_gives_limits() {
+        String[] pieces = {"listener.name.", "max.connections", ".", ":", ",", " ", "7", "-1", "99999999999999999999"};
+        for (int seed = 0; seed < 2_000; seed++) {
+            Random random = new Random(seed);
+            StringBuilder drawn = new StringBuilder();
+            random.ints(random.nextInt(6), 0, pieces.length).forEach(piece -> drawn.append(pieces[piece]));
+            String text = drawn.toString();
+            Connections read =
+                    Connections.read(Map.of(text + ".max.connections", text, "max.connections.per.ip.overrides", text));
+            assertTrue(
+                    read.ofListener(text) > 0 && read.byHost().values().stream().allMatch(it -> it > 0),
+                    "seed " + seed);
+        }
     }
 }

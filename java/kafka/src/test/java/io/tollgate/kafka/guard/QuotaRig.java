@@ -29,7 +29,7 @@ abstract class QuotaRig {
         context = Context.of(settings);
         engine = settings.engine();
         TopClients clients = new TopClients();
-        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new RaiseCommand(Map.of()));
+        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new RaiseCommand(Map::of));
         quota = new ProducerIdQuota(context, engine, new Users(context, engine, clients), clients, throttles);
         for (long id = Long.MAX_VALUE; quota.timeToTokenMs("alice", client(1), 0, nowMs) == 0; id--) {
             quota.charge("alice", client(1), id, nowMs);
@@ -37,7 +37,7 @@ abstract class QuotaRig {
     }
 
     static Client client(int host) throws UnknownHostException {
-        return new Client(InetAddress.getByName("127.0.0." + host), "sink", "apache-kafka-java", "4.4.0");
+        return new Client(InetAddress.getByName("127.0.0." + host), "CLIENT", "sink", "apache-kafka-java", "4.4.0");
     }
 
     @AfterEach

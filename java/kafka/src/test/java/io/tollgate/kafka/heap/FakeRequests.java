@@ -18,14 +18,14 @@ final class FakeRequests extends FakeBroker implements TransactionAdapter {
             try {
                 InetAddress host = InetAddress.getByAddress(
                         ByteBuffer.allocate(Integer.BYTES).putInt(address).array());
-                return new Sender(user, new Client(host, "app", Client.UNKNOWN, Client.UNKNOWN));
+                return new Sender(user, new Client(host, "CLIENT", "app", Client.UNKNOWN, Client.UNKNOWN));
             } catch (UnknownHostException e) {
                 throw new AssertionError(e);
             }
         }
 
         Sender withClientId(String id) {
-            return new Sender(user, new Client(client.address(), id, client.software(), client.version()));
+            return new Sender(user, new Client(client.address(), "CLIENT", id, client.software(), client.version()));
         }
     }
 

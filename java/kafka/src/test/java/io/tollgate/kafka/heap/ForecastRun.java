@@ -93,11 +93,14 @@ final class ForecastRun implements AutoCloseable {
                 new FakeMachine(4 * BUDGET_BYTES, random::nextLong),
                 Simulation.settings(Map.of(
                         "producer.id.quota.mode", drawn.mode,
+                        "producer.id.expiration.ms", expiration,
                         "transaction.max.timeout.ms", expiration,
                         "transactional.id.expiration.ms", expiration)));
+        // KRaft opens its metadata log first, and gives it an expiration of its own.
+        broker.addPartition("__cluster_metadata", 1);
         led = broker.addPartition("events", drawn.replicas).subList(0, 1);
         broker.addPartition(Coordinator.TOPIC, drawn.replicas);
-        for (FakeLog log : broker.logs) {
+        for (FakeLog log : broker.logs.subList(1, broker.logs.size())) {
             log.expirationMs = drawn.habit == Habit.WRITES ? drawn.expirationMs() : 0;
         }
     }

@@ -38,8 +38,13 @@ class RandomWeeksTest {
         try (Lines lines = new Lines();
                 SimulatedBroker broker = new SimulatedBroker(
                         new FakeMachine(HEAP_BYTES, () -> seed),
-                        Simulation.settings(Map.of("transactional.id.expiration.ms", "" + expirationMs)))) {
-            broker.addPartition("events", 1).get(0).expirationMs = expirationMs;
+                        Simulation.settings(Map.of(
+                                "producer.id.expiration.ms",
+                                "" + expirationMs,
+                                "transactional.id.expiration.ms",
+                                "" + expirationMs)))) {
+            // The forecast must not go by the expiration of the first log, which with KRaft is the metadata log.
+            broker.addPartition("__cluster_metadata", 1);
             check(weeks, runUntilHarm(weeks, broker), lines);
         } catch (AssertionError e) {
             throw new AssertionError(

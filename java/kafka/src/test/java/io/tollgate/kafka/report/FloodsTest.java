@@ -36,7 +36,11 @@ class FloodsTest {
     static Client client(int host, String id) {
         byte[] address = ByteBuffer.allocate(4).putInt(10 << 24 | host).array();
         return new Client(
-                assertDoesNotThrow(() -> InetAddress.getByAddress(address)), id, "apache-kafka-java", "4.4.0");
+                assertDoesNotThrow(() -> InetAddress.getByAddress(address)),
+                "CLIENT",
+                id,
+                "apache-kafka-java",
+                "4.4.0");
     }
 
     private void bring(String user, int producerIds, IntFunction<Client> client) {
@@ -110,7 +114,7 @@ class FloodsTest {
     void other_words_and_other_libraries_are_other_applications() {
         bring(50, i -> client(1, "shop-checkout-" + i));
         bring(30, i -> client(1, "shop-billing-" + i));
-        bring(20, i -> new Client(client(1, "").address(), "shop-billing-" + i, "librdkafka", "2.16.0"));
+        bring(20, i -> new Client(client(1, "").address(), "CLIENT", "shop-billing-" + i, "librdkafka", "2.16.0"));
         assertEquals(
                 "50 % from 10.0.0.1 client.id \"shop-checkout-*\"" + JAVA + " such as \"shop-checkout-N\""
                         + ", 30 % from 10.0.0.1 client.id \"shop-billing-*\"" + JAVA + " such as \"shop-billing-N\""
@@ -290,7 +294,7 @@ class FloodsTest {
     @Test
     void a_clients_text_stays_text() {
         String id = "a\nb\u202e$1" + "\ud83d\ude00".repeat(50);
-        bring(1, i -> new Client(client(1, "").address(), id, "x), 99 % from \"", "1\n"));
+        bring(1, i -> new Client(client(1, "").address(), "CLIENT", id, "x), 99 % from \"", "1\n"));
         assertEquals(
                 "100 % from 10.0.0.1 client.id \"a\\nb\\u202e$1" + "\ud83d\ude00".repeat(36)
                         + "…\" (x???99???from?? 1?)",

@@ -31,7 +31,7 @@ class HostileClientsTest {
         byte[] address =
                 ByteBuffer.allocate(16).putInt(0x20010db8).putInt(number).array();
         String id = Character.toString(0x4e00 + group % 20_000).repeat(200);
-        return new Client(InetAddress.getByAddress(address), id, "a".repeat(200), "1");
+        return new Client(InetAddress.getByAddress(address), "CLIENT", id, "a".repeat(200), "1");
     }
 
     @ParameterizedTest
@@ -78,7 +78,7 @@ class HostileClientsTest {
     void the_longest_texts_cost_little() {
         List<Client> hostile = List.of("a", "b", "1-", "*", "abcdef12-", "\n").stream()
                 .map(part -> part.repeat(32_000 / part.length()))
-                .map(text -> new Client(InetAddress.getLoopbackAddress(), text, text, text))
+                .map(text -> new Client(InetAddress.getLoopbackAddress(), "CLIENT", text, text, text))
                 .toList();
         assertTimeout(Duration.ofSeconds(20), () -> {
             for (int id = 0; id < 30_000; id++) {

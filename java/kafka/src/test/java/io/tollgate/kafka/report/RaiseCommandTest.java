@@ -2,6 +2,7 @@ package io.tollgate.kafka.report;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.log.AgentLog;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RaiseCommandTest {
     @Test
     void it_doubles_the_quota_of_the_user() {
-        RaiseCommand raise = new RaiseCommand(Map.of("listeners", "PLAINTEXT://kafka1:9092"));
+        RaiseCommand raise = new RaiseCommand(() -> Map.of("listeners", "PLAINTEXT://kafka1:9092"));
         assertEquals(
                 "kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config producer_ids_rate=200"
                         + " --entity-type users --entity-name alice",
@@ -51,7 +52,7 @@ class RaiseCommandTest {
                 "\u202eecila\nx"
             })
     void the_name_reaches_the_command_as_it_is(String user) throws Exception {
-        String command = new RaiseCommand(Map.of()).of(user, 1);
+        String command = new RaiseCommand(Map::of).of(user, 1);
         assertEquals(command, AgentLog.oneLine(command));
         // kafka-configs.sh is replaced by printf, and all but the last word is dropped.
         Process shell =
@@ -79,8 +80,16 @@ class RaiseCommandTest {
         }
     }
 
+    @Test
+    void it_follows_a_change_of_the_listeners() {
+        Map<String, String> properties = new HashMap<>(Map.of("listeners", "A://old:1"));
+        RaiseCommand raise = new RaiseCommand(() -> properties);
+        properties.put("listeners", "A://new:1");
+        assertTrue(raise.of("alice", 1).contains("new:1"));
+    }
+
     private static String bootstrap(Map<String, String> properties) {
-        String command = new RaiseCommand(properties).of("alice", 1);
+        String command = new RaiseCommand(() -> properties).of("alice", 1);
         assertFalse(command.contains("\n"));
         return command.replaceFirst(".*--bootstrap-server (\\S+) .*", "$1");
     }

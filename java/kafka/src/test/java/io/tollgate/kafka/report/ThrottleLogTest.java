@@ -37,7 +37,7 @@ class ThrottleLogTest {
     private ThrottleLog log(boolean enforce) {
         context.mode().set(enforce ? Mode.ENFORCE : Mode.OBSERVE);
         return new ThrottleLog(
-                context, quotas, clients, new RaiseCommand(Map.of("listeners", "PLAINTEXT://kafka1:9092")));
+                context, quotas, clients, new RaiseCommand(() -> Map.of("listeners", "PLAINTEXT://kafka1:9092")));
     }
 
     @AfterEach
@@ -264,7 +264,7 @@ class ThrottleLogTest {
     }
 
     private static Client client(String id) {
-        return new Client(InetAddress.getLoopbackAddress(), id, "unknown", "unknown");
+        return new Client(InetAddress.getLoopbackAddress(), "CLIENT", id, "unknown", "unknown");
     }
 
     @Test

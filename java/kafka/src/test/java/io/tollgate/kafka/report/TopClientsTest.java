@@ -18,7 +18,7 @@ class TopClientsTest {
     private long floods;
 
     private void bring(int producerIds, String address, String id, long nowMs) throws Exception {
-        Client client = new Client(InetAddress.getByName(address), id, "apache-kafka-java", "4.4.0");
+        Client client = new Client(InetAddress.getByName(address), "CLIENT", id, "apache-kafka-java", "4.4.0");
         for (int i = 0; i < producerIds; i++) {
             floods += clients.add("alice", nextId++, client, nowMs) ? 1 : 0;
         }
@@ -47,7 +47,7 @@ class TopClientsTest {
 
     @Test
     void a_producer_id_that_is_tried_again_counts_once() throws Exception {
-        Client client = new Client(InetAddress.getByName("10.0.0.7"), "producer-1", "unknown", "unknown");
+        Client client = new Client(InetAddress.getByName("10.0.0.7"), "CLIENT", "producer-1", "unknown", "unknown");
         for (int tried = 0; tried < 10 * 50; tried++) {
             clients.addRefused("alice", tried % 50, client, 0);
         }
@@ -79,7 +79,8 @@ class TopClientsTest {
 
     @Test
     void a_library_that_sends_no_name_is_left_out() throws Exception {
-        clients.add("alice", 1, new Client(InetAddress.getByName("10.0.0.7"), "raw", "unknown", "unknown"), 0);
+        clients.add(
+                "alice", 1, new Client(InetAddress.getByName("10.0.0.7"), "CLIENT", "raw", "unknown", "unknown"), 0);
         assertEquals(
                 "1 new producer IDs in 1 min: 100 % from 10.0.0.7 client.id \"raw\"", clients.describe("alice", 0));
     }

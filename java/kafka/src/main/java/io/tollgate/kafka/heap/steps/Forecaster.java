@@ -100,19 +100,12 @@ public final class Forecaster {
         boolean isNear = plan.gauge().percent() >= NEAR_PERCENT;
         Map<Kind, Rise> rises = new EnumMap<>(Kind.class);
         trends.forEach((kind, trend) -> {
-            long expirationMs =
-                    kind == Kind.PACKED ? entryExpirationMs() : plan.policy().windowMs(kind);
+            long expirationMs = kind == Kind.PACKED
+                    ? plan.policy().kafka().producerIdMs()
+                    : plan.policy().windowMs(kind);
             rises.put(kind, isNear ? trend.atWorst(expirationMs) : trend.lasting(expirationMs));
         });
         return new Projection(plan, rises, situation.recentEntries() * usage.bytesPerEntry());
-    }
-
-    /** All logs have the same. */
-    private long entryExpirationMs() {
-        return logs.open().stream()
-                .findAny()
-                .map(one -> one.state().expirationMs())
-                .orElse(0L);
     }
 
     /** 1 or 2, or 0 if none is in sight. */
