@@ -181,6 +181,10 @@ rules:
     name: tollgate_dropped_client_counts_total
     type: COUNTER
     help: "Times that a user, an application or an address was evicted from the statistics of top clients."
+  - pattern: '^kafka.server<type=ProducerIds><>RefusedForQuota:'
+    name: tollgate_refused_for_quota_requests_total
+    type: COUNTER
+    help: "Like Throttled, but only the requests that were really refused."
   - pattern: '^kafka.server<type=ProducerIds><>DelayedNow:'
     name: tollgate_waiting_requests
     type: GAUGE
@@ -257,6 +261,10 @@ rules:
     name: tollgate_heap_step
     type: GAUGE
     help: "The most severe action under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. Mode pack shows what enforce would do. Mode observe never shows 1 or 3."
+  - pattern: '^kafka.server<type=ProducerIds><>HeapStepTaken:'
+    name: tollgate_heap_step_taken
+    type: GAUGE
+    help: "Like HeapStep, but in each mode only what the agent has really done within the idle time. That includes entries that it forgot at startup."
   - pattern: '^kafka.server<type=ProducerIds><>HeapNextStep:'
     name: tollgate_heap_next_step
     type: GAUGE
@@ -285,6 +293,10 @@ rules:
     name: tollgate_heap_refused_requests_total
     type: COUNTER
     help: "Requests refused because the heap was in danger. Throttled does not count them. In mode pack: the requests that would have been refused. In mode observe: only those for transactions, transactional IDs or sensors."
+  - pattern: '^kafka.server<type=ProducerIds><>RefusedForHeap:'
+    name: tollgate_refused_for_heap_requests_total
+    type: COUNTER
+    help: "Like HeapRefusals, but only the requests that were really refused."
   - pattern: '^kafka.server<type=ProducerIds><>HeapSharedAccounts:'
     name: tollgate_heap_shared_accounts_total
     type: COUNTER

@@ -50,6 +50,7 @@ class ObserveIT {
             }
             assertEquals(2 * rate, Guarded.total(broker, "Admitted"));
             assertEquals(40 + 12 - 2 * rate, Guarded.total(broker, "Throttled"));
+            assertEquals(0, Guarded.total(broker, "RefusedForQuota"));
             assertEquals(2, Guarded.total(broker, "Principals"));
             assertEquals(0, Guarded.total(broker, "Faults"));
             assertEquals("observe", broker.attribute(Guarded.TOTALS, "Mode"));

@@ -54,6 +54,7 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("PackedBytes", budget.usage::packed);
         beans.attribute("Unpacked", budget.usage::unpackings);
         beans.attribute("HeapStep", budget.steps::highest);
+        beans.attribute("HeapStepTaken", budget.steps::highestTaken);
         beans.attribute("HeapNextStep", budget.forecaster::nextStep);
         beans.attribute("HeapNextStepSeconds", budget.forecaster::nextStepInSeconds);
         beans.attribute("Forgotten", budget.forgetter::entries);
@@ -61,6 +62,7 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("ForgottenIdleSeconds", () -> Math.floorDiv(budget.forgetter.latestIdleMs(), 1_000L));
         beans.attribute("RemovalIdleSeconds", () -> Math.floorDiv(budget.removal.idleMs(), 1_000L));
         beans.attribute("HeapRefusals", guard::refusals);
+        beans.attribute("RefusedForHeap", guard::refused);
         beans.attribute("HeapSharedAccounts", budget.ledger::withoutAccount);
         beans.attribute("ClientSensorBytes", () -> budget.usage.held(Kind.SENSORS));
         beans.attribute("ExpiredClientSensors", budget.sensors::expired);

@@ -73,7 +73,7 @@ public final class HeapBudget {
         planner = new Planner(jvm, usage, this::wake);
         TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
         situation = new Situation(jvm, planner, brokers, logs, usage, ledger);
-        steps = new StepReporter(situation);
+        steps = new StepReporter(planner, situation);
         forecaster = new Forecaster(brokers, logs, usage, situation, steps);
         coordinators = new Coordinators(brokers, logs, usage, this::wake);
         Counter counter = new Counter(jvm, brokers, logs, usage, ledger, coordinators, situation);

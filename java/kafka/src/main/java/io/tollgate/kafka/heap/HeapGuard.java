@@ -30,7 +30,10 @@ public final class HeapGuard {
     private final HeapAdapter adapter;
 
     private final long maxThrottleMs;
+    /** With those that the mode lets pass. */
     private final AtomicLong refusals = new AtomicLong();
+
+    private final AtomicLong refused = new AtomicLong();
 
     HeapGuard(Planner planner, Coordinators coordinators, Refuser refuser, HeapAdapter adapter, long maxThrottleMs) {
         this.planner = planner;
@@ -90,9 +93,11 @@ public final class HeapGuard {
             return 0;
         }
         refusals.incrementAndGet();
-        return planner.policy().allows(Capability.REFUSE)
-                ? (int) Math.min(Math.max(waitMs, LEAST_WAIT_MS), maxThrottleMs)
-                : 0;
+        if (!planner.policy().allows(Capability.REFUSE)) {
+            return 0;
+        }
+        refused.incrementAndGet();
+        return (int) Math.min(Math.max(waitMs, LEAST_WAIT_MS), maxThrottleMs);
     }
 
     /**
@@ -127,5 +132,9 @@ public final class HeapGuard {
 
     long refusals() {
         return refusals.get();
+    }
+
+    long refused() {
+        return refused.get();
     }
 }

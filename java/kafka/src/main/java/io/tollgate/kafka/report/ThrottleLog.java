@@ -98,6 +98,8 @@ public final class ThrottleLog {
     private final Map<String, User> users = new ConcurrentHashMap<>();
     /** Unlogged requests of users that are not in the map. */
     private final AtomicLong othersUnlogged = new AtomicLong();
+    /** The engine's counter also has those that the mode lets pass. */
+    private final AtomicLong refused = new AtomicLong();
 
     private final AtomicInteger linesLeft = new AtomicInteger(LINES);
     private long minuteEndsMs = MINUTE_MS;
@@ -111,10 +113,14 @@ public final class ThrottleLog {
         this.faults = context.faults();
         this.maxUsers = context.settings().maxUsers();
         context.beans().attribute("DroppedClientCounts", () -> clients.dropped() + waiting.dropped());
+        context.beans().attribute("RefusedForQuota", refused::get);
     }
 
     /** A request of the user was throttled, or would have been. */
     public void add(String userName, Client client, long nowMs) {
+        if (mode.allows(Capability.THROTTLE)) {
+            refused.incrementAndGet();
+        }
         try {
             waiting.add(userName, client, nowMs);
         } catch (Throwable e) {

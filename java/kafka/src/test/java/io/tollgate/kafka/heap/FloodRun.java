@@ -199,6 +199,7 @@ final class FloodRun implements AutoCloseable {
             } else {
                 sendRequests();
                 checkBounds();
+                checkThatTheStepWasTaken();
                 allowLastResortInInheritedReserve();
                 broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
             }
@@ -457,6 +458,13 @@ final class FloodRun implements AutoCloseable {
         }
     }
 
+    /** An alert goes by it, also after a pause in which the step was only announced. */
+    private void checkThatTheStepWasTaken() {
+        long shown = broker.budget.steps.highest();
+        List<Long> done = List.of(1L, forgotten() - forgottenBefore, broker.refused(), broker.budget.forgetter.early());
+        assertTrue(done.get((int) shown) > 0, "HeapStep is " + shown + ", which has not happened");
+    }
+
     private void checkBounds() {
         double state = broker.stateBytes() / budgetBytes;
         double fixed = broker.fixedBytes() / budgetBytes;
@@ -519,6 +527,7 @@ final class FloodRun implements AutoCloseable {
         long forgotten = forgotten() - forgottenBefore;
         long early = broker.jmx("ForgottenEarly");
         assertEquals(broker.refused() + observedRefusals, broker.jmx("HeapRefusals"), "HeapRefusals");
+        assertEquals(broker.refused(), broker.jmx("RefusedForHeap"), "RefusedForHeap");
         assertEquals(forgotten, broker.jmx("Forgotten"), "Forgotten");
         assertTrue(early > 0 || forgottenActive == 0 || linesBefore > 0, "ForgottenEarly");
         assertTrue(early == 0 || !lastResortUntilMs.isEmpty(), "the last resort has no cause");

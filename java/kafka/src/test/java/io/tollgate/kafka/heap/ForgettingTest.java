@@ -275,9 +275,14 @@ class ForgettingTest extends Simulation {
                         "Tollgate in mode pack would forget active producers"),
                 lines("").stream().map(line -> line.split(":")[0]).toList());
         assertEquals(3, broker.jmx("HeapStep"));
+        assertTrue(broker.jmx("HeapRefusals") > 0);
+        assertEquals(0, broker.jmx("HeapStepTaken") + broker.jmx("RefusedForHeap"));
 
         change(settings(Map.of()));
+        assertEquals(0, broker.jmx("HeapStep"), "mode enforce has done nothing yet");
         idle(MINUTE);
+        assertEquals(1, broker.jmx("HeapStep"));
+        assertEquals(3, lines("Tollgate in mode pack would no longer").size());
         assertTrue(held() <= 2.5 * BUDGET);
         assertEquals(0, broker.jmx("ForgottenEarly"), "the time in mode pack is idle time, too");
         assertEquals(1, lines("Tollgate forgets idle producers").size());

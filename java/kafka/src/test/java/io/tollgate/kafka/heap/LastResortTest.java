@@ -207,6 +207,15 @@ class LastResortTest extends Simulation {
     }
 
     @Test
+    void what_a_start_forgets_in_mode_pack_shows_as_done() {
+        change(settings(Map.of("producer.id.quota.mode", "pack")));
+        logs.add(open(load("a", 3 * BUDGET)));
+        idle(MINUTE);
+        assertEquals(3, broker.jmx("HeapStepTaken"));
+        assertEquals(List.of(), lines("Tollgate no longer forgets"));
+    }
+
+    @Test
     void the_states_that_a_recovery_drops_do_not_count() {
         for (int segment = 0; segment < 10; segment++) {
             loaded.remove(load("recovered", 2 * BUDGET));

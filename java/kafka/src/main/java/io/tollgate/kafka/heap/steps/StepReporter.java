@@ -5,13 +5,19 @@ import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.log.AgentLog;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /**
  * Writes one line when a step begins, and one when it ends. A step ends when it has not been needed
  * for the least idle time, so a flood that comes in waves gets no more lines than a steady one.
+ *
+ * <p>The steps that the agent takes, and those that its mode only announces, are kept apart. JMX
+ * shows the same two as the log.
  */
 public final class StepReporter {
     /** Each has its value of the JMX attribute HeapStep. Those that harm nobody have 0. */
@@ -42,6 +48,7 @@ public final class StepReporter {
     private static final long LEAST_QUIET_MS = 10_000;
 
     private static final class UnderWay {
+        private final Step step;
         /** Null if the step is really taken. Otherwise the mode that only announces it. */
         private final Mode heldBackBy;
 
@@ -49,19 +56,32 @@ public final class StepReporter {
         private long neededMs;
         private long count;
 
-        UnderWay(Mode heldBackBy, long sinceMs) {
+        UnderWay(Step step, Mode heldBackBy, long sinceMs) {
+            this.step = step;
             this.heldBackBy = heldBackBy;
             this.sinceMs = sinceMs;
         }
+
+        /** A change of the mode ends it at once. Only what was forgotten stays a risk. */
+        boolean outlasts(Policy policy) {
+            if (heldBackBy != null) {
+                return policy.mode() == heldBackBy;
+            }
+            return policy.isOn() && (step.needs == Capability.FORGET || policy.allows(step.needs));
+        }
     }
 
+    private final Planner planner;
     private final Situation situation;
-    private final Map<Step, UnderWay> steps = new EnumMap<>(Step.class);
+    private final Map<Step, UnderWay> taken = new EnumMap<>(Step.class);
+    private final Map<Step, UnderWay> announced = new EnumMap<>(Step.class);
+    private final List<Map<Step, UnderWay>> both = List.of(taken, announced);
     // The idle time in the latest line about forgetting, and when that was written.
     private long toldIdleMs;
     private long toldMs;
 
-    public StepReporter(Situation situation) {
+    public StepReporter(Planner planner, Situation situation) {
+        this.planner = planner;
         this.situation = situation;
     }
 
@@ -70,14 +90,12 @@ public final class StepReporter {
      * @param count the entries that were packed or forgotten, or the requests that were refused
      */
     synchronized void needed(Step step, Policy policy, long usedBytes, long count, long nowMs) {
+        endThose(underWay -> !underWay.outlasts(policy), policy);
+        boolean isTaken = policy.allows(step.needs);
+        Map<Step, UnderWay> steps = isTaken ? taken : announced;
         UnderWay underWay = steps.get(step);
-        Mode heldBackBy = policy.allows(step.needs) ? null : policy.mode();
-        if (underWay != null && underWay.heldBackBy != heldBackBy) {
-            end(step, steps.remove(step), policy);
-            underWay = null;
-        }
         if (underWay == null) {
-            underWay = new UnderWay(heldBackBy, nowMs);
+            underWay = new UnderWay(step, isTaken ? null : policy.mode(), nowMs);
             steps.put(step, underWay);
             AgentLog.warn(beginning(step, policy, usedBytes));
         }
@@ -91,8 +109,7 @@ public final class StepReporter {
      * @param idleMs of the youngest entry that was forgotten
      */
     synchronized void forgotIdle(Policy policy, long usedBytes, long count, long idleMs, long nowMs) {
-        UnderWay underWay = steps.get(Step.FORGET_IDLE);
-        boolean isFirst = underWay == null || underWay.heldBackBy != null;
+        boolean isFirst = !taken.containsKey(Step.FORGET_IDLE);
         boolean hasChanged = idleMs > 2 * toldIdleMs || 2 * idleMs < toldIdleMs;
         if (isFirst || hasChanged && nowMs - toldMs >= quietMs(policy)) {
             toldIdleMs = idleMs;
@@ -139,10 +156,15 @@ public final class StepReporter {
 
     /** Ends the steps that are no longer needed. */
     public synchronized void tick(Policy policy, long nowMs) {
+        endThose(underWay -> !underWay.outlasts(policy) || nowMs - underWay.neededMs >= quietMs(policy), policy);
+    }
+
+    private void endThose(Predicate<UnderWay> isOver, Policy policy) {
         for (Step step : Step.values()) {
-            UnderWay underWay = steps.get(step);
-            if (underWay != null && (!policy.isOn() || nowMs - underWay.neededMs >= quietMs(policy))) {
-                end(step, steps.remove(step), policy);
+            for (Map<Step, UnderWay> steps : both) {
+                if (steps.containsKey(step) && isOver.test(steps.get(step))) {
+                    end(step, steps.remove(step), policy);
+                }
             }
         }
     }
@@ -162,8 +184,22 @@ public final class StepReporter {
         return Math.max(policy.minIdleMs(), LEAST_QUIET_MS);
     }
 
-    /** The number of the highest step under way, or 0. */
-    public synchronized long highest() {
-        return steps.keySet().stream().mapToLong(step -> step.number).max().orElse(0);
+    /** The number of the highest step that the agent has really taken lately, or 0. */
+    public long highestTaken() {
+        return highestOf(taken, planner.policy());
+    }
+
+    /** The same in mode enforce. In the other modes, the highest that enforce would take. */
+    public long highest() {
+        Policy policy = planner.policy();
+        return highestOf(policy.mode() == Mode.ENFORCE ? taken : announced, policy);
+    }
+
+    private synchronized long highestOf(Map<Step, UnderWay> steps, Policy policy) {
+        return steps.values().stream()
+                .filter(underWay -> underWay.outlasts(policy))
+                .mapToLong(underWay -> underWay.step.number)
+                .max()
+                .orElse(0);
     }
 }
