@@ -32,7 +32,7 @@ class FlinkForecast {
                         (double) Guarded.total(broker, "HeapUsedBytes") / Guarded.total(broker, "HeapBudgetBytes");
                 assertTrue(budgets < 1.5, "warned only at " + budgets + " budgets");
                 String line = warnings(broker).get(0);
-                for (String part : List.of("transactional IDs grow", TOPIC, "client.id", "POOLING")) {
+                for (String part : List.of("transactional IDs grow", TOPIC, "client.id", "Flink: docs/clients.md")) {
                     assertTrue(line.contains(part), part + " is not in: " + line);
                 }
 

@@ -186,6 +186,7 @@ class OutOfMemoryIT {
         broker.stop();
         builder.heapMb(HEAP_MB).agent(BuildTree.agentJar());
         start();
+        Eventually.assertContains("Tollgate packs producers", broker::log);
         assertTrue(page.run("grep").contains("topic flood"));
         try (BatchSender flood = new BatchSender(broker, "", "127.0.0.1")) {
             assertEquals(0, flood.flood("flood", PARTITIONS, 2 * FIRST_PID, FURTHER_IDS), "the flood is refused");

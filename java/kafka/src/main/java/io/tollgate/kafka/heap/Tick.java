@@ -21,7 +21,7 @@ import io.tollgate.kafka.seen.OldProducers;
  */
 final class Tick {
     static final long CALM_MS = 5_000;
-    /** While there is work, or the heap may be full before a calm pause is over. */
+    /** During startup, while there is work, or if the heap may be full before a calm pause is over. */
     static final long BUSY_MS = 500;
 
     private static final long IN_TESTS_MS = 20;
@@ -123,7 +123,7 @@ final class Tick {
         if (policy.unpackedInTests() != null) {
             return IN_TESTS_MS;
         }
-        boolean isBusy = plan.isOverBudget() || plan.hasWork() || counter.isHeapFilling();
+        boolean isBusy = plan.isOverBudget() || plan.hasWork() || counter.isHeapFilling() || brokers.isStarting();
         long toMarkMs = markedMs + policy.markMs() - jvm.nowMs();
         return Math.min(isBusy ? BUSY_MS : CALM_MS, Math.min(toMarkMs, counter.dueInMs(plan)));
     }

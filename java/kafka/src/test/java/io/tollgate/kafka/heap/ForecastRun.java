@@ -31,7 +31,7 @@ final class ForecastRun implements AutoCloseable {
 
     enum Habit {
         WRITES("forget idle producers", "reuse one"),
-        TAKES_TRANSACTIONAL_ID("refuse new producers", "POOLING"),
+        TAKES_TRANSACTIONAL_ID("refuse new producers", "Flink: docs/clients.md"),
         LEAVES_OPEN("refuse new producers", "commit or abort");
 
         private final String harm;

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -47,6 +48,37 @@ class NamingTest extends Simulation {
     private static void assertNamesOnlyExport(String line) {
         assertHas("bytes: (user shared \\(\\d+ %; )?(9\\d|100) % from 0.0.0.1 client.id \"export", line);
         assertFalse(line.contains("billing"), line);
+    }
+
+    @Test
+    void after_a_startup_the_topic_with_most_entries_is_named() {
+        machine.isStarting = true;
+        broker.restart();
+        fill(narrow.get(0), 0, UNPACKED + 100);
+        idle(SECOND);
+        wide.forEach(log -> fill(log, 0, 40));
+        idle(HOUR);
+        // The few entries that stay unpacked take more heap than all the packed ones.
+        broker.budget.packer.packDownTo(0);
+        fill(narrow.get(0), 0, UNPACKED / 2);
+        machine.isStarting = false;
+        idle(MINUTE);
+        assertHas("8\\d % of the entries are in topic wide", lines(PACKS).get(0));
+        assertEquals("wide", broker.budget.situation.topTopic());
+    }
+
+    @Test
+    void producers_that_keep_writing_are_no_leak() {
+        run(MINUTE, second -> {
+            for (int pod = 0; pod < 22; pod++) {
+                broker.produce(Sender.of("fleet", pod), pod, wide);
+            }
+        });
+        assertTrue(broker.jmx("PackedEntries") > 0);
+        assertHas("^The packed producers keep writing, so add heap", budget.situation.fix());
+
+        run(MINUTE, second -> start(1, EXPORT, wide));
+        assertHas("reuse one producer", budget.situation.fix());
     }
 
     @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.pack.DamagedException;
@@ -253,7 +254,9 @@ class SnapshotsTest {
         disk.write(0, ENTRIES);
         disk.roll();
         start("enforce");
-        String line = lines.soFar().get(0);
+        budget.join(new GuardedBroker(machine, user -> ""));
+        budget.tick.run();
+        String line = lines.soFar().get(1);
         assertTrue(line.startsWith("Tollgate packs producers: ") && line.contains("took 2.1 MB"), line);
     }
 

@@ -47,7 +47,6 @@ final class ForecastLog {
                 + StepMessages.gauge(plan.gauge().percent()) + ", and "
                 + StepMessages.nameOf(forecast.kind()) + " grow by " + pace + " per hour. "
                 + (enforces ? risk : "That would begin ") + when + ". "
-                + situation.origin(forecast, plan.policy()) + " " + StepMessages.fixFor(forecast.kind())
-                + ", or add heap";
+                + situation.origin(forecast, plan.policy()) + " " + situation.fix(forecast.kind());
     }
 }

@@ -83,11 +83,11 @@ public final class Situation {
     }
 
     public String fix() {
-        return top().map(StepMessages::fixFor).orElse("");
+        return top().map(this::fix).orElse("");
     }
 
     public String topTopic() {
-        return top().flatMap(kind -> StepMessages.heaviest(bytesByTopic(kind))).orElse("");
+        return top().flatMap(kind -> StepMessages.heaviest(heldByTopic(kind))).orElse("");
     }
 
     public String topClient() {
@@ -103,17 +103,18 @@ public final class Situation {
         return Optional.of(gauge.percent() >= TELLING_PERCENT ? gauge.kind() : largest(state));
     }
 
-    private Map<String, Long> bytesByTopic(Kind kind) {
+    /** Entries are counted and not weighed, because those of a leak are packed, and others are not. */
+    private Map<String, Long> heldByTopic(Kind kind) {
         Map<String, Long> held = new HashMap<>();
         held.put(Coordinator.TOPIC, usage.inCoordinator(kind));
         for (TrackedLog log : logs.all()) {
             Size size = log.size();
-            long bytes = switch (kind) {
-                case UNPACKED, PACKED -> size.all() - size.transactionBytes();
+            long amount = switch (kind) {
+                case UNPACKED, PACKED -> size.unpackedEntries() + size.packedEntries();
                 case TRANSACTIONS -> size.transactionBytes();
                 case TRANSACTIONAL_IDS, SENSORS -> 0;
             };
-            held.merge(log.state().topic(), bytes, Long::sum);
+            held.merge(log.state().topic(), amount, Long::sum);
         }
         return held;
     }
@@ -129,6 +130,20 @@ public final class Situation {
         String whose = user == TopClients.ALL_USERS ? "several users" : "user " + user;
         String clients = ledger.clients(kind, user, jvm.nowMs());
         return AgentLog.oneLine(clients.isEmpty() ? whose : whose + ", " + clients);
+    }
+
+    /** A leak's producers never write again. Beside a high gauge there may be one all the same. */
+    String fix(Kind kind) {
+        long packed = usage.packedEntries();
+        boolean areInUse = packed > 0 && usage.census().unpackings() >= packed;
+        if (kind == Kind.PACKED && areInUse && gauge().percent() < TELLING_PERCENT) {
+            return "The packed producers keep writing, so add heap. Look for a leak only if ProducerIdCount grows";
+        }
+        return StepMessages.fixFor(kind) + ", or add heap";
+    }
+
+    boolean isStarting() {
+        return brokers.isStarting();
     }
 
     /** The kind of state that has led to a step. */
@@ -155,7 +170,7 @@ public final class Situation {
 
     private String where(Kind kind) {
         return switch (kind) {
-            case UNPACKED, PACKED, TRANSACTIONS -> StepMessages.holder(kind, bytesByTopic(kind));
+            case UNPACKED, PACKED, TRANSACTIONS -> StepMessages.holder(kind, heldByTopic(kind));
             case TRANSACTIONAL_IDS -> "Most is held by transactional IDs.";
             case SENSORS -> "The cause: sensors of client quotas or client telemetry.";
         };

@@ -49,13 +49,13 @@ public final class StepMessages {
         return switch (kind) {
             case UNPACKED, PACKED -> "Let the client reuse one producer";
             case TRANSACTIONS -> "Let the client commit or abort each transaction";
-            case TRANSACTIONAL_IDS -> "Let the client reuse its transactional IDs (Flink: POOLING)";
+            case TRANSACTIONAL_IDS -> "Let the client reuse its transactional IDs (Flink: docs/clients.md)";
             case SENSORS -> "Let the client reuse one producer and one client.id";
         };
     }
 
-    static Optional<String> heaviest(Map<String, Long> bytesByTopic) {
-        return bytesByTopic.entrySet().stream()
+    static Optional<String> heaviest(Map<String, Long> heldByTopic) {
+        return heldByTopic.entrySet().stream()
                 .filter(topic -> topic.getValue() > 0)
                 .max(Map.Entry.comparingByValue())
                 .map(Map.Entry::getKey);
@@ -81,10 +81,10 @@ public final class StepMessages {
     }
 
     /** The topic that holds most of a kind. */
-    static String holder(Kind kind, Map<String, Long> bytesByTopic) {
-        long all = bytesByTopic.values().stream().mapToLong(Long::longValue).sum();
-        return heaviest(bytesByTopic)
-                .map(topic -> percent(bytesByTopic.get(topic), all) + " of the " + nameOf(kind) + " are in topic "
+    static String holder(Kind kind, Map<String, Long> heldByTopic) {
+        long all = heldByTopic.values().stream().mapToLong(Long::longValue).sum();
+        return heaviest(heldByTopic)
+                .map(topic -> percent(heldByTopic.get(topic), all) + " of the " + nameOf(kind) + " are in topic "
                         + topic + ".")
                 .orElse("No topic stands out.");
     }
@@ -102,7 +102,7 @@ public final class StepMessages {
     public static String culprits(List<Share> shares, long leastBytes, UnaryOperator<String> clients) {
         long all = shares.stream().mapToLong(Share::bytes).sum();
         if (all == 0 || all < leastBytes) {
-            return "This broker's clients added little lately: the state is older, or the logs of other leaders name"
+            return "This broker's clients added little lately: earlier warnings, or the logs of other leaders, name"
                     + " the client.";
         }
         Share top = shares.get(0);

@@ -52,13 +52,16 @@ public final class StepReporter {
         /** Null if the step is really taken. Otherwise the mode that only announces it. */
         private final Mode heldBackBy;
 
+        private final long usedBytes;
         private final long sinceMs;
         private long neededMs;
         private long count;
+        private boolean isTold;
 
-        UnderWay(Step step, Mode heldBackBy, long sinceMs) {
+        UnderWay(Step step, Mode heldBackBy, long usedBytes, long sinceMs) {
             this.step = step;
             this.heldBackBy = heldBackBy;
+            this.usedBytes = usedBytes;
             this.sinceMs = sinceMs;
         }
 
@@ -95,10 +98,10 @@ public final class StepReporter {
         Map<Step, UnderWay> steps = isTaken ? taken : announced;
         UnderWay underWay = steps.get(step);
         if (underWay == null) {
-            underWay = new UnderWay(step, isTaken ? null : policy.mode(), nowMs);
+            underWay = new UnderWay(step, isTaken ? null : policy.mode(), usedBytes, nowMs);
             steps.put(step, underWay);
-            AgentLog.warn(beginning(step, policy, usedBytes));
         }
+        tell(underWay, policy);
         underWay.neededMs = nowMs;
         underWay.count += count;
     }
@@ -122,6 +125,14 @@ public final class StepReporter {
         needed(Step.FORGET_IDLE, policy, usedBytes, count, nowMs);
     }
 
+    /** Packing can wait until all logs have loaded. The first ones may be those of a bystander. */
+    private void tell(UnderWay underWay, Policy policy) {
+        if (!underWay.isTold && !(underWay.step == Step.PACK && situation.isStarting())) {
+            underWay.isTold = true;
+            AgentLog.warn(beginning(underWay.step, policy, underWay.usedBytes));
+        }
+    }
+
     /** What happens, the risk, who causes it, and the fix. */
     private String beginning(Step step, Policy policy, long usedBytes) {
         boolean isTaken = policy.allows(step.needs);
@@ -131,7 +142,7 @@ public final class StepReporter {
         String risk = isTaken ? riskOf(step, usedBytes) : "In this mode, it can fill the heap.";
         Kind cause = situation.causeOf(step);
         return what + " " + step.whom + ": " + StepMessages.gauge(percent) + ". " + risk + " "
-                + situation.origin(cause, policy) + " " + StepMessages.fixFor(cause) + otherFix(step, policy);
+                + situation.origin(cause, policy) + " " + situation.fix(cause) + otherFix(step, policy);
     }
 
     private String riskOf(Step step, long usedBytes) {
@@ -144,19 +155,20 @@ public final class StepReporter {
         };
     }
 
+    /** Mode enforce could harm clients at once, and only mode pack can tell. */
     private static String otherFix(Step step, Policy policy) {
         if (!policy.allows(Capability.PACK)) {
-            return ", and set " + Setting.MODE.key + " = enforce";
+            return ". Set " + Setting.MODE.key + " = pack";
         }
-        if (step == Step.LAST_RESORT && policy.allows(step.needs)) {
-            return ", and give all brokers the agent and the same heap";
-        }
-        return step.number > 0 ? ", or add heap" : "";
+        boolean hasForgottenActive = step == Step.LAST_RESORT && policy.allows(step.needs);
+        return hasForgottenActive ? ". Give all brokers the agent and the same heap" : "";
     }
 
     /** Ends the steps that are no longer needed. */
     public synchronized void tick(Policy policy, long nowMs) {
-        endThose(underWay -> !underWay.outlasts(policy) || nowMs - underWay.neededMs >= quietMs(policy), policy);
+        endThose(underWay -> !underWay.outlasts(policy), policy);
+        both.forEach(steps -> steps.values().forEach(underWay -> tell(underWay, policy)));
+        endThose(underWay -> underWay.isTold && nowMs - underWay.neededMs >= quietMs(policy), policy);
     }
 
     private void endThose(Predicate<UnderWay> isOver, Policy policy) {
@@ -171,6 +183,9 @@ public final class StepReporter {
 
     /** With the gauge, because the end of a step is no all-clear. */
     private void end(Step step, UnderWay underWay, Policy policy) {
+        if (!underWay.isTold) {
+            return;
+        }
         String lasted = StepMessages.time(Math.max(1_000, underWay.neededMs - underWay.sinceMs));
         String counted = underWay.count + " " + (underWay.count == 1 ? step.unit : step.units);
         String ended = underWay.heldBackBy == null
