@@ -12,6 +12,10 @@ final class Diagnosis {
     /** HeapStep outlasts its step by the idle time. Below this, the gauge shows that it is over. */
     private static final long AT_LIMIT_PERCENT = 90;
 
+    private static final String SET_PACK = "producer.id.quota.mode=pack";
+    private static final String FIND_CLIENT =
+            "Earlier lines name the client: search server.log* on the partitions' leaders for 'WARN Tollgate'.";
+
     private enum Step {
         FORGET_IDLE(Health.WARNING, "forget", "forgot", "idle producers"),
         REFUSE(Health.CRITICAL, "refuse", "refused", "new producers"),
@@ -37,6 +41,7 @@ final class Diagnosis {
 
     private final Reading reading;
     private final String mode;
+    private final boolean enforces;
     private final List<String> now = new ArrayList<>();
     private final List<String> next = new ArrayList<>();
     private Health health = Health.OK;
@@ -44,6 +49,7 @@ final class Diagnosis {
     private Diagnosis(Reading reading) {
         this.reading = reading;
         this.mode = Objects.requireNonNullElse(reading.text("Mode"), "");
+        this.enforces = mode.equals("enforce");
     }
 
     static Row of(String broker, Reading reading) {
@@ -58,54 +64,88 @@ final class Diagnosis {
     private void checkHeap() {
         if (!reading.isBudgetOn()) {
             now.add("does not bound the heap");
-            advise(Health.WARNING, "Check producer.id.quota.mode and producer.id.quota.heap.share.");
+            advise(
+                    Health.WARNING,
+                    "Set " + SET_PACK + ", which harms no client, and producer.id.quota.heap.share above 0."
+                            + " Then run this command again.");
             return;
         }
-        Step step = Step.of(reading.count("HeapStep"));
-        if (step != null) {
-            checkStep(step);
-        } else if (mode.equals("observe") && reading.count("HeapUsedBytes") > reading.count("HeapBudgetBytes")) {
-            now.add("would pack producers");
-            warnOfMode();
-        } else if (reading.count("PackedEntries") > 0) {
+        Step taken = Step.of(reading.stepTaken());
+        Step due = enforces ? null : Step.of(reading.count("HeapStep"));
+        boolean wouldPack = mode.equals("observe") && reading.count("HeapUsedBytes") > reading.count("HeapBudgetBytes");
+        if (taken != null) {
+            checkTaken(taken);
+        }
+        if (due != null || wouldPack) {
+            now.add(due != null ? due.due : "would pack producers");
+            warnOfLeak();
+            advise(Health.WARNING, "Mode " + mode + " does not bound the heap. " + nextMode(due));
+        } else if (taken == null && reading.count("PackedEntries") > 0) {
             now.add("keeps producers packed");
             advise(Health.OK, fix());
-        } else {
+        } else if (taken == null) {
             now.add("watches");
         }
         if (reading.count("HeapLimitPercent") >= NEAR_LIMIT_PERCENT) {
-            advise(Health.WARNING, fix());
+            warnOfLeak();
         }
         Long seconds = reading.number("HeapNextStepSeconds");
         if (seconds != null && seconds < SOON_SECONDS && reading.count("HeapStep") < 2) {
-            now.add((step == null ? "limit" : "refusals") + " in about " + time(seconds));
-            advise(Health.WARNING, fix());
+            now.add((reading.count("HeapStep") == 0 ? "limit" : "refusals") + " in about " + time(seconds));
+            warnOfLeak();
         }
     }
 
-    private void checkStep(Step step) {
-        if (!mode.equals("enforce")) {
-            now.add(step.due);
-            warnOfMode();
-        } else if (reading.isOfOlderAgent() || reading.count("HeapLimitPercent") >= AT_LIMIT_PERCENT) {
-            now.add(step.present);
-            advise(step.health, fix());
-        } else {
+    private boolean isAtLimit() {
+        return reading.isOfOlderAgent() || reading.count("HeapLimitPercent") >= AT_LIMIT_PERCENT;
+    }
+
+    private void checkTaken(Step step) {
+        warnOfLeak();
+        if (!enforces || !isAtLimit()) {
             now.add(step.past);
-            advise(Health.WARNING, fix());
+            return;
+        }
+        now.add(step.present);
+        if (step.health == Health.CRITICAL) {
+            advise(
+                    Health.CRITICAL,
+                    "To stop refusing and forgetting at once, set " + SET_PACK
+                            + " (docs/troubleshooting.md). The heap can then fill, so stop the client next.");
         }
     }
 
-    private void warnOfMode() {
+    /** Mode observe cannot tell what enforce would do, because it packs nothing. */
+    private String nextMode(Step due) {
+        if (mode.equals("observe")) {
+            return "Set " + SET_PACK + ", which harms no client. Then run this command again.";
+        }
+        if (!isAtLimit()) {
+            return "Mode enforce does, and the state is below its limit again.";
+        }
+        String retries = due == Step.FORGET_ACTIVE ? "any retry" : "a late retry";
+        return "But in mode enforce, " + retries + " could now write a duplicate, and messages could fail. To avoid"
+                + " that, wait until LIMIT is below " + AT_LIMIT_PERCENT + " % before you switch.";
+    }
+
+    private void warnOfLeak() {
         advise(Health.WARNING, fix());
-        advise(Health.WARNING, "Mode " + mode + " does not bound the heap; mode enforce does.");
+        if (reading.text("HeapTopClient") == null) {
+            advise(Health.WARNING, FIND_CLIENT);
+        }
     }
 
     private void checkQuotas() {
         int users = reading.usersAtQuota();
-        if (users > 0 && mode.equals("enforce")) {
-            now.add("throttles " + users + (users == 1 ? " user" : " users") + " by quota");
+        String whom = users + (users == 1 ? " user" : " users") + " by quota";
+        if (users > 0 && enforces && !Long.valueOf(0).equals(reading.number("RefusedForQuota"))) {
+            now.add("throttles " + whom);
             advise(Health.WARNING, "Search server.log for 'Tollgate throttled user'.");
+        } else if (users > 0 && !mode.equals("off")) {
+            now.add("would throttle " + whom);
+            advise(
+                    Health.WARNING,
+                    "In mode enforce, messages over a quota can fail: search server.log for 'would have throttled'.");
         }
     }
 
@@ -126,7 +166,7 @@ final class Diagnosis {
     private String fix() {
         String fix = reading.text("HeapFix");
         if (fix == null) {
-            return "Search server.log for 'WARN Tollgate': it names the client.";
+            return FIND_CLIENT;
         }
         return fix.endsWith(".") ? fix : fix + ".";
     }

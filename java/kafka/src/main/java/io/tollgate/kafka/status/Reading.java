@@ -27,6 +27,8 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
         "Faults",
         "HeapLimitPercent",
         "HeapStep",
+        "HeapStepTaken",
+        "RefusedForQuota",
         "HeapNextStepSeconds",
         "HeapBudgetBytes",
         "HeapUsedBytes",
@@ -66,6 +68,15 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
 
     boolean isOfOlderAgent() {
         return number("HeapLimitPercent") == null;
+    }
+
+    /** An older agent has one attribute for what it did and what it would do. */
+    long stepTaken() {
+        Long taken = number("HeapStepTaken");
+        if (taken != null) {
+            return taken;
+        }
+        return "enforce".equals(text("Mode")) ? count("HeapStep") : 0;
     }
 
     boolean isBudgetOn() {

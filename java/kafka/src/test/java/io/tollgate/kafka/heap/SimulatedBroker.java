@@ -11,6 +11,7 @@ import io.tollgate.kafka.heap.FakeRequests.Request;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.status.Advice;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -337,6 +338,10 @@ final class SimulatedBroker implements AutoCloseable {
     long jmx(String attribute) {
         return assertDoesNotThrow(() -> (Long)
                 ManagementFactory.getPlatformMBeanServer().getAttribute(new ObjectName(guard.jmxName()), attribute));
+    }
+
+    Advice status() {
+        return Advice.of(guard.jmxName());
     }
 
     /** By the logs and the coordinator, and not by what the budget believes. */

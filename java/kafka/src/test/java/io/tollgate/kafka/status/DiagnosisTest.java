@@ -19,10 +19,13 @@ class DiagnosisTest {
             HeapNextStepSeconds=10800                 | WARNING  | watches; limit in about 3 h    | Reuse
             HeapNextStepSeconds=0                     | WARNING  | watches; limit in about 1 min  | Reuse
             HeapStep=1 HeapLimitPercent=94            | WARNING  | forgets idle producers         | Reuse
-            HeapStep=2 HeapLimitPercent=100           | CRITICAL | refuses new producers          | Reuse
+            HeapStep=2 HeapLimitPercent=100           | CRITICAL | refuses new producers          | mode=pack
             HeapStep=3 HeapLimitPercent=100           | CRITICAL | forgets active producers       | Reuse
             HeapStep=2 HeapNextStepSeconds=0          | WARNING  | refused new producers lately   | Reuse
             HeapStep=2 HeapLimitPercent=100 Mode=pack | WARNING  | would refuse new producers     | Mode pack does not
+            HeapStep=3 HeapLimitPercent=100 Mode=pack | WARNING  | would forget active producers  | any retry
+            HeapStep=3 HeapLimitPercent=20 Mode=pack  | WARNING  | would forget active producers  | below its limit
+            HeapStepTaken=3 Mode=pack                 | WARNING  | forgot active producers lately | Reuse
             Mode=observe                              | OK       | watches                        |
             Mode=observe HeapUsedBytes=1001           | WARNING  | would pack producers           | Mode observe does
             Mode=off                                  | WARNING  | does not bound the heap        | quota.mode
@@ -37,6 +40,19 @@ class DiagnosisTest {
         assertEquals(health, row.health());
         assertEquals(now, row.now());
         assertTrue(next == null ? row.next() == null : row.next().contains(next), row.next());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "RefusedForQuota=1, throttles",
+        "RefusedForQuota=0, would throttle",
+        "Mode=pack, would throttle",
+        "Mode=observe RefusedForQuota=1, would throttle"
+    })
+    void a_used_up_quota_is_a_warning_that_says_whether_anybody_was_refused(String changes, String verb) {
+        Row row = Diagnosis.of("b", new Reading(FakeBean.attributes(changes), 1));
+        assertEquals(Health.WARNING, row.health());
+        assertEquals("watches; " + verb + " 1 user by quota", row.now());
     }
 
     @Test

@@ -1,0 +1,136 @@
+package io.tollgate.kafka.heap;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.status.Advice;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * An operator does what {@code status} says, in each mode and at each stage of a leak. No client
+ * may then be worse off than the text has warned.
+ */
+class AdviceTest extends Simulation {
+    private static final String SET_PACK = Setting.MODE.key + "=pack";
+    /** The stages are reached in a smaller budget, so that each needs few entries. */
+    private static final int SMALL = 2_000;
+
+    private final List<FakeLog> leaky = topic("leaky", 1);
+    private final Map<String, String> stored = new HashMap<>(Map.of(Setting.HEAP_SHARE.key, "0.05"));
+
+    /** What mode enforce does about a leak of so many budgets that has taken so long. */
+    enum Stage {
+        PACKS(0.5, MIN_IDLE),
+        FORGETS_IDLE(1.5, 4 * MIN_IDLE),
+        REFUSES(2.3, MIN_IDLE / 2),
+        FORGETS_ACTIVE(4, MIN_IDLE / 2);
+
+        private final double budgets;
+        private final long durationMs;
+
+        Stage(double budgets, long durationMs) {
+            this.budgets = budgets;
+            this.durationMs = durationMs;
+        }
+    }
+
+    private record Harm(long forgotten, long forgottenActive, long refused) {}
+
+    static Stream<Arguments> modesAndStages() {
+        return Stream.of("enforce", "pack", "observe", "off")
+                .flatMap(mode -> Stream.of(Stage.values()).map(stage -> Arguments.of(mode, stage)));
+    }
+
+    private void setMode(String mode) {
+        stored.put(Setting.MODE.key, mode);
+        change(settings(stored));
+    }
+
+    private void leak(Stage stage, long durationMs) {
+        double inMinIdle = stage.budgets * SMALL * MIN_IDLE / stage.durationMs;
+        run(durationMs, second -> atRate(second, inMinIdle, () -> produce("leak", 1, leaky)));
+    }
+
+    private Harm harm() {
+        return new Harm(leaky.get(0).added - leaky.get(0).entries(), broker.jmx("ForgottenEarly"), broker.refused());
+    }
+
+    @ParameterizedTest
+    @MethodSource("modesAndStages")
+    void a_switch_that_status_names_harms_no_more_than_it_says(String mode, Stage stage) {
+        setMode(mode);
+        leak(stage, stage.durationMs);
+        Advice advice = broker.status();
+        if (advice.next().contains(SET_PACK)) {
+            Harm before = harm();
+            setMode("pack");
+            leak(stage, MINUTE);
+            assertEquals(before, harm(), advice.next());
+            advice = broker.status();
+            assertTrue(advice.exitStatus() < 2, advice.now());
+        }
+        if (!advice.next().contains("enforce")) {
+            assertTrue(stage == Stage.PACKS || mode.equals("enforce"), "nothing leads to enforce: " + advice);
+            return;
+        }
+
+        // An impatient operator switches at once.
+        Harm before = harm();
+        setMode("enforce");
+        leak(stage, MINUTE);
+        Harm after = harm();
+        String next = advice.next();
+        assertTrue(after.forgotten == before.forgotten || next.contains("duplicate"), next);
+        assertTrue(after.forgottenActive == before.forgottenActive || next.contains("any retry"), next);
+        assertTrue(after.refused == before.refused || next.contains("messages could fail"), next);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "PACKS", mode = EnumSource.Mode.EXCLUDE)
+    void an_operator_who_waits_as_told_harms_nobody(Stage stage) {
+        setMode("pack");
+        leak(stage, stage.durationMs);
+        assertTrue(broker.status().next().contains("wait until LIMIT is below 90 %"));
+        leaky.get(0).expirationMs = 2 * HOUR;
+        while (broker.jmx("HeapLimitPercent") >= 90) {
+            idle(MINUTE);
+            broker.expire();
+        }
+        Harm before = harm();
+        setMode("enforce");
+        run(MINUTE, second -> produce("fixed", 1, leaky));
+        assertEquals(before, harm());
+        assertFalse(broker.status().now().contains("forg"), broker.status().now());
+    }
+
+    @Test
+    void during_refusals_it_names_the_way_to_end_them() {
+        setMode("enforce");
+        leak(Stage.REFUSES, Stage.REFUSES.durationMs);
+        Advice advice = broker.status();
+        assertEquals("refuses new producers", advice.now());
+        assertTrue(advice.next().contains(SET_PACK) && advice.next().contains("heap can then fill"), advice.next());
+    }
+
+    @Test
+    void a_warning_leads_to_the_client_of_a_leak_that_has_paused() {
+        setMode("enforce");
+        leak(Stage.PACKS, 3 * MIN_IDLE / 2);
+        idle(2 * HOUR);
+        Advice advice = broker.status();
+        assertEquals("", budget.situation.topClient());
+        assertEquals(1, advice.exitStatus());
+        assertTrue(advice.next().contains("for 'WARN Tollgate'"), advice.next());
+        assertTrue(lines("Tollgate packs").get(0).contains("user leak"), lines("")::toString);
+    }
+}
