@@ -129,7 +129,7 @@ class RemovalIT {
                 "'" + String.join("' '", KafkaTool.command(broker.kafkaVersion(), "kafka.admin.ConfigCommand")) + "'";
         String command = page.replace("\\\n", "")
                 .lines()
-                .filter(line -> line.startsWith("bin/kafka-configs.sh") && line.contains(words))
+                .filter(line -> line.contains("bin/kafka-configs.sh") && line.contains(words))
                 .findFirst()
                 .orElseThrow()
                 .replace("bin/kafka-configs.sh", tool)

@@ -15,13 +15,14 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs the commands of docs/out-of-memory.md or docs/guide.md, in a directory that looks like
- * Kafka's.
+ * Runs the commands of a page of the manual, in a directory that looks like Kafka's. The shell has
+ * the broker's JMX_PORT, as one from {@code kubectl exec} does.
  */
-final class IncidentPage {
+public final class IncidentPage {
     /** The parts of the page, in its order. Each has a test that runs all its commands. */
     enum Part {
         PRODUCER_IDS,
@@ -29,6 +30,11 @@ final class IncidentPage {
     }
 
     private static final String SECOND_PART = "\n## If it is transactional IDs\n";
+    /** What Kafka's scripts hand to the JVM of each tool. */
+    private static final String JVM_OPTIONS = " ${JMX_PORT:+-Dcom.sun.management.jmxremote.port=$JMX_PORT"
+            + " -Dcom.sun.management.jmxremote.host=127.0.0.1 -Dcom.sun.management.jmxremote.authenticate=false}"
+            + " $KAFKA_JMX_OPTS $KAFKA_OPTS";
+
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final BrokerProcess broker;
@@ -41,7 +47,7 @@ final class IncidentPage {
         this(broker, heapMb, home, read("out-of-memory.md").split(SECOND_PART, 2)[part.ordinal()]);
     }
 
-    IncidentPage(BrokerProcess broker, int heapMb, Path home, String text) throws Exception {
+    public IncidentPage(BrokerProcess broker, int heapMb, Path home, String text) throws Exception {
         this.broker = broker;
         this.home = home;
         this.heapMb = heapMb;
@@ -61,13 +67,15 @@ final class IncidentPage {
                         .toString()));
     }
 
-    static String read(String page) throws IOException {
+    public static String read(String page) throws IOException {
         return Files.readString(BuildTree.repository().resolve("docs").resolve(page));
     }
 
     private void script(String name, List<String> command) throws IOException {
         Path script = Files.createDirectories(home.resolve("bin")).resolve(name);
-        Files.writeString(script, "#!/bin/sh\nexec '" + String.join("' '", command) + "' \"$@\"\n");
+        String options = name.startsWith("kafka-") ? JVM_OPTIONS : "";
+        String rest = command.stream().skip(1).map(word -> " '" + word + "'").collect(Collectors.joining());
+        Files.writeString(script, "#!/bin/sh\nexec '" + command.get(0) + "'" + options + rest + " \"$@\"\n");
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
     }
 
@@ -78,6 +86,11 @@ final class IncidentPage {
 
     /** @param more is appended to the command */
     String run(String words, String more) throws Exception {
+        return run("", words, more);
+    }
+
+    /** @param before runs first in the same shell */
+    public String run(String before, String words, String more) throws Exception {
         List<String> found =
                 blocks.stream().filter(block -> block.contains(words)).toList();
         assertEquals(1, found.size(), "blocks with " + words);
@@ -90,8 +103,9 @@ final class IncidentPage {
                         .replace("--heap 6G", "--heap " + heapMb + "M")
                 + more;
         Path output = Files.createTempFile(home, "output", ".txt");
-        ChildProcess shell = ChildProcess.start(
-                List.of("bash", "-euo", "pipefail", "-c", "PATH=$PWD/bin:$PATH; " + command), home, output);
+        String environment = "PATH=$PWD/bin:$PATH; export JMX_PORT=" + broker.jmxPort() + "; " + before;
+        ChildProcess shell =
+                ChildProcess.start(List.of("bash", "-euo", "pipefail", "-c", environment + command), home, output);
         if (!shell.waitFor(PATIENCE)) {
             shell.signal("KILL");
             fail(command + " has not ended: " + Files.readString(output));

@@ -333,7 +333,7 @@ class WatchIT {
                 + " It tried 6 new producer IDs in 1 min: 100 % from 127.0.0.1 client.id \"[^\"]*\"."
                 + " Let the client reuse producers"
                 + " and transactional IDs, or raise the quota, with the agent in KAFKA_OPTS:"
-                + " (kafka-configs.sh .*) \\(io.tollgate.kafka\\)");
+                + " (JMX_PORT= .* kafka-configs.sh .*) \\(io.tollgate.kafka\\)");
         Matcher first = form.matcher(lines.get(0));
         assertTrue(first.matches(), lines.toString());
         // Check this before a quota is set for that user: then Kafka itself logs the broken name.
@@ -343,14 +343,17 @@ class WatchIT {
 
         // Let a shell split the command into words.
         Path words = temp.resolve("words");
-        String script = "kafka-configs.sh() { printf '%s\\0' \"$@\" > '" + words + "'; }; " + first.group(1);
+        String script =
+                "kafka-configs.sh() { printf '%s\\0' \"$KAFKA_OPTS\" \"$@\" > '" + words + "'; }; " + first.group(1);
         assertEquals(0, new ProcessBuilder("bash", "-c", script).start().waitFor(), script);
         List<String> arguments =
                 Arrays.asList(Files.readString(words, StandardCharsets.UTF_8).split("\0"));
-        assertEquals(List.of("--bootstrap-server", broker.bootstrap()), arguments.subList(0, 2));
+        assertEquals(
+                List.of("-javaagent:" + BuildTree.agentJar().toRealPath(), "--bootstrap-server", broker.bootstrap()),
+                arguments.subList(0, 3));
         assertEquals(EVE, arguments.get(arguments.size() - 1));
         KafkaConfigs.Result result = new KafkaConfigs(broker, temp)
-                .guarded(arguments.subList(2, arguments.size()).toArray(String[]::new));
+                .guarded(arguments.subList(3, arguments.size()).toArray(String[]::new));
         assertEquals(0, result.exitCode(), result.output());
         Eventually.assertEquals(2.0 * RATE, () -> jmx.attribute(bean(EVE), "QuotaPerHour"));
         new QuotaAdmin(broker).remove(QuotaAdmin.user(EVE));

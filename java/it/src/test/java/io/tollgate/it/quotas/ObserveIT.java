@@ -105,7 +105,7 @@ class ObserveIT {
                                     + " 127.0.0.1 client.id \"raw\" \\(some-library 1.2.3\\)\\. They fill"
                                     + " the broker's heap\\. Let the client reuse producers"
                                     + " and transactional IDs, or"
-                                    + " set a quota, with the agent in KAFKA_OPTS:"
+                                    + " set a quota, with the agent in KAFKA_OPTS: JMX_PORT= .*"
                                     + " kafka-configs.sh --bootstrap-server \\S+ --alter --add-config"
                                     + " producer_ids_rate=\\d{5,} --entity-type users"
                                     + " --entity-name ANONYMOUS \\(io.tollgate.kafka\\)"),

@@ -3,6 +3,8 @@ package io.tollgate.kafka.report;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.AgentLog;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +14,9 @@ import java.util.function.Supplier;
 public final class RaiseCommand {
     /** Needs no quotes in a shell. */
     private static final String PLAIN = "[A-Za-z0-9_./:@%+-]+";
+
+    /** The operator's shell may have the broker's variables, whose JMX port and exporter are in use. */
+    static final String ENVIRONMENT = "JMX_PORT= KAFKA_JMX_OPTS= KAFKA_OPTS=" + quoted("-javaagent:" + ownJar()) + " ";
 
     private record Listener(String name, String address) {}
 
@@ -28,7 +33,20 @@ public final class RaiseCommand {
         if (user.isBlank()) {
             return " for all users with " + Setting.RATE.key + ": kafka-configs cannot name this one";
         }
-        return ", with the agent in KAFKA_OPTS: " + of(user, perHour);
+        return ", with the agent in KAFKA_OPTS: " + ENVIRONMENT + of(user, perHour);
+    }
+
+    private static String ownJar() {
+        try {
+            return Path.of(RaiseCommand.class
+                            .getProtectionDomain()
+                            .getCodeSource()
+                            .getLocation()
+                            .toURI())
+                    .toString();
+        } catch (URISyntaxException | RuntimeException e) {
+            return "tollgate-kafka-agent.jar";
+        }
     }
 
     /** @param perHour the user's current quota or rate; the command doubles it */

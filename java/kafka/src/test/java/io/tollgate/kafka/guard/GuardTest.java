@@ -234,10 +234,14 @@ class GuardTest extends ProduceRig {
                             + " min: 100 % from 127.0.0.1 client.id \"rdkafka\" (librdkafka 2.16.0)."
                             + " Let the client reuse producers"
                             + " and transactional IDs, or raise the quota,"
-                            + " with the agent in KAFKA_OPTS: kafka-configs.sh --bootstrap-server"
+                            + " with the agent in KAFKA_OPTS: JMX_PORT= KAFKA_JMX_OPTS= KAFKA_OPTS=-javaagent:JAR"
+                            + " kafka-configs.sh --bootstrap-server"
                             + " localhost:9092 --alter --add-config producer_ids_rate=2 --entity-type users"
                             + " --entity-name alice"),
-                    throttles(lines));
+                    throttles(lines).stream()
+                            .map(line ->
+                                    line.replaceFirst("'?-javaagent:.* kafka-configs", "-javaagent:JAR kafka-configs"))
+                            .toList());
         }
     }
 

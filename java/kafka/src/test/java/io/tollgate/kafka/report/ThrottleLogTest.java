@@ -53,7 +53,8 @@ class ThrottleLogTest {
     private static String over(String quota, String command) {
         return ". It exceeded its quota of " + quota + ". Let the client reuse producers and transactional IDs,"
                 + " or raise the quota,"
-                + " with the agent in KAFKA_OPTS: kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config"
+                + " with the agent in KAFKA_OPTS: " + RaiseCommand.ENVIRONMENT
+                + "kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config"
                 + " producer_ids_rate="
                 + command;
     }

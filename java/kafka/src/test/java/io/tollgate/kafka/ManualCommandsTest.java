@@ -1,0 +1,76 @@
+package io.tollgate.kafka;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A shell in a broker's container has the broker's variables, and Kafka's scripts hand them to each
+ * tool. This runs every such command of the manual there. HeapAlertsIT has one with the real tool.
+ */
+class ManualCommandsTest {
+    private static final Pattern BLOCK = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
+    private static final Pattern TOOL = Pattern.compile("bin/kafka-[a-z-]+\\.sh");
+    private static final Map<String, String> OF_BROKER = Map.of(
+            "JMX_PORT", "9999",
+            "KAFKA_JMX_OPTS", "-Dcom.sun.management.jmxremote.rmi.port=9999",
+            "KAFKA_OPTS", "-javaagent:exporter.jar=9404:rules.yml");
+
+    /** Fails as a tool does if it gets a port that is in use. */
+    private static final String SCRIPT = """
+            #!/bin/sh
+            case "$JMX_PORT $KAFKA_JMX_OPTS $KAFKA_OPTS" in *9999* | *9404*) echo Port already in use; exit 1 ;; esac
+            """;
+
+    /** A broker that is started from this shell afterwards needs them. */
+    private static final String STILL_SET = "test \"$JMX_PORT ${KAFKA_OPTS%%=*}\" = '9999 -javaagent:exporter.jar'";
+
+    @TempDir
+    private Path home;
+
+    @Test
+    void no_tool_gets_a_port_of_the_broker_and_the_shell_keeps_its_variables() throws Exception {
+        Files.createDirectories(home.resolve("bin"));
+        Files.createFile(Files.createDirectories(home.resolve("config")).resolve("server.properties"));
+        List<Path> pages;
+        try (Stream<Path> files = Files.list(Path.of("../../docs"))) {
+            pages = files.filter(file -> file.toString().endsWith(".md")).toList();
+        }
+        int blocks = 0;
+        for (Path page : pages) {
+            for (MatchResult block :
+                    BLOCK.matcher(Files.readString(page)).results().toList()) {
+                if (TOOL.matcher(block.group(1)).find()) {
+                    run(block.group(1));
+                    blocks++;
+                }
+            }
+        }
+        assertTrue(blocks > 10, blocks + " blocks");
+    }
+
+    private void run(String commands) throws Exception {
+        for (MatchResult tool : TOOL.matcher(commands).results().toList()) {
+            Path script = Files.writeString(home.resolve(tool.group()), SCRIPT);
+            Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
+        }
+        ProcessBuilder shell = new ProcessBuilder("bash", "-ec", commands + STILL_SET)
+                .directory(home.toFile())
+                .redirectErrorStream(true);
+        shell.environment().putAll(OF_BROKER);
+        Process process = shell.start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), commands + output);
+    }
+}
