@@ -10,8 +10,8 @@ tests:
       - { series: 'up{job="kafka", instance="good"}', values: '1x180' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="good"}', values: '9x180' }
       - { series: 'up{job="kafka", instance="controller"}', values: '1x180' }
-      - { series: 'up{job="kafka", instance="down"}', values: '0x180' }
-      - { series: 'up{job="other", instance="another"}', values: '1x180' }
+      - { series: 'up{job="kafka", instance="restarts"}', values: '1x60 0x3 1x116' }
+      - { series: 'up{job="other", instance="another"}', values: '0x180' }
       - { series: 'tollgate_mode{job="kafka", instance="good", mode="enforce"}', values: '1x180' }
       - { series: 'tollgate_heap_limit_percent{job="kafka", instance="good"}', values: '0+1x69 69x110' }
       - { series: 'tollgate_parts_off{job="kafka", instance="good"}', values: '0x180' }
@@ -394,18 +394,63 @@ tests:
         exp_samples:
           - { labels: '{alertname="TollgateExpectsHarm", instance="is-down"}', value: 1 }
 
-  - name: state that stays at 60 % of the limit
-    interval: 5m
+  - name: only what the agent has done pages
+    interval: 1m
     input_series:
-      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="was-near"}', values: '75 60x880' }
-      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="grew"}', values: '60x880' }
-      - { series: 'tollgate_heap_next_step{job="kafka", instance="grew"}', values: '1x3 0x880' }
-      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="grew"}', values: '90000x3 -1x880' }
-      - { series: 'tollgate_heap_step{job="kafka", instance="grew"}', values: '0x880' }
+      # Mode pack has counted refusals. After the switch, the broker forgets only idle producers.
+      - { series: 'tollgate_mode{job="kafka", instance="returns", mode="pack"}', values: '1x9 stale' }
+      - { series: 'tollgate_mode{job="kafka", instance="returns", mode="enforce"}', values: '_x10 1x10' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="returns"}', values: '3x9 1x10' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="returns"}', values: '0x9 1x10' }
+      - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="returns"}', values: '-1x9 900x10' }
+      - { series: 'tollgate_heap_refused_requests_total{job="kafka", instance="returns"}', values: '0+100x9 900x10' }
+      - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="returns"}', values: '0x20' }
+      # Its startup had to forget, although it is in mode pack.
+      - { series: 'tollgate_mode{job="kafka", instance="started", mode="pack"}', values: '1x20' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="started"}', values: '0x20' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="started"}', values: '3x14 0x5' }
     promql_expr_test:
-      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
-        eval_time: 71h
+      - expr: 'max by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[20m]))'
+        eval_time: 20m
         exp_samples:
-          - { labels: '{alertname="TollgateNearLimit", instance="was-near"}', value: 1 }
-          - { labels: '{alertname="TollgateExpectsHarm", instance="grew"}', value: 1 }
-      - { expr: 'ALERTS', eval_time: 73h, exp_samples: [] }
+          - { labels: '{alertname="TollgateHeapUnprotected", instance="returns"}', value: 1 }
+          - { labels: '{alertname="TollgateForgetsIdleProducers", instance="returns"}', value: 1 }
+          - { labels: '{alertname="TollgateForgetsActiveProducers", instance="started"}', value: 1 }
+
+  - name: no alert about the heap ends because the broker stops answering
+    interval: 1m
+    input_series:
+      - { series: 'up{job="kafka", instance="full"}', values: '1x20 0x99' }
+      - { series: 'tollgate_mode{job="kafka", instance="full", mode="enforce"}', values: '1x20 stale' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="full"}', values: '100x20 stale' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="full"}', values: '9x20 stale' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="full"}', values: '3x20 stale' }
+      - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="full"}', values: '0+9x20 stale' }
+      - { series: 'up{job="kafka", instance="idle"}', values: '1x20 0x99' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="idle"}', values: '1x20 stale' }
+      - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="idle"}', values: '900x20 stale' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="idle"}', values: '600x20 stale' }
+      - { series: 'up{job="kafka", instance="off"}', values: '1x20 0x99' }
+      - { series: 'tollgate_mode{job="kafka", instance="off", mode="enforce"}', values: '1x20 stale' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="off"}', values: '0x20 stale' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="off"}', values: '2000000+9x20 stale' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="off", area="heap"}', values: '1000000000x20 stale' }
+      - { series: 'up{job="kafka", instance="healthy"}', values: '1x20 0x99' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="healthy"}', values: '5x20 stale' }
+    promql_expr_test:
+      # Each fires in all of these 90 minutes, and under one set of labels.
+      - expr: 'max by (alertname, instance) (count_over_time(ALERTS{alertstate="firing", alertname!="TollgateNoMetrics"}[89m30s]))'
+        eval_time: 107m
+        exp_samples:
+          - { labels: '{alertname="TollgateNearLimit", instance="full"}', value: 90 }
+          - { labels: '{alertname="TollgatePacksProducers", instance="full"}', value: 90 }
+          - { labels: '{alertname="TollgateRefusesNewProducers", instance="full"}', value: 90 }
+          - { labels: '{alertname="TollgateForgetsActiveProducers", instance="full"}', value: 90 }
+          - { labels: '{alertname="TollgateForgetsIdleProducers", instance="idle"}', value: 90 }
+          - { labels: '{alertname="TollgateExpectsHarm", instance="idle"}', value: 90 }
+          - { labels: '{alertname="TollgateHeapUnprotected", instance="off"}', value: 90 }
+          - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="off"}', value: 90 }
+          - { labels: '{alertname="TollgateProducerIdsGrowing", instance="off"}', value: 90 }
+      - expr: 'count(ALERTS{alertstate="firing", alertname="TollgateNoMetrics"})'
+        eval_time: 30m
+        exp_samples: [{ labels: '{}', value: 4 }]

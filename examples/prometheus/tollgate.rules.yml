@@ -1,6 +1,9 @@
 # Alerts for Tollgate. docs/metrics.md lists them, and docs/troubleshooting.md says what to do.
 # Name the job of the brokers kafka, or change it here. docs/settings.md says how to change a
 # setting that begins with producer.id.quota: most of them need a restart.
+#
+# A broker with a full heap stops answering scrapes. So each alert about the heap begins with a
+# term that keeps it firing while `up` is 0.
 groups:
   - name: tollgate
     rules:
@@ -8,14 +11,16 @@ groups:
       # no restart, pause or weekend raises it anew. It has no `for`, because a flood can be fast.
       - alert: TollgateNearLimit
         expr: >-
-          max_over_time(tollgate_heap_limit_percent[30m]) >= 40
+          last_over_time(tollgate_heap_limit_percent[1d]) and on (job, instance) up == 0
+            and on (job, instance) ALERTS{alertname="TollgateNearLimit", alertstate="firing"}
+          or max_over_time(tollgate_heap_limit_percent[30m]) >= 40
           and max_over_time(tollgate_heap_limit_percent[3d]) >= 70
           and on (job, instance) (
             max_over_time(tollgate_heap_limit_percent[30m]) >= 70 or ALERTS{alertname="TollgateNearLimit"})
         labels: { severity: warning }
         annotations:
           summary: "Producer state on {{ $labels.instance }} has reached {{ $value }} % of its limit"
-          description: "At 100 %, Tollgate in mode enforce forgets idle producers or refuses new ones. A late retry can then write a duplicate, and refused messages can fail. Run 'java -jar tollgate-kafka-agent.jar status': it names the topic, the client and the fix (docs/status.md)."
+          description: "At 100 %, Tollgate in mode enforce forgets idle producers or refuses new ones. A late retry can then write a duplicate, and refused messages can fail. Run 'java -jar tollgate-kafka-agent.jar status' on that broker, or give it the broker's JMX_PORT, which is not the port in this alert. It names the topic, the fix and where to find the client (docs/status.md)."
 
       # The next two alerts need only the exporter, and no agent. An entry takes up to 440 bytes,
       # less what packing saves. They leave out brokers whose heap the agent bounds: it limits the
@@ -23,7 +28,9 @@ groups:
       # silent while the packed entries fit into the budget.
       - alert: TollgateProducerIdsFillHeap
         expr: >-
-          (440 * kafka_server_replicamanager_produceridcount
+          max by (job, instance) (up == 0)
+            and on (job, instance) ALERTS{alertname="TollgateProducerIdsFillHeap", alertstate="firing"}
+          or (440 * kafka_server_replicamanager_produceridcount
             - on (job, instance) (440 * tollgate_packed_entries - tollgate_packed_bytes
               or on (job, instance) 0 * kafka_server_replicamanager_produceridcount))
           / on (job, instance) jvm_memory_max_bytes{area="heap"} > 0.5
@@ -34,12 +41,14 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "Producer IDs take up to {{ $value | humanizePercentage }} of the heap of {{ $labels.instance }}"
+          summary: "Producer IDs take up to {{ if $value }}{{ $value | humanizePercentage }}{{ else }}all{{ end }} of the heap of {{ $labels.instance }}"
           description: "Tollgate does not bound them on this broker. A restart alone does not help: the broker loads them again. Follow docs/out-of-memory.md."
 
       - alert: TollgateProducerIdsGrowing
         expr: >-
-          (440 * predict_linear(kafka_server_replicamanager_produceridcount[5m], 4 * 3600)
+          max by (job, instance) (up == 0)
+            and on (job, instance) ALERTS{alertname="TollgateProducerIdsGrowing", alertstate="firing"}
+          or (440 * predict_linear(kafka_server_replicamanager_produceridcount[5m], 4 * 3600)
             - on (job, instance) (440 * tollgate_packed_entries - tollgate_packed_bytes
               or on (job, instance) 0 * kafka_server_replicamanager_produceridcount))
           / on (job, instance) jvm_memory_max_bytes{area="heap"} > 0.5
@@ -60,18 +69,23 @@ groups:
 
       - alert: TollgatePacksProducers
         # Not the growth: a steady leak stops growing after a day, when Kafka expires as much as comes.
-        expr: tollgate_packed_entries > 0 and on (job, instance) tollgate_mode{mode=~"enforce|pack"}
+        expr: >-
+          last_over_time(tollgate_packed_entries[1d]) and on (job, instance) up == 0
+            and on (job, instance) ALERTS{alertname="TollgatePacksProducers", alertstate="firing"}
+          or tollgate_packed_entries > 0 and on (job, instance) tollgate_mode{mode=~"enforce|pack"}
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "Tollgate keeps {{ $value | humanize }} entries of producers packed on {{ $labels.instance }}"
-          description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search server.log for 'Tollgate packs producers': it names the topics and clients. Let each create one producer and reuse it. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md)."
+          description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search server.log for 'Tollgate packs producers': it names the topics and clients. Let each create one producer and reuse it. If they all do, add heap. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md)."
 
       - alert: TollgateExpectsHarm
         # During refusals, the time is 0, and other alerts fire. From 40 % of the limit, the alert
         # outlasts its forecast and a restart, because a job that pauses there is no all-clear.
         expr: >-
-          (tollgate_heap_next_step_seconds >= 0 < 3 * 86400
+          last_over_time(tollgate_heap_next_step_seconds[1d]) and on (job, instance) up == 0
+            and on (job, instance) ALERTS{alertname="TollgateExpectsHarm", alertstate="firing"}
+          or (tollgate_heap_next_step_seconds >= 0 < 3 * 86400
             or (last_over_time(tollgate_heap_next_step_seconds[30m])
               and on (job, instance) ALERTS{alertname="TollgateExpectsHarm", alertstate="firing"}
               and on (job, instance) max_over_time(tollgate_heap_limit_percent[30m]) >= 40
@@ -84,29 +98,41 @@ groups:
           summary: "Producer state on {{ $labels.instance }} reaches its next threshold {{ if lt $value 0.0 }}if it grows again{{ else }}in {{ $value | humanizeDuration }}{{ end }}"
           description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search server.log for 'Tollgate expects': it says which, and names the application and the fix (docs/troubleshooting.md)."
 
+      # The next three alerts go by what the agent has really done. An older agent lacks those
+      # metrics, so there they take tollgate_heap_step and tollgate_heap_refused_requests_total.
       - alert: TollgateForgetsIdleProducers
         expr: >-
-          tollgate_forgotten_idle_seconds >= 0
-          and on (job, instance) tollgate_heap_step == 1
-          and on (job, instance) tollgate_mode{mode="enforce"}
+          last_over_time(tollgate_forgotten_idle_seconds[1d]) and on (job, instance) up == 0
+            and on (job, instance) ALERTS{alertname="TollgateForgetsIdleProducers", alertstate="firing"}
+          or tollgate_forgotten_idle_seconds >= 0 and on (job, instance) (
+            tollgate_heap_step_taken
+            or tollgate_heap_step and on (job, instance) tollgate_mode{mode="enforce"}) == 1
         labels: { severity: warning }
         annotations:
           summary: "Tollgate forgets producers that were idle for {{ $value | humanizeDuration }} on {{ $labels.instance }}"
           description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a retry after such a pause can write a duplicate. Search server.log for 'Tollgate forgets idle producers': it names the heaviest clients. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
 
       - alert: TollgateRefusesNewProducers
-        expr: increase(tollgate_heap_refused_requests_total[5m]) > 0 and on (job, instance) tollgate_mode{mode="enforce"}
+        expr: >-
+          up == 0
+            and on (job, instance) ALERTS{alertname="TollgateRefusesNewProducers", alertstate="firing"}
+          or (increase(tollgate_refused_for_heap_requests_total[5m])
+            or increase(tollgate_heap_refused_requests_total[5m])) > 0
+          and on (job, instance) tollgate_mode{mode="enforce"}
         labels: { severity: critical }
         annotations:
           summary: "Tollgate refuses new producers to protect the heap of {{ $labels.instance }}"
-          description: "Producer state grows too fast for the heap, although Tollgate packs what it can. Messages of refused producers fail after delivery.timeout.ms. Search server.log for 'Tollgate refuses new producers': it names the client and the fix for its kind of state. Or give the broker more heap (docs/heap.md)."
+          description: "Producer state grows too fast for the heap, although Tollgate packs what it can. Messages of refused producers fail after delivery.timeout.ms. Search server.log for 'Tollgate refuses new producers': it names the client and the fix for its kind of state. Or give the broker more heap. To end the refusals at once, set producer.id.quota.mode=pack: the heap can then fill, so stop the client next (docs/troubleshooting.md)."
 
       - alert: TollgateForgetsActiveProducers
-        # HeapStep also shows what was forgotten at startup, before the first scrape. The counter
+        # The step also shows what was forgotten at startup, before the first scrape. The counter
         # also shows an eviction that ended between two scrapes.
         expr: >-
-          (tollgate_heap_step == 3 or increase(tollgate_forgotten_early_entries_total[15m]) > 0)
-          and on (job, instance) tollgate_mode{mode="enforce"}
+          up == 0
+            and on (job, instance) ALERTS{alertname="TollgateForgetsActiveProducers", alertstate="firing"}
+          or (tollgate_heap_step_taken
+            or tollgate_heap_step and on (job, instance) tollgate_mode{mode="enforce"}) == 3
+          or increase(tollgate_forgotten_early_entries_total[15m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "Tollgate forgets active producers to protect the heap of {{ $labels.instance }}"
@@ -114,7 +140,9 @@ groups:
 
       - alert: TollgateHeapUnprotected
         expr: >-
-          tollgate_heap_budget_bytes == 0
+          up == 0
+            and on (job, instance) ALERTS{alertname="TollgateHeapUnprotected", alertstate="firing"}
+          or tollgate_heap_budget_bytes == 0
           or (tollgate_heap_used_bytes > tollgate_heap_budget_bytes
             unless on (job, instance) tollgate_mode{mode=~"enforce|pack"})
           or (tollgate_heap_step > 0 and on (job, instance) tollgate_mode{mode="pack"})
@@ -122,7 +150,15 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate's heap budget has no effect on {{ $labels.instance }}"
-          description: "Producer state can fill this heap. Set producer.id.quota.mode to enforce, and producer.id.quota.heap.share above 0. If they are, search server.log for 'Tollgate does not bound the heap'."
+          description: "Producer state can fill this heap. Stop the leak, or add heap. Only mode enforce with a producer.id.quota.heap.share above 0 bounds the state, but a switch can write duplicates and fail messages at once. So first run 'java -jar tollgate-kafka-agent.jar status' on that broker, and do what it says (docs/status.md)."
+
+      - alert: TollgateNoMetrics
+        expr: up{job="kafka"} == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Prometheus gets no metrics from {{ $labels.instance }}"
+          description: "No new alert of Tollgate can fire for this node. Check that it runs, and look into its GC log: a broker whose heap is full stops answering (docs/out-of-memory.md)."
 
       - alert: TollgateNotRunning
         # Only brokers have the second metric. The agent does nothing on a controller.

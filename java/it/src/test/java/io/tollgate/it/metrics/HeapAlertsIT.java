@@ -11,6 +11,7 @@ import io.tollgate.it.agent.Status;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.RawProducer;
 import io.tollgate.it.client.TransactionalIds;
+import io.tollgate.it.memory.IncidentPage;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HeapAlertsIT {
     private static final String SHARE = "producer.id.quota.heap.share";
     private static final String MIN_IDLE = "producer.id.quota.min.idle.ms";
+    private static final String SMALL_SHARE = "0.0002";
     private static final String TOPIC = "flooded";
     private static final int HEAP_MB = 512;
     private static final double HEAP_BYTES = HEAP_MB << 20;
@@ -53,7 +55,7 @@ class HeapAlertsIT {
         try (BrokerProcess started = Guarded.broker("heap-alerts")
                         .heapMb(HEAP_MB)
                         .jvmArgument(exporter.jvmArgument())
-                        .property(SHARE, "0.0002")
+                        .property(SHARE, SMALL_SHARE)
                         .property(MIN_IDLE, "2000")
                         .property(Guarded.MAX_THROTTLE, "100")
                         .start();
@@ -61,21 +63,60 @@ class HeapAlertsIT {
             broker = started;
             prometheus = server;
             broker.createTopic(TOPIC, PARTITIONS);
-            Eventually.assertEquals("inactive", () -> state("TollgateHeapUnprotected"));
-            Eventually.assertAbove(0, () -> panel("tollgate_heap_budget_bytes"));
+            withoutBudget();
             try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
                 raw.setClientId("leak\033[2J\u009b\n");
                 addTransactionalIds(raw);
                 pack(raw);
                 forgetIdle(raw);
                 refuse(raw);
+                forgetActive();
+                endTheRefusals(raw, temp, exporter);
             }
-            forgetActive();
-            set(SHARE, "0");
-            Eventually.assertEquals("pending", () -> state("TollgateHeapUnprotected"));
-            Eventually.assertEquals(Double.NaN, () -> titled("Limit used"));
-            assertStatus(1, "does not bound the heap");
+            stopAnswering();
         }
+    }
+
+    private void withoutBudget() throws Exception {
+        set(SHARE, "0");
+        Eventually.assertEquals("pending", () -> state("TollgateHeapUnprotected"));
+        Eventually.assertEquals(Double.NaN, () -> titled("Limit used"));
+        assertStatus(1, "does not bound the heap");
+        set(SHARE, SMALL_SHARE);
+        Eventually.assertEquals("inactive", () -> state("TollgateHeapUnprotected"));
+        Eventually.assertAbove(0, () -> panel("tollgate_heap_budget_bytes"));
+    }
+
+    /** Follows the advice of status, with the command of the manual. */
+    private void endTheRefusals(RawProducer raw, Path home, Exporter exporter) throws Exception {
+        assertStatus(2, "producer.id.quota.mode=pack");
+        IncidentPage page = new IncidentPage(broker, HEAP_MB, home, IncidentPage.read("troubleshooting.md"));
+        page.run("export KAFKA_OPTS='" + exporter.jvmArgument() + "'; ", "mode=pack", "");
+        Eventually.assertEquals("pack", () -> broker.attribute(Guarded.TOTALS, "Mode"));
+
+        long counted = Guarded.total(broker, "HeapRefusals");
+        Eventually.assertEquals(0.0, () -> {
+            assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, newId()).error());
+            return titled("Requests refused") + titled("Requests refused for the heap");
+        });
+        assertEquals(
+                0.0,
+                prometheus.value(
+                        Dashboard.queriesOf("Produce requests by decision").get(3)));
+        assertTrue(Guarded.total(broker, "HeapRefusals") > counted, "mode enforce would have refused nobody");
+        Eventually.assertEquals("inactive", () -> state("TollgateRefusesNewProducers"));
+        assertStatus(1, "would ", "could now write a duplicate");
+    }
+
+    private void stopAnswering() throws Exception {
+        broker.kill();
+        Eventually.assertEquals(1.0, () -> titled("Nodes without metrics"));
+        Eventually.assertEquals("pending", () -> state("TollgateNoMetrics"));
+        assertEquals(
+                1.0, prometheus.value(Dashboard.queriesOf("Requests refused").get(2)));
+        assertEquals(100.0, titled("Limit used"));
+        assertEquals(3.0, titled("Effect on producers"));
+        assertEquals("firing", state("TollgateForgetsActiveProducers"));
     }
 
     /** Kafka's count of producer IDs does not show these. */
@@ -101,7 +142,7 @@ class HeapAlertsIT {
         assertPanelShows("tollgate_packed_bytes", "PackedBytes");
         assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, first).error());
         Eventually.assertAbove(0, () -> panel("rate(tollgate_unpacked_entries_total"));
-        assertEquals(0.0, panel("tollgate_heap_step"));
+        assertEquals(0.0, panel("tollgate_heap_step_taken"));
         assertEquals("inactive", state("TollgateForgetsIdleProducers"));
         assertEquals("inactive", state("TollgateNearLimit"));
         assertFirstRow(0);
@@ -154,7 +195,7 @@ class HeapAlertsIT {
     private void forgetActive() throws Exception {
         set(SHARE, "0.00004");
         Eventually.assertEquals("firing", () -> state("TollgateForgetsActiveProducers"));
-        Eventually.assertEquals(3.0, () -> panel("tollgate_heap_step"));
+        Eventually.assertEquals(3.0, () -> panel("tollgate_heap_step_taken"));
         assertFirstRow(3);
         assertStatus(2, "forgets active producers");
     }
@@ -181,7 +222,7 @@ class HeapAlertsIT {
             case "Brokers with Tollgate" -> shown == 1;
             case "Producer IDs on the brokers" -> shown == broker.producerIdCount();
             case "Fullest heap" -> shown > 0 && shown < 1;
-            case "Internal errors", "Ignored quotas" -> shown == 0;
+            case "Nodes without metrics", "Internal errors", "Ignored quotas" -> shown == 0;
             default -> throw new AssertionError("no check for the tile " + title);
         };
     }
@@ -204,7 +245,7 @@ class HeapAlertsIT {
     private void assertStatus(int exitStatus, String... parts) throws Exception {
         Status status = Status.of(List.of(broker));
         assertEquals(exitStatus, status.exitStatus(), status.output());
-        assertTrue(status.output().matches("([ -~]+\n){3,5}"), status.output());
+        assertTrue(status.output().matches("([ -~]+\n){3,6}"), status.output());
         for (String part : parts) {
             assertTrue(status.output().contains(part), part + " is not in:\n" + status.output());
         }

@@ -202,7 +202,8 @@ class WatchIT {
                 null,
                 "test",
                 "rules",
-                Exporter.EXAMPLES.resolve("tollgate.rules.test.yml").toString());
+                Exporter.EXAMPLES.resolve("tollgate.rules.test.yml").toString(),
+                Exporter.EXAMPLES.resolve("tollgate.rules.days.test.yml").toString());
     }
 
     private static void promtool(Path temp, Path input, String... arguments) throws IOException, InterruptedException {
@@ -225,7 +226,8 @@ class WatchIT {
     @NeedsTools
     void dashboard_and_alerts_work_in_a_real_prometheus(@TempDir Path temp) throws Exception {
         Set<String> queries = Dashboard.queries();
-        // HeapAlertsIT checks these two.
+        // HeapAlertsIT checks these three.
+        queries.remove(Dashboard.queriesOf("Requests refused").get(2));
         queries.remove(Dashboard.query(Dashboard.FORECAST));
         queries.remove(Dashboard.query(Dashboard.IDLE_TIME));
         assertTrue(queries.size() >= 20, queries.toString());
@@ -271,7 +273,7 @@ class WatchIT {
                             .get("user")
                             .asText());
             Map<String, String> states = prometheus.states();
-            assertEquals(19, states.size(), states.toString());
+            assertEquals(20, states.size(), states.toString());
             // alice and eve have used up their quotas, and alice is throttled. Nothing else is
             // wrong.
             assertEquals("pending", states.remove("TollgateUserThrottled"));
