@@ -1,3 +1,4 @@
+import com.yammer.metrics.core.MetricsRegistry;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.rmi.registry.LocateRegistry;
@@ -10,6 +11,7 @@ import javax.management.remote.JMXConnectorServerFactory;
 import javax.management.remote.JMXServiceURL;
 import javax.management.remote.rmi.RMIConnectorServer;
 import kafka.server.KafkaRaftServer;
+import org.apache.kafka.server.metrics.KafkaYammerMetrics;
 
 /** Runs the command {@code status} in a JVM of its own, on brokers in this one. */
 final class Status {
@@ -32,6 +34,7 @@ final class Status {
     }
 
     static void check(List<String[]> promised, String address, String state, Map<String, String> settings) throws Exception {
+        removeMetricsOfStoppedBrokers();
         KafkaRaftServer broker = Brokers.start(state, null, settings);
         String output = null;
         for (String[] line : promised) {
@@ -44,6 +47,12 @@ final class Status {
             }
         }
         Brokers.stop(broker);
+    }
+
+    /** Kafka leaves them in the JVM, so BrokerState would still be that of the first broker. */
+    static void removeMetricsOfStoppedBrokers() {
+        MetricsRegistry metrics = KafkaYammerMetrics.defaultRegistry();
+        List.copyOf(metrics.allMetrics().keySet()).forEach(metrics::removeMetric);
     }
 
     /** Returns the output. */

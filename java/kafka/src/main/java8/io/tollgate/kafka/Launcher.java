@@ -32,7 +32,7 @@ public final class Launcher {
 
     private static int status(String[] arguments) {
         if (java(System.getProperty("java.specification.version")) < OLDEST_JAVA) {
-            System.err.println("status: this command needs Java " + OLDEST_JAVA + " or newer");
+            System.out.println("UNKNOWN: this command needs Java " + OLDEST_JAVA + " or newer");
             return EXIT_UNKNOWN;
         }
         try {

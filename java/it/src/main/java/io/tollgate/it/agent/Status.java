@@ -21,7 +21,7 @@ public record Status(int exitStatus, String output) {
                 "--pid", broker.attribute("java.lang:type=Runtime", "Pid").toString()));
     }
 
-    private static Status with(List<String> targets) throws IOException, InterruptedException {
+    public static Status with(List<String> targets) throws IOException, InterruptedException {
         String java = Jdks.home(Jdks.OWN).resolve("bin/java").toString();
         List<String> command = new ArrayList<>(List.of(java, "-XX:TieredStopAtLevel=1"));
         command.addAll(List.of("-jar", BuildTree.agentJar().toString(), "status", "--timeout", "60"));

@@ -283,6 +283,15 @@ class WatchIT {
     }
 
     @Test
+    void status_shows_the_node_and_knows_the_brokers_other_ports() throws Exception {
+        String output = Status.with(
+                        List.of("127.0.0.1:" + broker.jmxPort(), broker.bootstrap(), "127.0.0.1:" + exporter.port))
+                .output();
+        assertTrue(output.matches("(?s).* none +1 +watches.*a listener of Kafka.*Prometheus exporter.*"), output);
+        assertFalse(broker.log().contains("InvalidReceiveException"), "Kafka has taken JMX for a request");
+    }
+
+    @Test
     void an_unknown_attribute_is_reported_as_not_found() {
         assertThrows(AttributeNotFoundException.class, () -> jmx.attribute(Guarded.TOTALS, "NoSuch"));
     }

@@ -2,11 +2,13 @@ package io.tollgate.it.quotas;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
+import io.tollgate.it.agent.Status;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.RawProducer;
@@ -70,6 +72,8 @@ class ControllerNodeIT {
                 assertEquals(5, admits(broker, 2_000_000));
                 assertEquals(0, Guarded.total(broker, "Faults"));
                 assertEquals(List.of(), Guarded.lines(controller), "the agent logs nothing on a controller");
+                String status = Status.of(List.of(controller, broker)).output();
+                assertTrue(status.matches("(?s).* ok .* 10 +is only a controller.* 1 +watches.*"), status);
 
                 // Without the agent, the controller refuses the name, whatever the broker has.
                 broker.stop();

@@ -58,7 +58,7 @@ final class Diagnosis {
         diagnosis.checkQuotas();
         diagnosis.checkAgent();
         String next = diagnosis.next.isEmpty() ? null : String.join(" ", diagnosis.next);
-        return new Row(broker, diagnosis.health, String.join("; ", diagnosis.now), next, null, reading);
+        return new Row(broker, Node.UNKNOWN, diagnosis.health, String.join("; ", diagnosis.now), next, null, reading);
     }
 
     private void checkHeap() {

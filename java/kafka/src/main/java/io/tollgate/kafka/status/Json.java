@@ -16,6 +16,7 @@ final class Json {
         Reading reading = row.reading();
         List<String> fields = List.of(
                 field("broker", row.broker()),
+                field("node_id", row.node().id()),
                 field("health", row.health()),
                 field("version", reading.text("Version")),
                 field("commit", reading.text("Commit")),

@@ -3,6 +3,7 @@ package io.tollgate.kafka.status;
 import com.sun.tools.attach.AttachNotSupportedException;
 import com.sun.tools.attach.VirtualMachine;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,6 +48,7 @@ record LocalJvm(long pid) implements Target {
             throw new Unreachable("this Java runtime cannot attach, unlike a JDK", USE_ADDRESS);
         }
         checkThatAttachingIsSafe();
+        LocalSockets.use(InetAddress.getLoopbackAddress());
         return JMXConnectorFactory.connect(new JMXServiceURL(Attach.connectorAddress(pid)));
     }
 

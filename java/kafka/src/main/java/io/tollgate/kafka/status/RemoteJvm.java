@@ -1,9 +1,14 @@
 package io.tollgate.kafka.status;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.MalformedURLException;
+import java.net.NetworkInterface;
+import java.net.Socket;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.management.remote.JMXConnector;
 import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
@@ -12,22 +17,50 @@ import javax.rmi.ssl.SslRMIClientSocketFactory;
 
 /** A JVM with a JMX port. */
 record RemoteJvm(String name, JMXServiceURL url, Login login, boolean requiresTls) implements Target {
-    private static final String HOST_AND_PORT = "([\\w.-]+|\\[[\\p{XDigit}:.]+]):\\d{1,5}";
+    private static final String HOST = "([\\w.-]*|\\[[\\p{XDigit}:.]+])";
+    /** People copy an address from a listener, a scrape target or a browser. */
+    private static final Pattern ADDRESS = Pattern.compile("(?:\\w+://)?" + HOST + "(?::(\\d+))?(?:/\\w*)?");
 
-    static RemoteJvm of(String address, Login login, boolean requiresTls) {
-        String url = address.matches(HOST_AND_PORT) ? "service:jmx:rmi:///jndi/rmi://" + address + "/jmxrmi" : address;
+    private static final Pattern REGISTRY = Pattern.compile("/jndi/rmi://" + HOST + ":(\\d{1,5})/.*");
+    private static final int LAST_PORT = 65_535;
+
+    /** @param defaultPort for an address without one, or null */
+    static RemoteJvm of(String address, String defaultPort, Login login, boolean requiresTls) {
         if (address.contains("@")) {
-            throw new IllegalArgumentException("a login belongs in the file of --command-config, not in an address");
+            throw new IllegalArgumentException(Login.BELONGS_IN_FILE);
         }
+        Matcher parts = ADDRESS.matcher(address);
+        String name = parts.matches() ? hostAndPort(address, parts, defaultPort) : address;
+        String url = parts.matches() ? "service:jmx:rmi:///jndi/rmi://" + name + "/jmxrmi" : address;
         try {
-            return new RemoteJvm(address, new JMXServiceURL(url), login, requiresTls);
+            return new RemoteJvm(name, new JMXServiceURL(url), login, requiresTls);
         } catch (MalformedURLException e) {
             throw new IllegalArgumentException("'" + address + "' is neither HOST:PORT nor a service:jmx: URL");
         }
     }
 
+    private static String hostAndPort(String address, Matcher parts, String defaultPort) {
+        String port = parts.group(2) == null ? defaultPort : parts.group(2);
+        if (parts.group(2) == null && address.matches("\\d+")) {
+            throw new IllegalArgumentException("'" + address + "' may be a port or a process: write localhost:"
+                    + address + " or --pid " + address);
+        }
+        if (port == null) {
+            throw new IllegalArgumentException(
+                    "'" + address + "' has no port: add the broker's JMX_PORT, as in HOST:9999");
+        }
+        if (!port.matches("[1-9]\\d{0,4}") || Integer.parseInt(port) > LAST_PORT) {
+            throw new IllegalArgumentException("a port must be from 1 to " + LAST_PORT + ", not '" + port + "'");
+        }
+        return (parts.group(1).isEmpty() ? "localhost" : parts.group(1)) + ":" + port;
+    }
+
     @Override
     public JMXConnector connect() throws IOException, Unreachable {
+        Matcher registry = REGISTRY.matcher(url.getURLPath());
+        if (registry.matches()) {
+            approach(registry.group(1), Integer.parseInt(registry.group(2)));
+        }
         Map<String, Object> environment = new HashMap<>(login.environment());
         if (!requiresTls) {
             return JMXConnectorFactory.connect(url, environment);
@@ -41,6 +74,17 @@ record RemoteJvm(String name, JMXServiceURL url, Login login, boolean requiresTl
                 throw new Unreachable("this JMX port has no TLS", "Enable TLS for JMX, or leave out --tls.");
             }
             throw e;
+        }
+    }
+
+    private void approach(String host, int port) throws IOException, Unreachable {
+        InetAddress address = InetAddress.getByName(host);
+        PortProbe.rejectOtherServers(new Socket(address, port));
+        if (requiresTls) {
+            PortProbe.rejectOtherServers(new SslRMIClientSocketFactory().createSocket(host, port));
+        }
+        if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
+            LocalSockets.use(address);
         }
     }
 

@@ -17,11 +17,12 @@ public final class StatusCommand {
     /** @param processes where to look for brokers, if the arguments name none */
     static int run(List<String> arguments, Supplier<Stream<ProcessHandle>> processes, PrintStream out, PrintStream err)
             throws InterruptedException {
-        if (arguments.contains("--help") || arguments.contains("-h")) {
+        if (asksForHelp(arguments)) {
             out.print(Options.HELP);
             return Health.OK.exitStatus;
         }
         if (arguments.isEmpty() || !arguments.get(0).equals("status")) {
+            out.print(Table.verdict(Health.UNKNOWN, "the first argument must be the command status"));
             err.print(Options.HELP);
             return Health.UNKNOWN.exitStatus;
         }
@@ -29,7 +30,9 @@ public final class StatusCommand {
         try {
             options = Options.parse(arguments.subList(1, arguments.size()));
         } catch (IllegalArgumentException e) {
-            err.println("status: " + Ascii.escape(e.getMessage()) + ". See --help.");
+            // A monitor shows only the standard output, and a program that wants JSON reads only that.
+            boolean wantsJson = arguments.stream().anyMatch(word -> word.matches("(?i).*[-=]json|json"));
+            (wantsJson ? err : out).print(Table.verdict(Health.UNKNOWN, e.getMessage() + ". See --help."));
             return Health.UNKNOWN.exitStatus;
         }
         options.login().applyTlsSettings();
@@ -39,6 +42,11 @@ public final class StatusCommand {
         out.print(options.json() ? Json.of(rows) : Table.of(rows));
         out.flush();
         return Health.worstOf(rows).exitStatus;
+    }
+
+    /** Help ends with the status of "ok". With other arguments, -h names a host, as in nodetool. */
+    private static boolean asksForHelp(List<String> arguments) {
+        return arguments.contains("--help") || String.join(" ", arguments).matches("(status )?(-h|-help|help)");
     }
 
     private static Row noLocalBroker() {

@@ -38,7 +38,8 @@ final class Survey {
                 rows.add(Row.unreachable(name, why));
             }
         }
-        return rows;
+        boolean hasNoBroker = rows.stream().allMatch(row -> row.node().kind() == Node.Kind.CONTROLLER);
+        return hasNoBroker ? rows.stream().map(Row::alone).toList() : rows;
     }
 
     /** RMI cannot be interrupted, so a thread that hangs is left to the end of the JVM. */
@@ -53,15 +54,16 @@ final class Survey {
     private static List<Row> read(Target target) throws IOException, JMException, Unreachable {
         try (JMXConnector connector = target.connect()) {
             MBeanServerConnection server = connector.getMBeanServerConnection();
+            Node node = Node.of(server);
             List<Row> rows = new ArrayList<>();
             for (ObjectName first : server.queryNames(new ObjectName(BEAN), null)) {
-                rows.add(Diagnosis.of(target.name(), Reading.of(server, first)));
+                rows.add(Diagnosis.of(target.name(), Reading.of(server, first)).on(node));
             }
             for (ObjectName further : new TreeSet<>(server.queryNames(new ObjectName(BEAN + ",instance=*"), null))) {
                 String name = target.name() + " #" + further.getKeyProperty("instance");
-                rows.add(Diagnosis.of(name, Reading.of(server, further)));
+                rows.add(Diagnosis.of(name, Reading.of(server, further)).on(node));
             }
-            return rows.isEmpty() ? List.of(Row.withoutAgent(target.name())) : rows;
+            return rows.isEmpty() ? List.of(Row.withoutAgent(target.name(), node)) : rows;
         }
     }
 }

@@ -1,10 +1,15 @@
 package io.tollgate.kafka.status;
 
+import java.util.Comparator;
 import java.util.List;
 
-/** The rows for a terminal. Long texts stand indented below their row. */
+/**
+ * The rows for a terminal. Long texts stand indented below their row. The first line is the verdict,
+ * because monitors show only that.
+ */
 final class Table {
-    private static final List<String> HEAD = List.of("BROKER", "HEALTH", "VERSION", "MODE", "LIMIT", "OFF", "NOW");
+    private static final List<String> HEAD =
+            List.of("BROKER", "HEALTH", "VERSION", "MODE", "LIMIT", "OFF", "NODE", "NOW");
     /** A longer text could push the other rows off the screen. */
     private static final int MOST_CHARACTERS = 500;
 
@@ -18,7 +23,7 @@ final class Table {
                 widths[i] = Math.max(widths[i], cells.get(i).length());
             }
         }
-        StringBuilder table = new StringBuilder(line(HEAD, widths));
+        StringBuilder table = new StringBuilder(verdict(rows) + line(HEAD, widths));
         for (Row row : rows) {
             table.append(line(cells(row), widths));
             table.append(detail("error:", row.error()));
@@ -38,7 +43,31 @@ final class Table {
                 cell(reading.text("Mode")),
                 reading.limitPercent() == null ? "-" : reading.limitPercent() + " %",
                 cell(reading.text("PartsOffNames")),
+                row.node().id() == null ? "-" : row.node().id().toString(),
                 cell(row.now()));
+    }
+
+    private static String verdict(List<Row> rows) {
+        Row worst = rows.stream()
+                .max(Comparator.comparing(Row::health)
+                        .thenComparing(row -> row.reading().limitPercent(), Comparator.nullsFirst(Long::compare)))
+                .orElseThrow();
+        Long percent = worst.reading().limitPercent();
+        List<String> partsOff = worst.reading().partsOff();
+        long ok = rows.stream().filter(row -> row.health() == Health.OK).count();
+        String text = worst.broker()
+                + (worst.node().id() == null ? "" : " (node " + worst.node().id() + ")")
+                + ": " + worst.now()
+                + (worst.error() == null ? "" : ": " + worst.error())
+                + (percent == null ? "" : "; at " + percent + " % of its limit")
+                + (partsOff == null || partsOff.isEmpty() ? "" : "; off: " + String.join(",", partsOff))
+                + (rows.size() == 1 ? "" : ". Nodes that are ok: " + ok + " of " + rows.size());
+        return verdict(worst.health(), text);
+    }
+
+    /** Nagios takes what follows a bar for performance data. */
+    static String verdict(Health health, String text) {
+        return health.name() + ": " + cell(text).replace('|', '/') + "\n";
     }
 
     private static String line(List<String> cells, int[] widths) {

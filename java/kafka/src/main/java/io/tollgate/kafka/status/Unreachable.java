@@ -35,7 +35,12 @@ final class Unreachable extends Exception {
                 // Only this message has the host, which may be another than the one that was asked.
                 return new Unreachable(
                         cause.getMessage().split(";", 2)[0],
-                        "Check the address, that the broker runs, and its JMX_PORT and java.rmi.server.hostname.");
+                        "The broker advertises this name in java.rmi.server.hostname, or a firewall blocks its RMI"
+                                + " port. Run this command on the broker without an address.");
+            } else if (cause instanceof java.net.UnknownHostException) {
+                return new Unreachable("unknown host", "Check the host name.");
+            } else if (cause instanceof java.net.ConnectException) {
+                advice = "Check the address, that the broker runs, and that it has a JMX_PORT.";
             }
             if (cause.getMessage() != null) {
                 reason = cause.getMessage().split("; nested exception", 2)[0];

@@ -2,8 +2,13 @@ package io.tollgate.kafka.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -27,6 +32,28 @@ class LocalJvmTest {
             script.getOutputStream().close();
         }
         assertEquals(0, script.waitFor());
+    }
+
+    @Test
+    void a_local_broker_is_reached_whatever_name_it_advertises(@TempDir Path temp) throws Exception {
+        int port;
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            port = free.getLocalPort();
+        }
+        // With this file, neither JVM asks a name server.
+        String hosts = "-Djdk.net.hosts.file=" + Files.writeString(temp.resolve("hosts"), "127.0.0.1 localhost\n");
+        String jmx = "-Dcom.sun.management.jmxremote.";
+        List<String> options = List.of(
+                hosts,
+                jmx + "port=" + port,
+                jmx + "host=127.0.0.1",
+                jmx + "ssl=false",
+                jmx + "authenticate=false",
+                "-Djava.rmi.server.hostname=broker.invalid");
+        try (FakeJvm jvm = FakeJvm.start(options)) {
+            Run.inOwnJvm(List.of(hosts), "--pid", jvm.pid(), ":" + port, "nowhere.invalid:1")
+                    .assertSays(3, "pid " + jvm.pid() + " ok", "localhost:" + port + " ok", "error: unknown host");
+        }
     }
 
     @ParameterizedTest

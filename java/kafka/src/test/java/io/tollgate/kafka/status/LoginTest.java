@@ -100,7 +100,12 @@ class LoginTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"secret, may set only", "password=secret, both username and password"})
+    @CsvSource({
+        "secret, may set only",
+        "password=secret, both username and password",
+        "password=secret\\user, each backslash twice",
+        "javax.net.ssl.trustStore=no/store, names no/store"
+    })
     void a_wrong_file_is_not_quoted(String text, String message) throws Exception {
         Run run = Run.status("--command-config", file(text), plain);
         run.assertSays(3, message);

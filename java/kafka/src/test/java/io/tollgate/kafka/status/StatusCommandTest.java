@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpServer;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -15,10 +18,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.rmi.server.RMIServerSocketFactory;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import javax.management.MBeanServer;
 import javax.management.MBeanServerFactory;
 import javax.management.ObjectName;
@@ -36,6 +42,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StatusCommandTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
+    private static final String CONTROLLER = "kafka.controller:type=KafkaController,name=ActiveControllerCount";
+
     private final List<JMXConnectorServer> servers = new ArrayList<>();
 
     @BeforeAll
@@ -50,11 +58,13 @@ class StatusCommandTest {
         }
     }
 
-    /** @param beans by what their names add to that of the broker's bean */
+    /** @param beans by their names, or by what those add to the name of the agent's bean */
     private String serve(Map<String, FakeBean> beans) throws Exception {
         MBeanServer registered = MBeanServerFactory.newMBeanServer();
         for (var bean : beans.entrySet()) {
-            registered.registerMBean(bean.getValue(), new ObjectName(FakeBean.NAME + bean.getKey()));
+            registered.registerMBean(
+                    bean.getValue(),
+                    new ObjectName((bean.getKey().contains(":") ? "" : FakeBean.NAME) + bean.getKey()));
         }
         RMIServerSocketFactory sockets = port -> new ServerSocket(port, 0, LOOPBACK);
         JMXConnectorServer server = JMXConnectorServerFactory.newJMXConnectorServer(
@@ -68,6 +78,15 @@ class StatusCommandTest {
 
     private String broker(String changes) throws Exception {
         return serve(Map.of("", bean(changes)));
+    }
+
+    /** A JVM with Kafka's own MBeans of a broker in this state. */
+    private String node(int id, int brokerState, Map<String, FakeBean> more) throws Exception {
+        Map<String, FakeBean> beans = new HashMap<>(more);
+        beans.put(CONTROLLER, bean(""));
+        beans.put("kafka.server:type=app-info,id=" + id, bean(""));
+        beans.put("kafka.server:type=KafkaServer,name=BrokerState", new FakeBean(name -> (byte) brokerState));
+        return serve(beans);
     }
 
     private static FakeBean bean(String changes) {
@@ -85,12 +104,97 @@ class StatusCommandTest {
         try (Socket notListening = new Socket()) {
             notListening.bind(new InetSocketAddress(LOOPBACK, 0));
             String down = "127.0.0.1:" + notListening.getLocalPort();
-            Run.status(healthy).assertSays(0, "ok 1.2.3 enforce 4 % none watches topic: orders next: Nothing to do.");
+            Run.status(healthy).assertSays(0, "ok 1.2.3 enforce 4 % none - watches topic: orders next: Nothing to do.");
             Run.status(healthy + "," + near).assertSays(1, "4 %", "96 % engine", "client: alice next: Reuse");
             Run.status(down, near)
-                    .assertSays(3, down + " unknown - - - - unreachable error: Connection refused", "96 %");
-            Run.status(down, serve(Map.of())).assertSays(2, "unreachable", "critical - - - - no agent", "-javaagent");
+                    .assertSays(3, down + " unknown - - - - - unreachable error: Connection refused", "96 %");
+            Run.status(down, node(7, 3, Map.of()))
+                    .assertSays(2, "unreachable", "critical - - - - 7 no agent", "-javaagent");
         }
+    }
+
+    @Test
+    void the_first_line_is_the_verdict_on_the_worst_node() throws Exception {
+        String calm = node(1, 3, Map.of("", bean("")));
+        String near = node(2, 3, Map.of("", bean("HeapLimitPercent=96 PartsOffNames=engine")));
+        assertEquals(
+                "WARNING: " + near + " (node 2): watches; at 96 % of its limit; off: engine. Nodes that are ok: 1 of 2",
+                Run.status(calm, near).output().lines().findFirst().orElseThrow());
+        assertTrue(Run.status(calm).output().startsWith("OK: "));
+    }
+
+    @Test
+    void only_a_running_broker_lacks_the_agent_and_only_a_running_broker_makes_it_ok() throws Exception {
+        String controller = serve(Map.of(CONTROLLER, bean(""), "kafka.server:type=app-info,id=9", bean("")));
+        Run.status(controller, broker("")).assertSays(0, "ok - - - - 9 is only a controller");
+        Run.status(controller).assertSays(3, "is only a controller", "No broker was checked");
+        Run.status(node(1, 2, Map.of())).assertSays(3, "is starting");
+        Run.status(node(1, 2, Map.of("", bean("")))).assertSays(3, "is starting; watches");
+        Run.status(node(1, 7, Map.of())).assertSays(3, "is stopping");
+        Run.status(serve(Map.of())).assertSays(3, "shows no broker");
+        String hidden = serve(Map.of(CONTROLLER, bean(""), "kafka.server:type=ReplicaManager,name=x", bean("")));
+        Run.status(hidden, broker("")).assertSays(2, "no agent");
+    }
+
+    @Test
+    void a_web_server_is_named_as_such() throws Exception {
+        HttpServer exporter = HttpServer.create(new InetSocketAddress(LOOPBACK, 0), 0);
+        exporter.start();
+        try {
+            String url = "http://127.0.0.1:" + exporter.getAddress().getPort() + "/metrics";
+            Run.status(url).assertSays(3, "Prometheus exporter", "JMX_PORT");
+        } finally {
+            exporter.stop(0);
+        }
+    }
+
+    /** WatchIT tries a real listener. */
+    @Test
+    void a_listener_of_kafka_gets_one_small_request_and_nothing_else() throws Exception {
+        try (ServerSocket listener = new ServerSocket(0, 1, LOOPBACK)) {
+            Future<Integer> size = answerOnce(listener);
+            Run run = Run.status("--tls", "--bootstrap-server", "127.0.0.1:" + listener.getLocalPort());
+            run.assertSays(3, "a listener of Kafka", "JMX_PORT");
+            assertTrue(size.get() < 100);
+            assertFalse(run.output().contains("--tls"));
+        }
+    }
+
+    private static Future<Integer> answerOnce(ServerSocket listener) {
+        FutureTask<Integer> size = new FutureTask<>(() -> {
+            try (Socket client = listener.accept()) {
+                DataInputStream in = new DataInputStream(client.getInputStream());
+                byte[] request = in.readNBytes(in.readInt());
+                DataOutputStream out = new DataOutputStream(client.getOutputStream());
+                out.writeInt(Integer.BYTES);
+                out.write(request, 2 * Short.BYTES, Integer.BYTES);
+                return request.length;
+            }
+        });
+        new Thread(size).start();
+        return size;
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            a:1,b:2 --timeout=60 --json=true --tls
+            a:1, b:2, -timeout 1min -json -ssl
+            a:1 , b:2 -t 60s -o json --jmx-ssl-enable true
+            "a:1";'b:2' \u2014timeout 60000ms --format=JSON --TLS
+            --bootstrap-server PLAINTEXT://a:1,http://b:2/metrics -t 60 --json --tls
+            -H a -p 1 --host b:2 -t 60 --json --tls a:1
+            """)
+    void other_spellings_mean_the_same(String line) {
+        Options clean = Options.parse(List.of("--timeout", "60", "--json", "--tls", "a:1", "b:2"));
+        assertEquals(clean, Options.parse(List.of(line.split(" "))));
+        // A list from a file that was saved on Windows, or from a web page.
+        assertEquals(clean, Options.parse(List.of("-t", "60", "--json\r", "--tls", "a:1\r\nb:2\u00a0")));
+    }
+
+    @Test
+    void a_variable_that_is_not_set_is_never_ok() throws Exception {
+        Run.status(broker(""), "").assertSays(3, "an argument is empty");
+        Run.status("-h", "--port", "1").assertSays(3, "-h needs a value");
     }
 
     @Test
@@ -136,12 +240,13 @@ class StatusCommandTest {
 
     @Test
     void json_has_the_fields_of_the_manual() throws Exception {
-        Run run = Run.status("--json", broker("PartsOffNames=engine,quotas"), serve(Map.of()));
+        Run run = Run.status("--json", broker("PartsOffNames=engine,quotas"), node(7, 3, Map.of()));
         JsonNode json = new ObjectMapper().readTree(run.output());
         assertEquals("critical", json.get("health").textValue());
         assertEquals(4, json.at("/brokers/0/limit_percent").intValue());
         assertEquals("quotas", json.at("/brokers/0/parts_off/1").textValue());
         assertTrue(json.at("/brokers/0/next_step_seconds").isNull());
+        assertEquals(7, json.at("/brokers/1/node_id").intValue());
         assertTrue(json.at("/brokers/1/limit_percent").isNull());
         String manual = Files.readString(Path.of("../../docs/status.md"));
         json.at("/brokers/0")
@@ -162,7 +267,7 @@ class StatusCommandTest {
             }
             List.of("HeapTopClient", "HeapTopTopic", "Version").forEach(key -> attributes.put(key, name.toString()));
             String table = Run.status(address).output();
-            assertTrue(table.matches("([ -~]{1,1200}\n){5}"), "seed " + seed);
+            assertTrue(table.matches("([ -~]{1,1200}\n){6}"), "seed " + seed);
             String json = Run.status("--json", address).output();
             assertTrue(json.matches("[ -~\n]+"), "seed " + seed);
             assertEquals(
@@ -177,23 +282,33 @@ class StatusCommandTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             --timeout                 | needs a value
-            --timeout 0               | above 0
+            --timeout 0               | from 1 to
+            --timeout --json          | needs a value
+            --tls=maybe               | true or false
+            -o yaml                   | json or table
+            -H -p 9999                | -H needs a value
+            --pid=                    | needs a value
+            --pasword=secret          | unknown option --pasword
+            9999                      | localhost:9999 or --pid 9999
+            127.0.0.1:99999           | from 1 to 65535
             --pid -1                  | above 0
-            --password=secret         | unknown option --password
+            --password secret         | --command-config
             me:secret@127.0.0.1:1     | --command-config
-            127.0.0.1                 | neither HOST:PORT
-            ,                         | neither HOST:PORT
-            --command-config no/file  | cannot read no/file
+            127.0.0.1                 | has no port
+            a:b:c                     | neither HOST:PORT
+            ,                         | is empty
+            --command-config no/file  | no/file: there is no such file
             """)
     void wrong_usage_is_explained_without_the_password(String arguments, String message) throws Exception {
         Run run = Run.status(arguments.split(" "));
-        run.assertSays(3, message, "--help");
+        run.assertSays(3, "UNKNOWN: ", message, "--help");
         assertFalse(run.output().contains("secret"));
     }
 
     @Test
     void any_arguments_are_parsed_or_explained() {
-        String[] pieces = "--pid --timeout --tls - : , 7 99999999999 [::1] h service:jmx: rmi:// / [ \0".split(" ");
+        String[] pieces = "--pid --timeout --tls -p -h -o = ; s - : , 7 99999999999 [::1] h service:jmx: rmi:// / [ \0"
+                .split(" ");
         for (int seed = 0; seed < 5_000; seed++) {
             Random random = new Random(seed);
             StringBuilder line = new StringBuilder();
