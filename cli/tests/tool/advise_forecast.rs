@@ -151,13 +151,13 @@ fn a_leak_is_named_however_long_its_producers_live() {
     let text = JOBS.text("lives", 31 * HOUR_MS, "49m");
     assert!(text.contains("Leak: likely. New entries keep coming, and events has most"), "{text}");
     assert!(text.contains("A quota: none offered"), "{text}");
-    assert!(!text.contains("Too early to tell"), "{text}");
+    assert!(!text.contains("the times below are rough"), "{text}");
 }
 
 #[test]
 fn after_the_first_job_the_log_is_too_short_to_tell() {
     let text = JOBS.text("first_job", 30 * HOUR_MS + 2 * MINUTE_MS, "49m");
-    assert!(text.contains("Too early to tell"), "{text}");
+    assert!(text.contains("the times below are rough"), "{text}");
 }
 
 #[test]

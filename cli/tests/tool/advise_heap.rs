@@ -129,7 +129,9 @@ fn a_flood_of_a_few_minutes_is_refused_unless_it_is_over() {
     let over = flood(AT_MS - 58 * MINUTE_MS);
     let (answer, text) = advise_with_small_share(&over, &["--heap", "8m"]);
     assert_eq!(answer["agent"]["step"], "forget_idle");
-    assert!(text.contains("Leak: yes, in flood") && text.contains("Too early to tell"), "{text}");
+    assert!(text.contains("Leak: yes, in flood") && text.contains("times below are rough"), "{text}");
+    assert!(!text.contains("early to tell"), "two verdicts: {text}");
+    assert!(text.contains("(100.0 % of those old enough to tell)"), "{text}");
 }
 
 #[test]

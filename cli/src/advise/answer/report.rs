@@ -89,7 +89,14 @@ impl Answer {
             ("older than the log", of_ids(counts.older_than_log)),
             ("transactional", of_ids(counts.transactional)),
             ("used for a single batch", of_ids(counts.seen_once)),
-            ("gone within a minute", of_ids(counts.short_lived)),
+            (
+                "gone within a minute",
+                format!(
+                    "{} ({} of those old enough to tell)",
+                    thousands(counts.short_lived),
+                    counts.short_lived_share()
+                ),
+            ),
             (
                 "new per hour",
                 format!("median {}, busiest hour {}", thousands(per_hour.median), thousands(per_hour.most)),
@@ -129,7 +136,7 @@ impl Answer {
                 thousands(counts.new),
                 thousands(counts.new_per_hour.median),
                 thousands(counts.new_per_hour.most),
-                share(counts.short_lived, counts.producer_ids - counts.too_young),
+                counts.short_lived_share(),
                 thousands(counts.alive),
             ]);
         }

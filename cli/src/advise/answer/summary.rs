@@ -13,9 +13,11 @@ use crate::text::{about, count, duration, heap_size, number, share, thousands, t
 
 /// Leaks that are named. The others are counted.
 const MOST_LEAKS: usize = 3;
-const TOO_SHORT: &str =
-    "the log is shorter than an hour, or ends in a surge. That can be a deployment or the \
-    beginning of a leak. If you can, run this command again in an hour.";
+const TOO_SHORT: &str = "The log is shorter than an hour, or ends in a surge, so the times below are rough. \
+    If you can, run this command again in an hour.";
+const GROWING_IDS: &str =
+    "Transactional IDs keep growing. Let their client reuse them. Flink can do that with \
+    POOLING, if its sink lists its topics (docs/clients.md).";
 
 fn when(in_ms: u64) -> String {
     if in_ms == 0 {
@@ -47,9 +49,6 @@ impl Answer {
                 format!("a config provider sets {keys}. This report assumes the defaults."),
             ));
         }
-        if self.forecast.is_too_short {
-            lines.push(("Too early to tell", TOO_SHORT.to_owned()));
-        }
         lines.extend(self.restart.summary().map(|text| ("A restart", text)));
         lines.extend(self.quota().map(|text| ("A quota", text)));
         if self.skipped > 0 {
@@ -63,40 +62,39 @@ impl Answer {
         report.labelled_list(lines.into_iter().map(|(label, text)| (format!("{label}: "), text)).collect());
     }
 
+    /// The report's one verdict.
     fn leaks(&self) -> String {
-        let ids = "Transactional IDs keep growing. Let their client reuse them: in Flink, set the transaction naming \
-                   strategy POOLING.";
-        match (self.leaks_of_entries(), self.forecast.has_growing_ids) {
-            (Some(entries), true) => format!("{entries} {ids}"),
-            (Some(entries), false) => entries,
-            (None, true) => format!("likely. {ids}"),
-            (None, false) if self.recommendation.is_none() => {
-                "none found, because the log has no batch with a producer ID.".to_owned()
-            }
-            (None, false) => "none found.".to_owned(),
-        }
-    }
-
-    fn leaks_of_entries(&self) -> Option<String> {
-        let recommended = self.recommendation.as_ref()?;
-        if recommended.leaks.is_empty() {
-            let topic = self.forecast.growing_topic.as_ref()?;
-            return Some(format!(
+        let Forecast { is_too_short, has_growing_ids, growing_topic, .. } = &self.forecast;
+        let leaks = self.recommendation.as_ref().map_or(&[][..], |recommended| &recommended.leaks);
+        let verdict = match growing_topic {
+            _ if !leaks.is_empty() => self.proven(leaks),
+            Some(topic) => format!(
                 "likely. New entries keep coming, and {topic} has most new producer IDs. Let each client there \
                  reuse one producer."
-            ));
-        }
+            ),
+            None if *has_growing_ids => "likely.".to_owned(),
+            None if self.recommendation.is_none() => {
+                "none found, because the log has no batch with a producer ID.".to_owned()
+            }
+            None => "none found.".to_owned(),
+        };
+        let mut sentences = vec![verdict.as_str()];
+        sentences.extend(has_growing_ids.then_some(GROWING_IDS));
+        sentences.extend(is_too_short.then_some(TOO_SHORT));
+        sentences.join(" ")
+    }
+
+    fn proven(&self, leaks: &[Leak]) -> String {
         let named = |Leak { topic, most_per_hour, last_ms }: &Leak| {
             let has_stopped = self.as_of_ms - last_ms > HOUR_MS;
             let until = if has_stopped { format!(", the last at {}", time(*last_ms)) } else { String::new() };
             format!("{topic} ({} new producer IDs in its busiest hour{until})", thousands(*most_per_hour))
         };
-        let mut topics: Vec<String> = recommended.leaks.iter().take(MOST_LEAKS).map(named).collect();
-        if recommended.leaks.len() > MOST_LEAKS {
-            topics
-                .push(format!("and {}", count((recommended.leaks.len() - MOST_LEAKS) as u64, "more topic")));
+        let mut topics: Vec<String> = leaks.iter().take(MOST_LEAKS).map(named).collect();
+        if leaks.len() > MOST_LEAKS {
+            topics.push(format!("and {}", count((leaks.len() - MOST_LEAKS) as u64, "more topic")));
         }
-        Some(format!("yes, in {}. Let each client there reuse one producer.", topics.join(", ")))
+        format!("yes, in {}. Let each client there reuse one producer.", topics.join(", "))
     }
 
     fn state(&self) -> String {

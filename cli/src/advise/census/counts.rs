@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::hours::{Hours, PerHour};
 use crate::advise::scan::producers::{Producer, PAUSE_S};
 use crate::size::entry_bytes;
+use crate::text::share;
 
 const MOST_STEPS: usize = 256;
 
@@ -30,6 +31,13 @@ pub struct Counts {
     pub returns: Returns,
     /// IDs that the broker still keeps.
     pub alive: u64,
+}
+
+impl Counts {
+    /// Leaves out the IDs that are too young to tell.
+    pub fn short_lived_share(&self) -> String {
+        share(self.short_lived, self.producer_ids - self.too_young)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

@@ -5,7 +5,7 @@ use crate::advise::census::period::Period;
 use crate::advise::census::Census;
 use crate::advise::forecast::Forecast;
 use crate::budget::{switched_off, ONLY_PACKS};
-use crate::text::{count, duration, number, share, thousands};
+use crate::text::{count, duration, number, thousands};
 
 /// Topics of each kind that get a reason of their own. The others are counted.
 const MOST_TOPICS: usize = 5;
@@ -156,9 +156,9 @@ fn steady(topic: &str, Application { counts, .. }: &Application) -> String {
 fn leak(topic: &str, Application { counts, .. }: &Application) -> String {
     format!(
         "{topic} creates producers and soon throws them away: {} of its IDs were gone within a minute, and \
-         up to {} new ones came in an hour. That looks like a leak, so the quota leaves it out. To fix it, let the \
+         up to {} new ones came in an hour. That is a leak, so the quota leaves it out. To fix it, let the \
          client reuse one producer. If it needs them, raise its user's quota by {}.",
-        share(counts.short_lived, counts.producer_ids - counts.too_young),
+        counts.short_lived_share(),
         thousands(counts.new_per_hour.most),
         thousands(2 * counts.new_per_hour.most),
     )
