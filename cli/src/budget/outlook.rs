@@ -80,8 +80,11 @@ impl Thresholds {
                 "forgets idle producers from",
                 format!("{} of {PACKED_ENTRY_BYTES} bytes", entries(budget.budget_entries)),
             ),
-            ("absorbs without a refusal", absorbed),
-            ("refuses a faster flood from", entries(budget.refusal_entries)),
+            ("keeps to its budget up to", absorbed),
+            (
+                "refuses new producers from",
+                format!("{} that it may not forget", entries(budget.refusal_entries)),
+            ),
             ("forgets active producers from", entries(budget.last_resort_entries)),
             (
                 "leaves in Kafka's snapshots",
