@@ -57,7 +57,7 @@ public record Plan(
 
     /**
      * In budgets, what the packed entries keep however much fixed state there is. Unpacked, so many
-     * would not fit beside step 2, so a broker without the agent has no more.
+     * would not fit below the refusal threshold, so a broker without the agent has no more.
      */
     private static final double LEAST_PACKED = 1.0 / 8;
 
@@ -154,7 +154,7 @@ public record Plan(
 
     /**
      * Fixed state takes only the room that the packed entries leave, so it pushes none out of their
-     * budget. But in a flood of entries, idle ones go before step 2, however early that begins.
+     * budget. But in a flood of entries, idle ones go before refusals, however early those begin.
      */
     private static List<Rung> ladder(Limits limits, Census census, boolean hasFlood) {
         long slack = part(SLACK, limits.budget());
