@@ -82,6 +82,15 @@ class NamingTest extends Simulation {
     }
 
     @Test
+    void a_bystander_that_starts_is_not_blamed_for_a_leak_that_has_paused() {
+        start(80, EXPORT, wide);
+        idle(HOUR);
+        start(2, BILLING, narrow);
+        idle(MINUTE);
+        assertEquals("", budget.situation.topClient());
+    }
+
+    @Test
     void few_wide_producers_outweigh_many_narrow_ones() {
         assertNamesOnlyExport(until(PACKS, second -> {
             start(5, BILLING, narrow);

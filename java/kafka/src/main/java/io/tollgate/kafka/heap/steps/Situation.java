@@ -36,6 +36,12 @@ public final class Situation {
      */
     private static final int RECENT_DIVISOR = 30;
 
+    /**
+     * Nor unless they added this part of what is held. Otherwise a deployment would be blamed for a
+     * leak that has paused. A leak that lasts a week on three replicas still adds more.
+     */
+    private static final int HELD_DIVISOR = 3_000;
+
     /** A forecast's growth counts as recent for so long. */
     private static final long GROWTH_MS = 15 * 60_000;
 
@@ -123,7 +129,7 @@ public final class Situation {
         Policy policy = planner.policy();
         List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());
         long all = shares.stream().mapToLong(Share::bytes).sum();
-        if (all == 0 || all < leastToBlame(recentEntries * usage.bytesPerEntry(), policy)) {
+        if (all == 0 || all < leastToBlame(kind, recentEntries * usage.bytesPerEntry(), policy)) {
             return "";
         }
         String user = StepMessages.standsOut(shares.get(0), all) ? shares.get(0).user() : TopClients.ALL_USERS;
@@ -187,11 +193,12 @@ public final class Situation {
             return "Without its native library, Tollgate cannot tell which clients added it.";
         }
         List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());
-        return StepMessages.culprits(shares, leastToBlame(grownBytes, policy), user -> clients(kind, user));
+        return StepMessages.culprits(shares, leastToBlame(kind, grownBytes, policy), user -> clients(kind, user));
     }
 
-    private static long leastToBlame(long grownBytes, Policy policy) {
-        return Math.max(policy.limits().budget() / BLAME_DIVISOR, grownBytes / RECENT_DIVISOR);
+    private long leastToBlame(Kind kind, long grownBytes, Policy policy) {
+        long ofState = Math.max(policy.limits().budget() / BLAME_DIVISOR, usage.held(kind) / HELD_DIVISOR);
+        return Math.max(ofState, grownBytes / RECENT_DIVISOR);
     }
 
     /** The ledger counts clients for a limited number of users. */
