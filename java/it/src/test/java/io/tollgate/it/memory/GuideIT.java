@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Takes one broker through the leak of docs/guide.md, and runs each command of that page. Their
- * output goes to target/guide.txt, from which the page quotes.
+ * output must have each sample of the page. It also goes to target/guide.txt.
  */
 @Release
 class GuideIT {
@@ -64,6 +64,7 @@ class GuideIT {
             forgetActive();
             recover();
             checkLog();
+            checkSamples();
             assertEquals(Set.of(), page.notRun());
         } finally {
             Files.writeString(BuildTree.itTarget().resolve("guide.txt"), transcript);
@@ -131,6 +132,24 @@ class GuideIT {
             assertTrue(position > previous, action + " is missing or out of order: " + log);
             previous = position;
         }
+    }
+
+    private void checkSamples() throws Exception {
+        String printed = wording(transcript.toString());
+        String[] blocks = IncidentPage.read("guide.md").split("```text\n");
+        assertTrue(blocks.length > 5, "the page has lost its samples");
+        for (String block : List.of(blocks).subList(1, blocks.length)) {
+            String sample = wording(block.split("```")[0].replace("...", ""));
+            assertTrue(printed.contains(sample), "no command has printed: " + sample);
+        }
+    }
+
+    /** The page has the numbers of a larger broker, and breaks long lines. */
+    private static String wording(String text) {
+        return text.replace("localhost", "127.0.0.1")
+                .replaceAll("\\d[\\d.]*( (s|min|h)\\b)?", "N")
+                .replaceAll("\\s+", " ")
+                .strip();
     }
 
     private void leakUntil(Callable<Boolean> isReached) throws Exception {
