@@ -27,6 +27,7 @@ final class ForecastRun implements AutoCloseable {
     private static final double BURST = 0.1;
 
     private static final long BUDGET_BYTES = 400_000;
+    private static final int LARGEST_ENTRY_BYTES = 70;
     private static final Sender LEAK = Sender.of("leak", 1).withClientId("orders-sink");
 
     enum Habit {
@@ -51,10 +52,12 @@ final class ForecastRun implements AutoCloseable {
     }
 
     /**
+     * @param weight see {@link FakeLog#weight}. With 2, an entry has the 70 bytes that design.md allows
      * @param fillMs in which the flood would reach the step's threshold if nothing expired
      * @param level Kafka's expiration, in that time. Below 1 the state levels off in time
      */
-    record Drawn(Habit habit, String mode, int replicas, long fillMs, double level, Event event, int eventStep) {
+    record Drawn(
+            Habit habit, String mode, int replicas, int weight, long fillMs, double level, Event event, int eventStep) {
         static Drawn by(Random random) {
             boolean levelsOff = random.nextBoolean();
             Event event = Event.values()[random.nextInt(Event.values().length)];
@@ -65,6 +68,7 @@ final class ForecastRun implements AutoCloseable {
                     Habit.values()[random.nextInt(Habit.values().length)],
                     random.nextBoolean() ? "enforce" : "pack",
                     1 + random.nextInt(3),
+                    1 + random.nextInt(2),
                     fillMs,
                     levelsOff ? random.nextDouble(0.2, highest) : random.nextDouble(1.3, 5),
                     event,
@@ -101,6 +105,7 @@ final class ForecastRun implements AutoCloseable {
         led = broker.addPartition("events", drawn.replicas).subList(0, 1);
         broker.addPartition(Coordinator.TOPIC, drawn.replicas);
         for (FakeLog log : broker.logs.subList(1, broker.logs.size())) {
+            log.weight = drawn.habit == Habit.WRITES ? drawn.weight : 1;
             log.expirationMs = drawn.habit == Habit.WRITES ? drawn.expirationMs() : 0;
         }
     }
@@ -136,7 +141,10 @@ final class ForecastRun implements AutoCloseable {
 
     private double producersToThreshold() {
         return switch (drawn.habit) {
-            case WRITES -> (double) BUDGET_BYTES / FakeLog.PACKED_BYTES / drawn.replicas;
+            case WRITES ->
+                (double) BUDGET_BYTES
+                        / (drawn.weight == 1 ? FakeLog.PACKED_BYTES : LARGEST_ENTRY_BYTES)
+                        / drawn.replicas;
             case LEAVES_OPEN -> 2.0 * BUDGET_BYTES / ObjectSizes.HERE.openTransaction() / drawn.replicas;
             case TAKES_TRANSACTIONAL_ID ->
                 2.0
@@ -172,7 +180,7 @@ final class ForecastRun implements AutoCloseable {
     }
 
     /**
-     * With a quarter of the time left, the step must be in sight. The forecast is of the limit. The
+     * From a quarter of the time left, the step must be in sight. The forecast is of the limit. The
      * first refusal comes later, because a transactional client first uses up its pool.
      */
     private void checkTimes(long stepMs) {
@@ -184,10 +192,16 @@ final class ForecastRun implements AutoCloseable {
         assertTrue(limitMs > 0.9 * stepMs, "the limit came at " + limitMs + ", and the step only at " + stepMs);
         for (Reading reading : readings) {
             double leftMs = stepMs - reading.atMs;
-            if (leftMs < stepMs / 4.0 && leftMs > stepMs / 5.0) {
+            if (leftMs < stepMs / 4.0 && reading.atMs < limitMs) {
                 assertTrue(reading.percent >= 70, reading + " raises no alert");
-                double factor = (double) reading.inMs / (limitMs - reading.atMs);
-                assertTrue(factor > 1 / 1.5 && factor < 1.5, reading + ", but the limit came at " + limitMs);
+                // At the very end, the gauge's rounding is more than half of the time left.
+                double toLimitMs = limitMs - reading.atMs;
+                double roundingMs = leftMs > stepMs / 5.0 ? 0 : stepMs / 50.0;
+                assertTrue(
+                        reading.inMs >= 0
+                                && reading.inMs > toLimitMs / 1.5 - roundingMs
+                                && reading.inMs < toLimitMs * 1.5 + roundingMs,
+                        reading + ", but the limit came at " + limitMs);
             }
         }
     }
