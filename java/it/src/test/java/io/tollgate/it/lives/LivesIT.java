@@ -108,6 +108,7 @@ class LivesIT {
         if (SEED == null) {
             // The fixed lives end before the second compiler pays.
             command.add("-XX:TieredStopAtLevel=1");
+            command.add("-Dlives.fixed=true");
         }
         command.addAll(List.of("-cp", BuildTree.agentTests() + File.pathSeparator + byteBuddy));
         command.addAll(List.of("io.tollgate.kafka.lives.LivesMain", inside, folder.toString()));

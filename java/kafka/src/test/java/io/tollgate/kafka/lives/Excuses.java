@@ -14,9 +14,17 @@ final class Excuses {
     /** Standard deviations on top of that, so that no run fails by chance. */
     private static final double DEVIATIONS = 3;
 
+    /** No chance has a part in the lives of CI, so they may be only so many above the usual rate. */
+    private static final int MARGIN_OF_FIXED_LIVES = 3;
+
     private final Set<Excuse> ofThisLife = EnumSet.noneOf(Excuse.class);
     private final Map<Excuse, Integer> needed = new EnumMap<>(Excuse.class);
     private int lives;
+    private boolean areSeedsFixed;
+
+    void expectFixedSeeds() {
+        areSeedsFixed = true;
+    }
 
     void use(Excuse excuse) {
         ofThisLife.add(excuse);
@@ -48,6 +56,9 @@ final class Excuses {
     }
 
     private long mostLives(Excuse excuse) {
+        if (areSeedsFixed) {
+            return (long) Math.ceil(lives * excuse.usualPercent / 100.0) + MARGIN_OF_FIXED_LIVES;
+        }
         double odds = ODDS_FACTOR * excuse.usualPercent / (100 - excuse.usualPercent);
         double rate = odds / (1 + odds);
         double deviation = Math.sqrt(lives * rate * (1 - rate));

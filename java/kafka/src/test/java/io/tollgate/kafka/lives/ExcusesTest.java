@@ -31,6 +31,17 @@ class ExcusesTest {
     }
 
     @Test
+    void a_common_excuse_fails_the_fixed_lives_if_a_few_more_need_it() {
+        excuses.expectFixedSeeds();
+        for (int life = 0; life < 40; life++) {
+            excuses.useIf(life < 28, Excuse.FORGOTTEN);
+            excuses.useIf(life < 15, Excuse.FULL_DISK);
+            excuses.endLife();
+        }
+        assertEquals(List.of(Excuse.FORGOTTEN, Excuse.FULL_DISK), excuses.tooCommon());
+    }
+
+    @Test
     void no_excuse_may_become_the_rule() {
         for (int life = 0; life < 300; life++) {
             List.of(Excuse.values()).forEach(excuses::use);

@@ -33,6 +33,9 @@ public final class LivesMain {
         long first = Long.parseLong(arguments[2]);
         long most = Long.parseLong(arguments[3]);
         long endNs = System.nanoTime() + Long.parseLong(arguments[4]) * 1_000_000_000;
+        if (Boolean.getBoolean("lives.fixed")) {
+            twins.excuses.expectFixedSeeds();
+        }
         int lives = 0;
         int failures = 0;
         while (lives < most && failures < MOST_FAILURES && System.nanoTime() - endNs < 0) {
