@@ -2,7 +2,7 @@ package io.tollgate.kafka.heap;
 
 /**
  * TollgateNearLimit and TollgateExpectsHarm of examples/prometheus/tollgate.rules.yml, in the ticks
- * of {@link Weeks}.
+ * of {@link Weeks}. {@link AlertsTest} compares it with those rules.
  */
 final class Alerts {
     private static final int NEVER = Integer.MIN_VALUE / 2;
