@@ -1,6 +1,7 @@
 package io.tollgate.it.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.Ci;
@@ -9,6 +10,7 @@ import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.Status;
 import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.client.RawProducer;
 import io.tollgate.it.client.TransactionalIds;
 import io.tollgate.it.memory.IncidentPage;
@@ -52,9 +54,11 @@ class HeapAlertsIT {
     @Test
     void each_step_shows_in_its_alert_and_in_the_dashboard(@TempDir Path temp) throws Exception {
         Exporter exporter = new Exporter();
-        try (BrokerProcess started = Guarded.broker("heap-alerts")
+        try (BrokerProcess started = BrokerProcess.builder("heap-alerts")
                         .heapMb(HEAP_MB)
+                        // In WatchIT, the two agents have the other order.
                         .jvmArgument(exporter.jvmArgument())
+                        .jvmArgument("-javaagent:" + BuildTree.agentJar())
                         .property(SHARE, SMALL_SHARE)
                         .property(MIN_IDLE, "2000")
                         .property(Guarded.MAX_THROTTLE, "100")
@@ -73,6 +77,7 @@ class HeapAlertsIT {
                 forgetActive();
                 endTheRefusals(raw, temp, exporter);
             }
+            assertFalse(broker.log().contains("ERROR"), broker.log());
             stopAnswering();
         }
     }

@@ -370,24 +370,4 @@ class WatchIT {
         new QuotaAdmin(broker).remove(QuotaAdmin.user(EVE));
         Eventually.assertEquals((double) RATE, () -> jmx.attribute(bean(EVE), "QuotaPerHour"));
     }
-
-    @Test
-    void the_order_of_the_two_agents_does_not_matter() throws Exception {
-        Exporter first = new Exporter();
-        try (BrokerProcess other = BrokerProcess.builder("watch-order")
-                .jvmArgument(first.jvmArgument())
-                .jvmArgument("-javaagent:" + BuildTree.agentJar())
-                .property(Guarded.RATE, "1")
-                .start()) {
-            other.createTopic("t", 1);
-            try (RawProducer raw = new RawProducer(other, "", 20_000)) {
-                assertEquals(Errors.NONE, raw.send("t", 1, 1).error());
-                assertEquals(Errors.REQUEST_TIMED_OUT, raw.send("t", 1, 2).error());
-            }
-            Map<String, Double> samples = Exporter.samples(first.scrape());
-            assertEquals(1.0, samples.get("tollgate_user_throttled_requests_total{user=\"ANONYMOUS\"}"));
-            assertEquals(1.0, samples.get("tollgate_mode{mode=\"enforce\"}"));
-            assertFalse(other.log().contains("ERROR"), other.log());
-        }
-    }
 }

@@ -137,7 +137,8 @@ class UnguardedIT {
      * @return what the agent logged at this start
      */
     private static List<String> start(String[] launcher, Path tmpdir, String... arguments) throws Exception {
-        broker.kill();
+        // After a kill, the next start would wait for the old session to time out.
+        broker.stop();
         settings.launcher(launcher)
                 .jvmArgument("-Dtollgate.native.path=")
                 .jvmArgument("-Dtollgate.native.tmpdir=")
