@@ -6,20 +6,20 @@ package io.tollgate.kafka.heap;
  */
 enum FloodExcuse {
     // Entries were forgotten below one budget:
-    TRANSACTIONS_TAKE_THE_ROOM(13),
+    TRANSACTIONS_TAKE_THE_ROOM(11),
 
     // An active entry was forgotten:
-    UNGUARDED_LEADER(7),
-    BEYOND_STEP_2_AFTER_A_CHANGE(11),
+    UNGUARDED_LEADER(6),
+    BEYOND_STEP_2_AFTER_A_CHANGE(7),
     INHERITED_STATE_IN_RESERVE(0.3),
 
     // There was too much state:
-    INHERITED_STATE_BEYOND_STEP_3(6),
+    INHERITED_STATE_BEYOND_STEP_3(5),
     INHERITED_SENSORS(0.5),
     VERY_UNEVEN_RACKS(0.5),
 
     // A bystander was refused:
-    MANY_ADDRESSES(3),
+    MANY_ADDRESSES(2.5),
     JOB_IS_LARGE_FOR_THE_BUDGET(0.8);
 
     /** The measured rate, and a margin for the error of that measurement. */
