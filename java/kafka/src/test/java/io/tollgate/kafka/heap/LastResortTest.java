@@ -3,17 +3,21 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.pack.PackedEntry;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,6 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** State that no refusal can keep out: on followers, and at a start. */
 class LastResortTest extends Simulation {
     private final List<FakeLog> loaded = new CopyOnWriteArrayList<>();
+    private final Set<Thread> loaders = ConcurrentHashMap.newKeySet();
+    private final AtomicLong added = new AtomicLong();
 
     @Test
     void a_follower_keeps_its_youngest_entries_and_the_active_ones_of_quiet_topics() {
@@ -161,9 +167,11 @@ class LastResortTest extends Simulation {
     private FakeLog load(String topic, int size) {
         FakeLog log = new FakeLog(topic);
         loaded.add(log);
+        loaders.add(Thread.currentThread());
         List<Long> offsets = new ArrayList<>(LongStream.range(0, size).boxed().toList());
         Collections.shuffle(offsets, new Random(size));
         for (long offset : offsets) {
+            added.incrementAndGet();
             if (offset == 0) {
                 log.beginTransaction(offset);
             } else {
@@ -171,12 +179,20 @@ class LastResortTest extends Simulation {
             }
             broker.budget.events().added(log.in(broker.budget), offset);
             if (offset % 100 == 0) {
-                long entries = loaded.stream().mapToLong(FakeLog::entries).sum();
-                assertTrue(entries < 3.5 * BUDGET, entries + " entries");
+                long entries = heldAtOnce();
+                // Each thread also collects a slice of entries before it packs them.
+                assertTrue(entries < 3 * BUDGET + loaders.size() * TrackedLog.SLICE, entries + " entries");
             }
         }
         log.endOffset = size;
         return log;
+    }
+
+    /** What other threads add during the count may have replaced entries that it has counted. */
+    private long heldAtOnce() {
+        long addedBefore = added.get();
+        long entries = loaded.stream().mapToLong(FakeLog::entries).sum();
+        return entries - (added.get() - addedBefore);
     }
 
     private FakeLog open(FakeLog log) {
