@@ -140,12 +140,14 @@ impl Source for Reserved<'_> {
     }
 
     fn read_at(&self, position: u64, to: &mut [u8]) -> io::Result<usize> {
-        let mut file = self.bytes[..if self.is_done.get() { self.bytes.len() } else { self.then }].to_vec();
-        file.resize(1 << 20, 0);
+        let written = if self.is_done.get() { self.bytes } else { &self.bytes[..self.then] };
         if position == 0 && !self.needs_wait {
             self.is_done.set(true);
         }
-        (&file[..]).read_at(position, to)
+        let length = (self.length()?.saturating_sub(position) as usize).min(to.len());
+        to[..length].fill(0);
+        written.read_at(position, &mut to[..length])?;
+        Ok(length)
     }
 
     fn wait(&self) -> bool {
