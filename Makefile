@@ -35,11 +35,14 @@ help:
 help-all:
 	@$(DESCRIBE) Makefile
 	@printf '\nParts of the tests, each a target of its own\n'
-	@printf '%s\n' $(sort test-c test-engine $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
+	@printf '%s\n' $(sort test-c $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
 
 ## Every day
 
-check: ## Format, lints and cargo test, in about three minutes
+test-engine: ## The engine's rules after an edit in src, in under three minutes
+	$(CARGO) test --locked --profile edit -p tollgate --lib --test engine
+
+check: ## Format, lints and cargo test, in about ten minutes
 	@$(call parts,,lint test-rust)
 
 test: ## The library, the tool, and the agent on real brokers, in 10 to 20 minutes
@@ -163,10 +166,6 @@ lint-clients:
 docs:
 	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --locked --workspace --no-deps --features jni
 
-# The engine's rules, models and stored formats. test-rust has them, too.
-test-engine:
-	$(CARGO) test --locked --workspace --features jni --test engine
-
 test-rust:
 	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni
 
@@ -180,11 +179,11 @@ test-quick: test-rust
 test-loom:
 	scripts/loom 1
 
-# Compares 230,000 drawn races with a sequential model. See loom-tests/README.md.
+# Compares drawn races with a sequential model. See loom-tests/README.md.
 test-search:
 	scripts/loom search
 
-# Runs 490,000 schedules.
+# Runs all models and scenarios.
 loom:
 	scripts/loom
 
