@@ -1,4 +1,5 @@
-//! A `LayeredBloomFilter`: inserts against each other, against a new layer, and against an eviction.
+//! A `LayeredBloomFilter`: inserts against each other, against a new layer, and against an
+//! eviction.
 #![cfg(all(tollgate_loom, not(tollgate_shuttle)))]
 
 use loom::sync::Arc;

@@ -167,9 +167,9 @@ impl Engine {
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
     ///
-    /// Calls may go on. A key that is admitted meanwhile may or may not be in the snapshot. A restore
-    /// sets no quota or key limit of a name, because the host keeps them. The seed is in the
-    /// bytes, so keep them secret.
+    /// Calls may go on. A key that is admitted meanwhile may or may not be in the snapshot. A
+    /// restore sets no quota or key limit of a name, because the host keeps them. The seed is in
+    /// the bytes, so keep them secret.
     ///
     /// # Panics
     /// Panics if the system has no memory for the bytes. [`try_snapshot`](Self::try_snapshot) does

@@ -41,8 +41,8 @@ pub struct tollgate_verdict {
     /// If both the quota and the key limit refuse, this is the one that lasts longer.
     pub reason: tollgate_verdict_reason,
     /// The time until a refused key would pass, at least 1, and 0 for an allowed key. If there is
-    /// no room for the key or its tenant, it is a third of the window. Under a key limit of 0 no key
-    /// ever passes, and it is four thirds of the window.
+    /// no room for the key or its tenant, it is a third of the window. Under a key limit of 0 no
+    /// key ever passes, and it is four thirds of the window.
     pub retry_after_ms: u64,
 }
 

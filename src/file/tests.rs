@@ -22,7 +22,8 @@ pub(super) fn before_call() -> io::Result<()> {
     BEFORE_CALL.with_borrow_mut(|hook| hook.as_mut().map_or(Ok(()), |hook| hook()))
 }
 
-/// Runs `work`, and `hook` with the number of each of its calls to the disk. Returns their count, too.
+/// Runs `work`, and `hook` with the number of each of its calls to the disk. Returns their count,
+/// too.
 fn with_hook<T>(mut hook: impl FnMut(u32) -> io::Result<()> + 'static, work: impl FnOnce() -> T) -> (T, u32) {
     let (called, calls) = mpsc::channel();
     let mut numbers = 0..;

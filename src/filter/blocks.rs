@@ -1,8 +1,9 @@
 //! The memory of a layer's bits.
 //!
-//! A large layer is mapped (mapped.rs), so the system supplies it page by page at first use. A small
-//! one asks the allocator for zeroed memory. Rust's allocator would write the zeros itself if it had
-//! to align them to a cache line. So it takes plain words, and skips those before the first line.
+//! A large layer is mapped (mapped.rs), so the system supplies it page by page at first use. A
+//! small one asks the allocator for zeroed memory. Rust's allocator would write the zeros itself if
+//! it had to align them to a cache line. So it takes plain words, and skips those before the first
+//! line.
 
 use super::block::{Block, WORDS};
 use super::mapped::Mapping;

@@ -15,15 +15,15 @@
 //! 3. puts its key into the claim by compare-and-swap, or else begins again,
 //! 4. sets its bits, and marks them as set.
 //!
-//! **A key is new once.** Calls with one key share a claim, and only one swap succeeds on each value
-//! of it. A later call has seen all earlier keys of the claim set, so it finds the key.
+//! **A key is new once.** Calls with one key share a claim, and only one swap succeeds on each
+//! value of it. A later call has seen all earlier keys of the claim set, so it finds the key.
 //!
 //! **A stopped thread holds up nobody**, because the next call sets its bits for it.
 //!
-//! **No layer is overfilled.** Each claim takes only its share of the keys for which the newest layer
-//! has room. When one has used up its share, or the period ends, a call *closes* all claims. They
-//! never change again, so their keys can be set and counted in the next ring. That ring gets fresh
-//! claims, which share the room that is left. A layer takes a few such rounds to fill.
+//! **No layer is overfilled.** Each claim takes only its share of the keys for which the newest
+//! layer has room. When one has used up its share, or the period ends, a call *closes* all claims.
+//! They never change again, so their keys can be set and counted in the next ring. That ring gets
+//! fresh claims, which share the room that is left. A layer takes a few such rounds to fill.
 
 use super::hash::KeyHash;
 use super::layer::{Layer, Place};

@@ -29,7 +29,7 @@
 //! | small | the exact set of a principal with up to 64 keys |
 //! | table | the fingerprints of a larger principal under a key limit |
 //!
-//! All are plain values, except the bits and counts of a layer, the claims, and the words of a table.
+//! All are plain values, except a layer's bits and counts, the claims, and a table's words.
 
 mod block;
 mod blocks;

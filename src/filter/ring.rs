@@ -5,10 +5,10 @@
 //! | this period | a period ago, grown | a period ago | two periods ago | ...
 //! ```
 //!
-//! Expiry is by age, so it needs no write. A layer is live for a window W from its start. All layers
-//! of a period have the same start and expire together. So a key recorded at `t < start + W/L` is
-//! known until `start + W`, which is after `t + W(L-1)/L`. An engine retains a layer for one more
-//! period, to count the keys that it has forgotten too soon.
+//! Expiry is by age, so it needs no write. A layer is live for a window W from its start. All
+//! layers of a period have the same start and expire together. So a key recorded at
+//! `t < start + W/L` is known until `start + W`, which is after `t + W(L-1)/L`. An engine retains a
+//! layer for one more period, to count the keys that it has forgotten too soon.
 //!
 //! A ring is a plain value. To change it, its owner changes a clone and publishes that in an
 //! arc-swap cell. Clones share the bits of their layers.

@@ -11,7 +11,7 @@ pub(crate) struct Window {
 }
 
 impl Window {
-    /// The window of so many periods in which a key is known for at least `least_ms`, at the time 0.
+    /// At the time 0, the window of so many periods that keeps a key for at least `least_ms`.
     pub(crate) fn keeping(least_ms: u64, periods: u32) -> Self {
         let period_ms = least_ms.div_ceil(u64::from(periods) - 1);
         Self { now_ms: 0, window_ms: period_ms * u64::from(periods), period_ms }

@@ -10,7 +10,8 @@
 //!
 //! A snapshot has the limiter with its quota, so it goes on as if nothing had happened. But the
 //! host keeps the quotas of names. Until it has set one again, the default holds. If that is not
-//! the saved quota, the gate sets the saved limiter aside, and the name's next quota goes on from it.
+//! the saved quota, the gate sets the saved limiter aside, and the name's next quota goes on from
+//! it.
 
 use super::bucket::Refill;
 use super::shared_bucket::{Balance, Level, SharedBucket, Spent};
@@ -112,7 +113,8 @@ impl Meter {
         }
     }
 
-    /// The limiter that a restore has set aside, less the keys that the `running` one has `charged`.
+    /// The limiter that a restore has set aside, less the keys that the `running` one has
+    /// `charged`.
     fn less(self, charged: u32, running: Self, now_ms: u64) -> Self {
         match (self, running) {
             // The running one may have refilled while the other was full, so the higher one counts.

@@ -1,5 +1,5 @@
-//! Two types that read the clock, choose a seed and clean up by themselves. `LayeredBloomFilter` is a
-//! ring of layers, and `KeyLimiter` an engine.
+//! Two types that read the clock, choose a seed and clean up by themselves. `LayeredBloomFilter` is
+//! a ring of layers, and `KeyLimiter` an engine.
 
 #![allow(clippy::needless_pass_by_value, reason = "a key may be a number or a reference")]
 

@@ -1,8 +1,8 @@
 //! Chooses the size of a ring's next layer, which is a guess at the keys to come.
 //!
 //! A period's first layer follows the earlier periods. If it fills up, the period grows by further
-//! layers, which follow its own pace. This file has the rules for any ring. shared.rs adds those for
-//! principals that share a memory, and sole.rs those for a filter that has one to itself.
+//! layers, which follow its own pace. This file has the rules for any ring. shared.rs adds those
+//! for principals that share a memory, and sole.rs those for a filter that has one to itself.
 
 mod shared;
 mod sole;
@@ -32,9 +32,9 @@ fn flood_bytes(limit: u64, used: u64) -> u64 {
     (limit / FLOOD_MEMORY_DIVISOR).saturating_sub(used)
 }
 
-/// A period's first layer, for `capacity` keys. If that would be the largest layer, it gets room for
-/// the `proven` keys instead, in up to `period_bytes`. One layer that just fits takes less memory
-/// than several, whose shares of the rate are smaller.
+/// A period's first layer, for `capacity` keys. If that would be the largest layer, it gets room
+/// for the `proven` keys instead, in up to `period_bytes`. One layer that just fits takes less
+/// memory than several, whose shares of the rate are smaller.
 fn first_shape(sizing: &Sizing, capacity: u64, proven: u64, period_bytes: u64) -> Shape {
     let shape = sizing.shape(capacity, 0);
     if shape.blocks < sizing.most_blocks {

@@ -81,8 +81,8 @@ impl SharedGrowth {
     }
 
     /// The keys that a quota allows in one period, at least 1, and at most an eighth of the largest
-    /// layer. A quota may be far above what is used ("a billion: no limit"). What it would take must
-    /// not push out what others have recorded. A principal that does use it grows.
+    /// layer. A quota may be far above what is used ("a billion: no limit"). What it would take
+    /// must not push out what others have recorded. A principal that does use it grows.
     fn start_capacity(&self, per_hour: f64, window_ms: u64) -> u64 {
         let hours = window_ms as f64 / 3_600_000.0;
         let most = self.sizing.capacity_of(self.sizing.most_blocks * BLOCK_BYTES, 0) / START_DIVISOR;

@@ -82,7 +82,8 @@ struct History {
 }
 
 impl History {
-    /// Whether an insert of the key had returned before a call began, and no more than a window ago.
+    /// Whether an insert of the key had returned before a call began, and no more than a window
+    /// ago.
     fn must_know(&self, key: u64, span: Span) -> bool {
         let counts = |insert: &Insert| {
             insert.ended <= span.began && span.latest_ms <= insert.span.earliest_ms + WINDOW_MS
@@ -125,7 +126,8 @@ impl Play {
         });
     }
 
-    /// One key or a batch. Half of them are fresh, and the others have just come or are on their way.
+    /// One key or a batch. Half of them are fresh, and the others have just come or are on their
+    /// way.
     fn draw_keys(&self, random: &mut Random) -> Option<Vec<u64>> {
         let settings = &self.settings;
         let mut history = self.history();

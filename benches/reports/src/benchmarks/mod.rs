@@ -1,4 +1,5 @@
-//! Writes the results of the benchmarks into README.md, docs/measurements.md and docs/benchmarks.svg.
+//! Writes the results of the benchmarks into README.md, docs/measurements.md and
+//! docs/benchmarks.svg.
 //!
 //! If a row was not measured, these stay as they are. target/bench always gets the chart, report.md
 //! with all rows, and report.json with those that have a target.

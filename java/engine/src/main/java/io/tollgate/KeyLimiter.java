@@ -497,8 +497,8 @@ public final class KeyLimiter extends NativeObject {
      *
      * @param reason why the key was refused. If both limits refuse it, the one that lasts longer
      * @param retryAfter the time until the key would pass, if its tenant makes no other call until
-     *     then. It is zero for an allowed key, and a third of the window if the limiter has no room.
-     *     Under a key limit of 0 no key ever passes, and it is four thirds of the window
+     *     then. It is zero for an allowed key, and a third of the window if the limiter has no
+     *     room. Under a key limit of 0 no key ever passes, and it is four thirds of the window
      */
     public record Result(Reason reason, Duration retryAfter) {
         private static final int REASON_BITS = 8;

@@ -21,7 +21,9 @@ import io.tollgate.kafka.seen.OldProducers;
  */
 final class Tick {
     static final long CALM_MS = 5_000;
-    /** During startup, while there is work, or if the heap may be full before a calm pause is over. */
+    /**
+     * During startup, while there is work, or if the heap may be full before a calm pause is over.
+     */
     static final long BUSY_MS = 500;
 
     private static final long IN_TESTS_MS = 20;

@@ -15,7 +15,9 @@ public final class RaiseCommand {
     /** Needs no quotes in a shell. */
     private static final String PLAIN = "[A-Za-z0-9_./:@%+-]+";
 
-    /** The operator's shell may have the broker's variables, whose JMX port and exporter are in use. */
+    /**
+     * The operator's shell may have the broker's variables, whose JMX port and exporter are in use.
+     */
     static final String ENVIRONMENT = "JMX_PORT= KAFKA_JMX_OPTS= KAFKA_OPTS=" + quoted("-javaagent:" + ownJar()) + " ";
 
     private record Listener(String name, String address) {}

@@ -9,9 +9,9 @@ import java.net.Socket;
 import java.rmi.server.RMISocketFactory;
 
 /**
- * RMI connects to the name that a JVM advertises in {@code java.rmi.server.hostname}. In a container,
- * that name often works only from outside. So a thread that reads a local JVM goes to it directly.
- * Connections with TLS have a factory of their own, and always use the name.
+ * RMI connects to the name that a JVM advertises in {@code java.rmi.server.hostname}. In a
+ * container, that name often works only from outside. So a thread that reads a local JVM goes to it
+ * directly. Connections with TLS have a factory of their own, and always use the name.
  */
 final class LocalSockets extends RMISocketFactory {
     private static final ThreadLocal<InetAddress> LOCAL = new ThreadLocal<>();

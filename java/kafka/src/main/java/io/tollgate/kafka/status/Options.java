@@ -37,8 +37,8 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
     private static final Pattern TIME = Pattern.compile("([1-9]\\d{0,8}) ?(ms|s|sec|m|min|)");
 
     /**
-     * The further names of each option are those of kafka-jmx, Kafka's other tools, nodetool, kubectl
-     * and Nagios plug-ins.
+     * The further names of each option are those of kafka-jmx, Kafka's other tools, nodetool,
+     * kubectl and Nagios plug-ins.
      *
      * @throws IllegalArgumentException with a message for the user
      */

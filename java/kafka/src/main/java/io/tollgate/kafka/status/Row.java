@@ -42,7 +42,9 @@ record Row(String broker, Node node, Health health, String now, String next, Str
         return new Row(broker, node, health, now, next, null, Reading.NONE);
     }
 
-    /** The agent of a broker that is starting has not seen all state yet, so its row is never ok. */
+    /**
+     * The agent of a broker that is starting has not seen all state yet, so its row is never ok.
+     */
     Row on(Node found) {
         if (found.kind() != Kind.STARTING || health == Health.CRITICAL) {
             return new Row(broker, found, health, now, next, error, reading);

@@ -30,7 +30,8 @@ public final class StatusCommand {
         try {
             options = Options.parse(arguments.subList(1, arguments.size()));
         } catch (IllegalArgumentException e) {
-            // A monitor shows only the standard output, and a program that wants JSON reads only that.
+            // A monitor shows only the standard output, and a program that wants JSON reads only
+            // that.
             boolean wantsJson = arguments.stream().anyMatch(word -> word.matches("(?i).*[-=]json|json"));
             (wantsJson ? err : out).print(Table.verdict(Health.UNKNOWN, e.getMessage() + ". See --help."));
             return Health.UNKNOWN.exitStatus;

@@ -4,8 +4,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The rows for a terminal. Long texts stand indented below their row. The first line is the verdict,
- * because monitors show only that.
+ * The rows for a terminal. Long texts stand indented below their row. The first line is the
+ * verdict, because monitors show only that.
  */
 final class Table {
     private static final List<String> HEAD =

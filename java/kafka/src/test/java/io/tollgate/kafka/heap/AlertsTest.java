@@ -14,7 +14,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@link Alerts} fires when Prometheus does with the real rules. It needs promtool, which CI has. */
+/**
+ * {@link Alerts} fires when Prometheus does with the real rules. It needs promtool, which CI has.
+ */
 class AlertsTest {
     private static final int BROKERS = 3;
     private static final int TICKS = 3 * Weeks.DAY + 8 * Weeks.HOUR;

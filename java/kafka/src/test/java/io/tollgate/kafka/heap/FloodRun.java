@@ -439,8 +439,8 @@ final class FloodRun implements AutoCloseable {
     }
 
     /**
-     * By the rule in design.md, an address may hold a sixth of what the pool has left. So it takes up
-     * to a seventh of what it finds. RedeploymentsTest checks what that means in a real heap.
+     * By the rule in design.md, an address may hold a sixth of what the pool has left. So it takes
+     * up to a seventh of what it finds. RedeploymentsTest checks what that means in a real heap.
      */
     private boolean mayHaveDrainedAddresses() {
         int addresses = flooders.stream().mapToInt(Flooder::addresses).sum();

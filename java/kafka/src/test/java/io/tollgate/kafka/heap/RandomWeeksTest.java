@@ -43,7 +43,8 @@ class RandomWeeksTest {
                                 "" + expirationMs,
                                 "transactional.id.expiration.ms",
                                 "" + expirationMs)))) {
-            // The forecast must not go by the expiration of the first log, which with KRaft is the metadata log.
+            // The forecast must not go by the expiration of the first log, which with KRaft is the
+            // metadata log.
             broker.addPartition("__cluster_metadata", 1);
             check(weeks, runUntilHarm(weeks, broker), lines);
         } catch (AssertionError e) {

@@ -14,7 +14,9 @@ final class Excuses {
     /** Standard deviations on top of that, so that no run fails by chance. */
     private static final double DEVIATIONS = 3;
 
-    /** No chance has a part in the lives of CI, so they may be only so many above the usual rate. */
+    /**
+     * No chance has a part in the lives of CI, so they may be only so many above the usual rate.
+     */
     private static final int MARGIN_OF_FIXED_LIVES = 3;
 
     private final Set<Excuse> ofThisLife = EnumSet.noneOf(Excuse.class);

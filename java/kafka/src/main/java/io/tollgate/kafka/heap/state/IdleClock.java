@@ -84,7 +84,9 @@ public final class IdleClock {
         }
     }
 
-    /** Notes whether the replica is catching up. It has done so up to the first call that denies it. */
+    /**
+     * Notes whether the replica is catching up. It has done so up to the first call that denies it.
+     */
     void observeSync(boolean isBehind, long endOffset, long wallMs) {
         if (isCatchingUp) {
             copied = new History(endOffset, wallMs);

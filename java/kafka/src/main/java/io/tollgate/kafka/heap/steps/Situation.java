@@ -109,7 +109,9 @@ public final class Situation {
         return Optional.of(gauge.percent() >= TELLING_PERCENT ? gauge.kind() : largest(state));
     }
 
-    /** Entries are counted and not weighed, because those of a leak are packed, and others are not. */
+    /**
+     * Entries are counted and not weighed, because those of a leak are packed, and others are not.
+     */
     private Map<String, Long> heldByTopic(Kind kind) {
         Map<String, Long> held = new HashMap<>();
         held.put(Coordinator.TOPIC, usage.inCoordinator(kind));
