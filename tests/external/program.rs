@@ -63,7 +63,13 @@ pub fn rust_program(name: &str, source: &str) -> PathBuf {
 /// Runs a command that must succeed.
 pub fn run(command: &mut Command) -> Output {
     let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
-    assert!(output.status.success(), "{command:?}: {}\n{}", output.status, errors(&output));
+    assert!(
+        output.status.success(),
+        "{command:?}: {}\n{}{}",
+        output.status,
+        printed(&output),
+        errors(&output)
+    );
     output
 }
 
