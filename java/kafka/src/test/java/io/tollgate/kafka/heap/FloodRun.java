@@ -57,14 +57,15 @@ final class FloodRun implements AutoCloseable {
     private static final double LEAST_PACKED = 0.125;
     /** Beside fixed state, step 1 begins so far below step 2. */
     private static final double BEFORE_STEP_2 = 1.0 / 16;
-    /** What the addresses share for their first bytes, divided by the replicas. */
-    private static final double POOL_OF_ADDRESSES = RESERVE * 3 / 10;
     /** The plan follows each kind of state in steps of a 64th. */
     private static final double STALE = 3.0 / 64;
     /** A client adds little with at most this much in a window, divided by the replicas. */
     private static final double LITTLE = 1.0 / 300;
     /** A new transactional ID and one transaction are charged with less than so many bytes. */
     private static final int JOB_BYTES = 2_000;
+
+    /** Leaks from so many addresses must leave room for one more, even in the smallest budget. */
+    private static final int FEW_ADDRESSES = 20;
 
     /** Its transactional ID, and its transaction in two windows that overlap. */
     static final int COMMITTER_BYTES = 1_700;
@@ -426,7 +427,7 @@ final class FloodRun implements AutoCloseable {
             assertTrue(broker.produce(neighbour, broker.newProducerId(), quiet), "another user is refused");
             Sender otherHost = Sender.of(flooders.get(0).user(0), 100 + (int) step);
             if (!broker.produce(otherHost, broker.newProducerId(), quiet)) {
-                excuse(FloodExcuse.MANY_ADDRESSES, mayHaveDrainedAddresses(), "another address is refused");
+                excuse(FloodExcuse.MANY_ADDRESSES, hasLeakWithChangingAddresses(), "another address is refused");
             }
         }
         if (step % STEPS_IN_WINDOW == scenario.budgetEntries() % STEPS_IN_WINDOW && JOB_BYTES <= little) {
@@ -438,15 +439,10 @@ final class FloodRun implements AutoCloseable {
         }
     }
 
-    /**
-     * By the rule in design.md, an address may hold a sixth of what the pool has left. So it takes
-     * up to a seventh of what it finds. RedeploymentsTest checks what that means in a real heap.
-     */
-    private boolean mayHaveDrainedAddresses() {
-        int addresses = flooders.stream().mapToInt(Flooder::addresses).sum();
-        double left = POOL_OF_ADDRESSES * budgetBytes / scenario.mostReplicas() * Math.pow(6.0 / 7, addresses);
+    /** The limit of heap.md. RedeploymentsTest checks its number of addresses in a real heap. */
+    private boolean hasLeakWithChangingAddresses() {
         return flooders.stream().anyMatch(Flooder::wasRedeployed)
-                && left / 6 < scenario.entryBytes() + broker.machine.sensors.bytesEach;
+                && flooders.stream().mapToInt(Flooder::addresses).sum() > FEW_ADDRESSES;
     }
 
     /** However often it commits, it holds one transaction. In a toy budget, even that is much. */
