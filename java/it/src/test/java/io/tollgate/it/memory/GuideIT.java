@@ -3,7 +3,7 @@ package io.tollgate.it.memory;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Release;
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Takes one broker through the leak of docs/guide.md, and runs each command of that page. Their
  * output must have each sample of the page. It also goes to target/guide.txt.
  */
-@Release
+@Ci
 class GuideIT {
     private static final String IDLE_TIME = "producer.id.quota.min.idle.ms";
     private static final String TOPIC = "orders";
