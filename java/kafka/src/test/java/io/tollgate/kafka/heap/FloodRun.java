@@ -64,7 +64,10 @@ final class FloodRun implements AutoCloseable {
     /** A new transactional ID and one transaction are charged with less than so many bytes. */
     private static final int JOB_BYTES = 2_000;
 
-    /** Leaks from so many addresses must leave room for one more, even in the smallest budget. */
+    /**
+     * Leaks from up to this many addresses must not get another address refused. This bound is the
+     * test's own, because its budgets are far smaller than those that heap.md has a number for.
+     */
     private static final int FEW_ADDRESSES = 20;
 
     /** Its transactional ID, and its transaction in two windows that overlap. */
@@ -439,7 +442,10 @@ final class FloodRun implements AutoCloseable {
         }
     }
 
-    /** The limit of heap.md. RedeploymentsTest checks its number of addresses in a real heap. */
+    /**
+     * heap.md says that such a leak can get another application of the same user refused.
+     * RedeploymentsTest checks how many addresses that takes in a heap of a real size.
+     */
     private boolean hasLeakWithChangingAddresses() {
         return flooders.stream().anyMatch(Flooder::wasRedeployed)
                 && flooders.stream().mapToInt(Flooder::addresses).sum() > FEW_ADDRESSES;
