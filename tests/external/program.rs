@@ -67,8 +67,8 @@ pub fn run(command: &mut Command) -> Output {
         output.status.success(),
         "{command:?}: {}\n{}{}",
         output.status,
-        printed(&output),
-        errors(&output)
+        String::from_utf8_lossy(&output.stdout),
+        String::from_utf8_lossy(&output.stderr)
     );
     output
 }
