@@ -31,7 +31,17 @@ static void bring(tollgate_engine *gate, const char *name, uint64_t first, uint6
     for (uint64_t id = first; id <= last; id++) tollgate_track_from(gate, principal, source, id, now);
 }
 
+/* Whether the engine's time differs from the host's. src/snapshot.rs gives the layout. */
+static int has_lead(const tollgate_snapshot *snapshot) {
+    enum { LEAD_OFFSET = 28 };
+    const uint64_t zero = 0;
+    size_t length;
+    return memcmp(tollgate_snapshot_bytes(snapshot, &length) + LEAD_OFFSET, &zero, sizeof zero) != 0;
+}
+
 static int write_one(const char *directory, const char *name, uint32_t limiter, int set_back) {
+    /* A time near the old clock would take the engine back to that clock. */
+    const uint64_t taken = start + (set_back ? 55 : 70) * MINUTE;
     char file[4096];
     tollgate_config *config = settings(limiter);
     tollgate_engine *gate = NULL;
@@ -51,12 +61,14 @@ static int write_one(const char *directory, const char *name, uint32_t limiter, 
     bring(gate, "shared", 1, 200, 1, 65);       /* a source that floods, and one that does not */
     bring(gate, "shared", 301, 303, 2, 65);
     bring(gate, "one too many", 1, 40, 0, 66);  /* goes to the overflow gate */
-    if (set_back) {                             /* the clock loses a quarter of an hour */
-        tollgate_sweep(gate, start + 51 * MINUTE);
-        tollgate_sweep(gate, start + 51 * MINUTE + 2000);
+    /* The clock loses 20 minutes. The engine follows it after five minutes of calls. */
+    for (int minute = 46; set_back && minute <= 51; minute++) tollgate_sweep(gate, start + minute * MINUTE);
+    snapshot = tollgate_snapshot_new(gate, taken);
+    if (has_lead(snapshot) != set_back) {
+        fprintf(stderr, "%s: the snapshot has the wrong lead_ms\n", name);
+        return 1;
     }
-    snapshot = tollgate_snapshot_new(gate, start + 70 * MINUTE);
-    snprintf(file, sizeof file, "%s/%s@%" PRIu64 ".tollgate", directory, name, start + 70 * MINUTE);
+    snprintf(file, sizeof file, "%s/%s@%" PRIu64 ".tollgate", directory, name, taken);
     return tollgate_snapshot_write(snapshot, NAME(file), NULL, 0) != TOLLGATE_STATUS_OK;
 }
 
