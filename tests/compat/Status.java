@@ -59,8 +59,10 @@ final class Status {
     static String status(String[] line, String address) throws Exception {
         List<String> command = new ArrayList<>(
                 List.of("java", "-XX:TieredStopAtLevel=1", "-jar", System.getProperty("compat.agent"), "status"));
+        String pid = "" + ProcessHandle.current().pid();
+        String port = address.split(":")[1];
         for (String argument : List.of(line).subList(3, line.length)) {
-            command.add(argument.replace("PID", "" + ProcessHandle.current().pid()).replace("JMX", address));
+            command.add(argument.replace("PID", pid).replace("JMX", address).replace("PORT", port));
         }
         Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
         String output = new String(process.getInputStream().readAllBytes());
