@@ -4,8 +4,8 @@
 //! same text on.
 
 use crate::error::{within, ConfigError, Double};
-use crate::filter::Window;
 use crate::quota::{Limiter, LimiterConfig, Quota};
+use crate::ring::Window;
 use std::fmt;
 
 pub const MIN_WINDOW_MS: u64 = 1_000;

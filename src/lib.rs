@@ -6,7 +6,7 @@
 //!
 #![doc = include_str!("../docs/library.md")]
 #![allow(clippy::needless_doctest_main, reason = "the page shows whole programs")]
-// Only src/ffi, src/jni, src/filter/vector.rs and src/filter/mapped.rs allow unsafe code.
+// Only src/ffi, src/jni, src/ring/vector.rs and src/memory/mapped.rs allow unsafe code.
 #![deny(unsafe_code)]
 
 /// How to use [`Engine`], which is below the limiter.
@@ -31,7 +31,9 @@ mod config;
 mod decision;
 mod error;
 mod file;
+mod key;
 mod memory;
+mod settings;
 mod small_map;
 pub mod snapshot;
 mod stats;
@@ -40,9 +42,12 @@ mod time;
 
 mod engine;
 mod filter;
+mod limiter;
 mod quota;
 pub mod rate;
-mod simple;
+mod ring;
+#[cfg(all(test, not(tollgate_loom)))]
+mod tests;
 
 #[cfg(not(tollgate_loom))]
 pub mod ffi;
@@ -53,14 +58,12 @@ pub use config::{Config, ConfigBuilder};
 pub use decision::{
     Decision, Refusal, Touch, KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STALE, KIND_THROTTLED,
 };
-pub use engine::{Engine, Pinned, PrincipalId};
+pub use engine::{Engine, FilterSize, Pinned, PrincipalId};
 pub use error::ConfigError;
-pub use filter::FilterSize;
+pub use filter::{LayeredBloomFilter, LayeredBloomFilterBuilder};
+pub use key::{AsKey, Key, ToKey};
+pub use limiter::{KeyLimiter, KeyLimiterBuilder, Reason, Refused, TenantUsage};
 pub use quota::{Limiter, Quota, SourceCount};
 pub use rate::DispatchEstimator;
-pub use simple::{
-    AsKey, Key, KeyLimiter, KeyLimiterBuilder, LayeredBloomFilter, LayeredBloomFilterBuilder, Reason,
-    Refused, TenantUsage, ToKey,
-};
 pub use snapshot::{Restored, SnapshotError};
 pub use stats::{Stats, Swept, Totals};

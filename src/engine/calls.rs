@@ -1,10 +1,12 @@
 //! The public calls about keys. decide.rs has what they share.
 
-use super::call::{Ask, Outcome};
-use super::{Engine, Principal, PrincipalId};
+use super::admit::{Ask, Outcome};
+use super::keys::{Added, Destination, Found};
+use super::principal::{Principal, PrincipalId};
+use super::Engine;
 use crate::decision::{Decision, Refusal, Touch};
-use crate::filter::{key_of, Added, Destination, Found};
 use crate::quota::SourceCount;
+use crate::ring::key_of;
 use std::cell::Cell;
 
 impl Engine {

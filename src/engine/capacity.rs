@@ -1,8 +1,9 @@
 //! Calculates the memory that an engine needs to keep its key limits.
 
-use super::Principal;
+use super::keys::most_table_bytes;
+use super::principal::Principal;
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT, MIN_MEMORY_BYTES};
-use crate::filter::{most_table_bytes, Window};
+use crate::ring::Window;
 
 /// The names for which the result holds.
 const NAME_BYTES: u64 = 64;

@@ -1,6 +1,7 @@
 //! What a `KeyLimiter` reads from its engine, beside its public calls.
 
-use super::{Engine, Principal, PrincipalId};
+use super::principal::{Principal, PrincipalId};
+use super::Engine;
 use crate::quota::Quota;
 use crate::sync::Ordering::Relaxed;
 

@@ -5,50 +5,38 @@
 //! its reason beside it, and loom-tests/weaken.py names the model that fails without it.
 
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
-use crate::filter::{SharedGrowth, Window};
 use crate::memory::{Budget, NameMemory, Reservation};
+use crate::ring::Window;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use crate::time::EngineTime;
 use crossbeam_utils::CachePadded;
+use keys::SharedGrowth;
 use principal::Principal;
 use quotas::Quotas;
 use registry::{Registry, Rows};
-use shortage::Shortage;
 use totals::LastingCounts;
+use upkeep::Shortage;
 
-mod call;
+mod admit;
 mod calls;
 mod capacity;
-mod check;
-mod decide;
-mod draft;
-mod expected;
-mod free;
-mod growth;
-mod hints;
 mod inspect;
-mod known;
-mod many;
-mod names;
-mod pages;
-mod pinned;
+mod keys;
 mod principal;
 mod quotas;
 mod registry;
 mod restore;
-mod retry;
-mod shortage;
-mod slot;
+mod size;
 #[cfg(all(test, not(tollgate_loom)))]
-pub(crate) mod stopped;
-mod sweep;
-mod tally;
+mod tests;
 mod totals;
+mod upkeep;
 
-pub(crate) use check::Checked;
+pub(crate) use admit::Checked;
+pub use admit::Pinned;
 pub(crate) use inspect::Usage;
-pub use pinned::Pinned;
 pub use principal::PrincipalId;
+pub use size::FilterSize;
 
 /// Decides for each principal whether a key is known, new and admitted, or over the quota.
 ///

@@ -4,9 +4,9 @@
 //! then looks for its quota. Each has a sequentially consistent fence in between, so at least one
 //! of them finds what the other has stored, and applies the quota. Key limits go the same way.
 
-use super::names::Names;
-use super::principal::NO_KEY_LIMIT;
-use super::{Engine, Principal, PrincipalId};
+use super::principal::{Principal, PrincipalId, NO_KEY_LIMIT};
+use super::registry::Names;
+use super::Engine;
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::sync::{fence, Arc, Ordering::SeqCst, Swap};
 use crate::{config::Config, error::ConfigError, quota::Quota};

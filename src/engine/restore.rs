@@ -5,12 +5,14 @@
 //! layer of each principal, then the next of each, and so on. Within a round, the principal that
 //! has least comes first.
 
+use super::keys::{SavedKeys, SLICES};
+use super::principal::{Principal, PrincipalId};
 use super::registry::{Rows, Seat};
-use super::{Engine, Principal, PrincipalId};
+use super::Engine;
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
-use crate::filter::{SavedKeys, Window, SLICES};
 use crate::memory::NameMemory;
 use crate::quota::gate::Gate;
+use crate::ring::Window;
 use crate::snapshot::{can_allocate, out_of_memory, Head, Reader, Restored, SnapshotError, Writer, VERSION};
 use crate::sync::Ordering::Relaxed;
 use std::cmp::Reverse;

@@ -1,7 +1,8 @@
 //! The statistics of one principal, and their sums.
 
-use super::{Engine, Principal, PrincipalId};
-use crate::filter::Window;
+use super::principal::{Principal, PrincipalId};
+use super::Engine;
+use crate::ring::Window;
 use crate::stats::{Stats, Totals};
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};

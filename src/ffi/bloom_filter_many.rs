@@ -4,7 +4,7 @@ use super::bloom_filter::tollgate_bloom_filter;
 use super::boundary::{fits_an_object, readable, writable};
 use super::key::tollgate_key;
 use super::status::{attempt, tollgate_status};
-use crate::simple::many::Operation;
+use crate::filter::many::Operation;
 use std::mem::MaybeUninit;
 
 /// After a failure no key counts as seen, so that a caller who ignores the status drops nothing as

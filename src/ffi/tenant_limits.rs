@@ -4,7 +4,7 @@ use super::boundary::ask;
 use super::key::tollgate_key;
 use super::limiter::tollgate_key_limiter;
 use super::status::{attempt, tollgate_status};
-use crate::simple::tenant_limits::Change;
+use crate::limiter::limits::Change;
 use crate::{ConfigError, Quota};
 use std::os::raw::c_char;
 use std::ptr;

@@ -25,11 +25,7 @@
 //! They never change again, so their keys can be set and counted in the next ring. That ring gets
 //! fresh claims, which share the room that is left. A layer takes a few such rounds to fill.
 
-use super::hash::KeyHash;
-use super::layer::{Layer, Place};
-use super::ring::Ring;
-use super::vector;
-use super::window::Window;
+use crate::ring::{vector, KeyHash, Layer, Place, Ring, Window};
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{step, AtomicU128, AtomicU32};
 

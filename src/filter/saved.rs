@@ -1,115 +1,195 @@
-//! Writes what a principal remembers into a snapshot, and reads it.
+//! Writes a filter's snapshot, and reads it. Numbers are little-endian.
 //!
-//! What is saved has *parts*: the slices of the table's periods, and then the layers, each the
-//! newest first. A restore that is short of memory keeps only the first ones.
+//! ```text
+//! "TGFILTER"  version u32  lost_keys u64  XXH3-64 of these 20 bytes
+//! a snapshot of an engine (src/snapshot.rs), whose overflow principal has all keys
+//! ```
+//!
+//! Each later version keeps the checksum in that place, so that a file that is too new does not
+//! look damaged.
 
-use super::hash::KeyHash;
-use super::keys::Keys;
-use super::layer::{Layer, SavedLayer};
-use super::ring::Ring;
-use super::small::SmallSet;
-use super::table::{SavedTable, Table, SLICES};
-use super::window::Window;
-use crate::memory::Budget;
-use crate::snapshot::{Reader, Writer};
-use crate::sync::Arc;
+use super::exact_keys::ExactKeys;
+use super::growth::Losses;
+use super::{LayeredBloomFilter, Settings, State};
+use crate::ring::{Layer, Ring, SavedLayer};
+use crate::snapshot::{self, out_of_memory, Head, Reader, Writer};
+use crate::SnapshotError;
+use std::error::Error;
+use std::io;
+use xxhash_rust::xxh3::xxh3_64;
 
-/// A principal's keys in a snapshot, before they take memory.
-pub(crate) struct SavedKeys<'a> {
-    /// Each key of the exact set, and when it was recorded.
-    entries: Vec<[u64; 2]>,
-    /// The newest first.
-    layers: Vec<SavedLayer<'a>>,
-    table: SavedTable<'a>,
-    /// The bytes of each part that has not expired.
-    costs: Vec<u64>,
-    /// How many of these parts are slices of the table.
-    live_slices: usize,
+pub(super) const MAGIC: &[u8; 8] = b"TGFILTER";
+const VERSION: u32 = 1;
+/// Later versions add nothing that a filter uses, and older releases could not read them.
+const SNAPSHOT_VERSION: u32 = 5;
+/// Two empty lists.
+const NO_TABLE: [u64; 2] = [0, 0];
+
+fn header(version: u32, lost_keys: u64) -> Vec<u8> {
+    let mut header = [&MAGIC[..], &version.to_le_bytes(), &lost_keys.to_le_bytes()].concat();
+    header.extend(xxh3_64(&header).to_le_bytes());
+    header
 }
 
-impl Keys {
-    pub(crate) fn write(&self, writer: &mut Writer, window: Window) {
-        self.settle();
-        // Keys move on while the bits are copied, so all counts are read first.
-        let counts: Vec<_> = self.ring.counts().collect();
-        writer.byte(self.ring.live(window).is_empty().into());
-        writer.list(self.small.entries().map(<[_; 2]>::from), Writer::numbers);
-        writer.list(counts.into_iter(), |writer, (layer, counts)| {
-            layer.write(writer, counts.moved, || counts.recorded);
-        });
-        Table::write(self.table.as_deref(), writer, window);
-    }
-}
+pub(super) fn write(filter: &LayeredBloomFilter, now_ms: u64) -> io::Result<Vec<u8>> {
+    let (taken_ms, lead_ms) = filter.time.with_lead_at(now_ms);
+    let lead_ms = lead_ms.wrapping_add_signed(filter.settings.clock.drift_ms());
+    let window = filter.window_at(taken_ms);
+    let loaded = filter.state.load();
+    let state = State::of(&loaded);
+    let ring = state.counted_ring();
+    let most_bytes = filter.memory_bytes();
 
-impl<'a> SavedKeys<'a> {
-    /// `converted` turns the time of a record into the one that it gets under the new settings.
-    pub(crate) fn read(
-        reader: &mut Reader<'a>,
-        window: Window,
-        converted: impl Fn(u64) -> u64,
-    ) -> Option<Self> {
-        let _has_no_live_layer = reader.flag()?;
-        let mut entries: Vec<[u64; 2]> = reader.list(Reader::numbers)?;
-        let mut layers = reader.list(SavedLayer::read)?;
-        layers.reverse();
-        let mut table = if reader.version < 5 { SavedTable::default() } else { SavedTable::read(reader)? };
-        let of_set = entries.iter_mut().map(|[_, recorded_ms]| recorded_ms);
-        let of_layers = layers.iter_mut().map(|layer| &mut layer.start_ms);
-        for time_ms in of_set.chain(of_layers).chain(&mut table.starts_ms) {
-            *time_ms = converted(*time_ms);
-        }
-        let mut costs = table.costs(window);
-        let live_slices = costs.len();
-        let retained = layers.iter().take_while(|layer| window.is_retained(layer.start_ms));
-        costs.extend(retained.map(|layer| Layer::bytes_for(layer.shape)));
-        Some(Self { entries, layers, table, costs, live_slices })
-    }
-
-    /// All layers, expired ones too. A period of the table counts as one.
-    pub(crate) fn layers(&self) -> usize {
-        self.table.starts_ms.len() + self.layers.len()
-    }
-
-    /// How many of those the first `parts` hold whole.
-    pub(crate) fn layers_in(&self, parts: usize) -> usize {
-        let slices = parts.min(self.live_slices);
-        slices / SLICES + (parts - slices)
-    }
-
-    /// The bytes of a part. `None` if it has expired, or there is no such part.
-    pub(crate) fn cost_of(&self, part: usize) -> Option<u64> {
-        self.costs.get(part).copied()
-    }
-
-    /// The exact set and the first `parts`, for which the budget must have room.
-    pub(crate) fn restore(&self, parts: usize, window: Window, seed: u64, budget: &Budget) -> Option<Keys> {
-        let slices = parts.min(self.live_slices);
-        let table = self.table.restore(slices, window, budget);
-        let empty = |start_ms, shape| {
-            Some(Layer::reserved(start_ms, shape, budget.reserve(Layer::bytes_for(shape))?))
-        };
-        let layers: Vec<_> =
-            self.layers[..parts - slices].iter().map(|saved| saved.restore(empty)).collect::<Option<_>>()?;
-        let mut small = SmallSet::new();
-        for &[key, recorded_ms] in &self.entries {
-            let hash = KeyHash::new(key, seed);
-            // Older releases left a key in the set when they recorded it again in a layer.
-            let mut newer = layers.iter().take_while(|layer| layer.start_ms > recorded_ms);
-            let is_in_layer = newer.any(|layer| layer.contains(hash));
-            // And a key may have moved to the table while the snapshot was written.
-            let is_in_table = table.as_ref().is_some_and(|table| table.recorded_ms(hash).is_some());
-            let then = Window { now_ms: recorded_ms, ..window };
-            // A forged snapshot may hold more entries than a set, and loses them.
-            if window.is_retained(recorded_ms)
-                && !is_in_layer
-                && !is_in_table
-                && small.has_room_for(key, then)
-            {
-                small.record(key, then);
+    let mut writer = Writer::new(SNAPSHOT_VERSION, most_bytes);
+    Head { seed: filter.seed, taken_ms, lead_ms, period_ms: window.period_ms }.write(&mut writer);
+    write_principal(&mut writer, taken_ms, ring.live(window).is_empty());
+    writer.list(filter.exact_keys.beside(&ring, filter.seed, window), Writer::numbers);
+    writer.list(ring.counts(), |writer, (layer, counts)| {
+        let is_newest = layer.is(&ring[0]);
+        layer.write(writer, counts.moved, || {
+            if is_newest {
+                recorded_by_now(filter, layer)
+            } else {
+                counts.recorded
             }
+        });
+    });
+    writer.numbers(NO_TABLE);
+    let mut bytes = writer.finish().ok_or_else(|| out_of_memory("a snapshot", most_bytes))?;
+    add_header(&mut bytes, state.losses.keys)?;
+    Ok(bytes)
+}
+
+/// The count must cover the keys that came while the bits were copied, or a restored filter would
+/// overfill the layer. One that was dropped meanwhile counts as full.
+fn recorded_by_now(filter: &LayeredBloomFilter, layer: &Layer) -> u64 {
+    let ring = State::of(&filter.state.load()).counted_ring();
+    let index = ring.iter().position(|held| held.is(layer));
+    index.map_or(layer.info.shape.capacity, |index| ring.recorded_in(index))
+}
+
+/// The start of a list with one principal, up to its keys. A filter uses none of these fields.
+fn write_principal(writer: &mut Writer, last_call_ms: u64, has_no_live_layer: bool) {
+    let (principals, name_length) = (1, 0);
+    writer.numbers([principals, name_length]);
+    let (is_overflow, has_spare_slot) = (1, 0);
+    writer.byte(is_overflow);
+    writer.byte(has_spare_slot);
+    writer.numbers([last_call_ms]);
+    let counters = [0; 5];
+    writer.numbers(counters);
+    let no_quota = [f64::NAN.to_bits(), f64::NAN.to_bits(), 0];
+    writer.numbers(no_quota);
+    writer.byte(has_no_live_layer.into());
+}
+
+/// What a file holds, before it takes memory.
+struct Saved<'a> {
+    head: Head,
+    exact_keys: Vec<[u64; 2]>,
+    /// The oldest first.
+    layers: Vec<SavedLayer<'a>>,
+}
+
+impl<'a> Saved<'a> {
+    fn read(mut reader: Reader<'a>) -> Option<Self> {
+        /// What `write_principal` writes after the number of principals.
+        const PRINCIPAL_BYTES: usize = 10 * size_of::<u64>() + 3;
+        let head = Head::read(&mut reader)?;
+        let has_one_principal = reader.numbers()? == [1];
+        reader.rest.split_off(..PRINCIPAL_BYTES)?;
+        let exact_keys = reader.list(Reader::numbers)?;
+        let layers = reader.list(SavedLayer::read)?;
+        let is_whole = reader.version == SNAPSHOT_VERSION
+            && has_one_principal
+            && reader.numbers()? == NO_TABLE
+            && reader.rest.is_empty();
+        is_whole.then_some(Self { head, exact_keys, layers })
+    }
+}
+
+/// Keeps the newest live layers that fit into the limit, and counts the others as lost.
+pub(super) fn read(settings: Settings, bytes: &[u8]) -> io::Result<LayeredBloomFilter> {
+    let (mut lost_keys, snapshot) = split(bytes)?;
+    let reader = Reader::new(snapshot).map_err(invalid_data)?;
+    // If the checksum fits and the contents do not, another program wrote this format.
+    let Saved { head, exact_keys, mut layers } =
+        Saved::read(reader).ok_or_else(|| invalid_data(SnapshotError::Damaged))?;
+
+    let mut filter = LayeredBloomFilter::empty(settings, head.seed);
+    filter.time.resume(head.taken_ms, head.lead_ms, filter.settings.clock.now_ms());
+    let window = filter.window_at(filter.time.latest_ms());
+    let converted = |recorded_ms| head.converted(recorded_ms, window.period_ms);
+    for layer in &mut layers {
+        layer.start_ms = converted(layer.start_ms);
+    }
+
+    let mut kept = Vec::new();
+    let mut bytes = 0;
+    for layer in layers.iter().rev().take_while(|layer| window.is_live(layer.start_ms)) {
+        bytes += Layer::bytes_for(layer.shape);
+        if bytes > filter.settings.growth.limit() {
+            lost_keys = lost_keys.saturating_add(layer.counts.lost_with_layer());
+            continue;
         }
-        let mut keys = Keys::holding(Ring::of(&layers), small);
-        keys.table = table.map(Arc::new);
-        Some(keys)
+        let restored = layer.restore(|start_ms, shape| Layer::new(start_ms, shape, &filter.releases));
+        kept.push(restored.ok_or_else(|| out_of_memory("a restore", snapshot.len() as u64))?);
+    }
+    filter.state.store(Some(State::new(Ring::of(&kept), Losses::earlier(lost_keys), window)));
+    let exact_keys = exact_keys.into_iter().map(|[key, recorded_ms]| [key, converted(recorded_ms)]);
+    filter.exact_keys = ExactKeys::new(exact_keys.filter(|&[_, recorded_ms]| window.is_live(recorded_ms)));
+    Ok(filter)
+}
+
+/// Puts the header before an engine's snapshot, without a second copy of it.
+fn add_header(snapshot: &mut Vec<u8>, lost_keys: u64) -> io::Result<()> {
+    let header = header(VERSION, lost_keys);
+    let bytes = (header.len() + snapshot.len()) as u64;
+    snapshot.try_reserve_exact(header.len()).map_err(|_| out_of_memory("a snapshot", bytes))?;
+    snapshot.splice(..0, header);
+    Ok(())
+}
+
+/// Returns the lost keys, and the engine's snapshot.
+fn split(bytes: &[u8]) -> io::Result<(u64, &[u8])> {
+    let Some(fields) = bytes.strip_prefix(MAGIC) else {
+        if !bytes.starts_with(snapshot::MAGIC) {
+            return Err(invalid_data(SnapshotError::NotASnapshot));
+        }
+        return Err(invalid_data(
+            "this is a snapshot of a KeyLimiter or an Engine, not of a LayeredBloomFilter",
+        ));
+    };
+    let damaged = || invalid_data(SnapshotError::Damaged);
+    let (version, fields) = fields.split_first_chunk().ok_or_else(damaged)?;
+    let version = u32::from_le_bytes(*version);
+    let lost_keys = u64::from_le_bytes(*fields.first_chunk().ok_or_else(damaged)?);
+    let snapshot = bytes.strip_prefix(&header(version, lost_keys)[..]).ok_or_else(damaged)?;
+    if version != VERSION {
+        let why = format!("filter snapshot version {version}: this library reads version {VERSION}");
+        return Err(invalid_data(why));
+    }
+    Ok((lost_keys, snapshot))
+}
+
+pub(crate) fn refuse_for_limiter(bytes: &[u8]) -> io::Result<()> {
+    if bytes.starts_with(MAGIC) {
+        return Err(invalid_data("this is a snapshot of a LayeredBloomFilter, not of a KeyLimiter"));
+    }
+    Ok(())
+}
+
+fn invalid_data(why: impl Into<Box<dyn Error + Send + Sync>>) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, why)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_later_version_is_not_called_damaged() {
+        let error = split(&header(2, 0)).unwrap_err();
+        assert_eq!(error.to_string(), "filter snapshot version 2: this library reads version 1");
     }
 }

@@ -8,6 +8,7 @@
 
 mod clock;
 mod run;
+pub(crate) mod source;
 
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};

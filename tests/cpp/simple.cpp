@@ -168,7 +168,7 @@ void a_filter_opens_only_a_filters_file(const std::string& path) {
 // docs/formats.md lists the sample's keys.
 void a_filter_from_rust_has_the_same_keys() {
     const std::string source = __FILE__;
-    const std::string path = source.substr(0, source.rfind('/')) + "/../../src/simple/tests/filter-1.snapshot";
+    const std::string path = source.substr(0, source.rfind('/')) + "/../../src/tests/filter-1.snapshot";
     auto now = 0ms;
     const auto config = BloomFilterConfig().clock([&] { return now; });
     const auto filter = must(LayeredBloomFilter::try_restore_file(1000, 1h, 0.001, path, config));

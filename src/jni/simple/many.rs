@@ -1,10 +1,10 @@
 //! The native method of `io.tollgate.LayeredBloomFilter` that takes many keys.
 
 use super::{bloom_filter::CLASS, replaced_time};
+use crate::filter::many::Operation;
 use crate::jni::boundary::{cold, Refused};
 use crate::jni::closable::open_as;
 use crate::jni::snapshot::copy_of;
-use crate::simple::many::Operation;
 use crate::{Key, LayeredBloomFilter};
 use jni::objects::{JBooleanArray, JByteArray, JClass, JLongArray};
 use jni::sys::{jboolean, jint, jlong};

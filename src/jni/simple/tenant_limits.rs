@@ -4,7 +4,7 @@ use super::{key::KeyBuffer, limiter::CLASS, replaced_time};
 use crate::jni::boundary::{count, warm, Refused};
 use crate::jni::closable::open_as;
 use crate::jni::quota::key_limit;
-use crate::simple::tenant_limits::Change;
+use crate::limiter::limits::Change;
 use crate::{KeyLimiter, Quota};
 use jni::objects::{JByteArray, JClass};
 use jni::sys::{jdouble, jint, jlong};

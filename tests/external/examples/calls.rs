@@ -59,15 +59,19 @@ fn no_language_lacks_a_call_of_a_row() {
 #[test]
 fn the_rust_column_is_true() {
     let mut source = read("src/config.rs");
-    for file in fs::read_dir(root().join("src/engine")).expect("src/engine") {
-        source += &fs::read_to_string(file.expect("a file").path()).unwrap_or_default();
+    let mut paths = vec![root().join("src/engine")];
+    while let Some(path) = paths.pop() {
+        match fs::read_dir(&path) {
+            Ok(files) => paths.extend(files.map(|file| file.expect("a file").path())),
+            Err(_) => source += &fs::read_to_string(path).expect("a source"),
+        }
     }
     let engine = lines_between(&source, "\nimpl Engine {", "\n}");
     let settings = lines_between(&source, "\nimpl ConfigBuilder {", "\n}");
     let public = engine.chain(settings).filter(|line| line.starts_with("    pub fn "));
     let mut declared: Names = public.filter_map(function).collect();
     for (file, name) in [
-        ("src/filter/size.rs", "size_of_filter"),
+        ("src/engine/size.rs", "size_of_filter"),
         ("src/snapshot.rs", "read_file"),
         ("src/snapshot.rs", "write_file"),
     ] {

@@ -1,0 +1,114 @@
+//! Keeps a principal loaded for the keys of one request.
+
+use super::call::Call;
+use super::Ask;
+use crate::decision::Decision;
+use crate::engine::principal::PrincipalId;
+use crate::engine::registry::Loaded;
+use crate::engine::Engine;
+use crate::sync::Ordering::Relaxed;
+
+/// A principal at one time, for the keys of one request. [`Engine::pin`] creates it.
+///
+/// Its answers are those of the engine's own calls with that time. Known keys are about twice as
+/// fast, because the principal stays loaded. They count in the statistics when the handle is
+/// dropped. A key that [ends](Engine::forget) meanwhile may still be known to it.
+///
+/// Drop it when the request ends. While it lives, it keeps the principal's layers in memory, even
+/// evicted ones. If the memory is full, one call waits a tenth of a second for them, and later ones
+/// do without that memory.
+#[must_use]
+pub struct Pinned<'a> {
+    engine: &'a Engine,
+    /// `None` if the number is no handle.
+    call: Option<Call<'a>>,
+    /// `None` if the handle is stale.
+    loaded: Option<Loaded>,
+    /// Known keys that the engine has not counted yet.
+    known: usize,
+}
+
+impl Engine {
+    /// Returns a handle that keeps a principal loaded, for keys that come one by one.
+    ///
+    /// If all keys are at hand, [`track_many`](Self::track_many) is faster.
+    ///
+    /// # Examples
+    /// ```
+    /// use tollgate::{Config, Decision, Engine};
+    ///
+    /// let engine = Engine::new(Config::builder().seed(0x5eed).build()?);
+    /// let mut alice = engine.pin(engine.intern("alice", 0), 0);
+    /// assert_eq!(alice.track(7), Decision::Admitted);
+    /// assert_eq!(alice.track(7), Decision::Known);
+    /// # Ok::<(), tollgate::ConfigError>(())
+    /// ```
+    #[inline]
+    pub fn pin(&self, id: PrincipalId, now_ms: u64) -> Pinned<'_> {
+        let call = self.begin(id, Ask::Charge { source: None }, now_ms);
+        let loaded = call.as_ref().and_then(load_unless_stale);
+        Pinned { engine: self, call, loaded, known: 0 }
+    }
+}
+
+#[inline]
+fn load_unless_stale(call: &Call<'_>) -> Option<Loaded> {
+    let loaded = call.seat.slot.load();
+    call.enter(&loaded)?;
+    Some(loaded)
+}
+
+impl<'a> Pinned<'a> {
+    /// Decides about one key, like [`Engine::track`].
+    #[inline]
+    pub fn track(&mut self, key: u64) -> Decision {
+        self.charge(None, key)
+    }
+
+    /// Decides about one key that comes from a source, like [`Engine::track_from`].
+    #[inline]
+    pub fn track_from(&mut self, source: u64, key: u64) -> Decision {
+        self.charge(Some(source), key)
+    }
+
+    #[inline(always)]
+    fn charge(&mut self, source: Option<u64>, key: u64) -> Decision {
+        let Some(call) = &mut self.call else { return Decision::Stale };
+        let Some(principal) = self.loaded.as_deref().and_then(Option::as_deref) else {
+            return Decision::Stale;
+        };
+        // A sweep moves the time by a window, so no key of a dropped principal is recent then.
+        self.engine.move_to_latest_time(call);
+        if principal.keys.is_recent(self.engine.hashed(key), call.window) {
+            self.known += 1;
+            return Decision::Known;
+        }
+        let call = Call { ask: Ask::Charge { source }, ..*call };
+        self.decide_on_newest_value(call, key)
+    }
+
+    /// The pinned value may be out of date, so it can't admit or refuse.
+    #[inline(never)]
+    fn decide_on_newest_value(&mut self, mut call: Call<'a>, key: u64) -> Decision {
+        // Otherwise the call could wait for memory that this handle holds.
+        self.loaded = None;
+        let outcome = self.engine.decide_one(call, call.seat.slot.load(), self.engine.hashed(key));
+        self.engine.move_to_latest_time(&mut call);
+        self.loaded = load_unless_stale(&call);
+        self.call = Some(call);
+        outcome.decision()
+    }
+}
+
+impl Drop for Pinned<'_> {
+    #[inline]
+    fn drop(&mut self) {
+        let Some(call) = &self.call else { return };
+        if self.engine.is_live(call.id) {
+            call.count_known(self.known);
+        } else {
+            // The slot may belong to another principal by now.
+            self.engine.known_of_dropped.fetch_add(self.known as u64, Relaxed);
+        }
+    }
+}

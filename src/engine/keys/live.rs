@@ -1,0 +1,89 @@
+//! Counts the keys that a principal remembers, and calculates when there will be fewer.
+//!
+//! A key counts once, where it was last recorded: in the exact set, in the table, or in a layer.
+//! When it is recorded again, the newer layer gains it and the older one loses it. The oldest
+//! layer is read first, so a key that moves between the layers of this value may count twice, but
+//! is not missed. If it moves to the layer of a newer value, no swap can follow on this one.
+
+use super::{Added, Keys, SMALL_CAPACITY};
+use crate::ring::{Cohort, Window};
+use crate::stats::Stats;
+
+impl Keys {
+    /// Visits one cohort for each key of the exact set, for each period of the table, and for each
+    /// layer.
+    #[inline(always)]
+    fn for_each_cohort(&self, tallied: Added, window: Window, mut visit: impl FnMut(Cohort)) {
+        let mut visit = |recorded_ms, count| {
+            if count > 0 && window.is_live(recorded_ms) {
+                visit(Cohort { recorded_ms, count });
+            }
+        };
+        if !self.small.is_empty() {
+            self.small.entries().for_each(|(_, recorded_ms)| visit(recorded_ms, 1));
+        }
+        if let Some(table) = &self.table {
+            table.periods_with(tallied).for_each(|period| visit(period.recorded_ms, period.count));
+        }
+        for (layer, counts) in self.ring.counts() {
+            visit(layer.start_ms, counts.held());
+        }
+    }
+
+    /// The live keys that were recorded at `since_ms` or later, and when the oldest of them was.
+    /// The sum saturates, because a restored count may be any number.
+    #[inline(always)]
+    fn live_since(&self, since_ms: u64, tallied: Added, window: Window) -> Cohort {
+        let mut all = Cohort { recorded_ms: u64::MAX, count: 0 };
+        self.for_each_cohort(tallied, window, |cohort| {
+            if cohort.recorded_ms >= since_ms {
+                all.recorded_ms = all.recorded_ms.min(cohort.recorded_ms);
+                all.count = all.count.saturating_add(cohort.count);
+            }
+        });
+        all
+    }
+
+    /// Milliseconds until at most `most` keys are live, if none comes again. 0 if that is so now.
+    #[inline(always)]
+    pub(crate) fn wait_for_at_most(&self, most: u64, tallied: Added, window: Window) -> u64 {
+        // If the exact set holds all keys, and few enough, their ages do not matter.
+        if self.table.is_none() && self.ring.is_empty() && self.small.len() as u64 <= most {
+            return 0;
+        }
+        let mut wait_ms = 0;
+        let mut since_ms = 0;
+        loop {
+            let left = self.live_since(since_ms, tallied, window);
+            if left.count <= most {
+                return wait_ms;
+            }
+            wait_ms = window.window_ms - window.now_ms.saturating_sub(left.recorded_ms);
+            // At least one key expires after that wait. If there is only one too many, that is
+            // enough, and no second pass is needed.
+            match left.recorded_ms.checked_add(1) {
+                Some(later_ms) if left.count - 1 > most => since_ms = later_ms,
+                _ => return wait_ms,
+            }
+        }
+    }
+
+    /// The part of the statistics that follows from what is remembered.
+    pub(crate) fn stats(&self, window: Window) -> Stats {
+        let live_pids = self.live_since(0, Added::default(), window).count;
+        let layers = self.ring.live(window);
+        let exact_capacity = SMALL_CAPACITY as u64 + self.table.as_ref().map_or(0, |table| table.capacity());
+        let fill = match layers.first() {
+            Some(newest) => self.ring.recorded_in(0) as f64 / newest.info.shape.capacity as f64,
+            None => live_pids as f64 / exact_capacity as f64,
+        };
+        let passes_all: f64 = layers.iter().map(|layer| 1.0 - layer.false_positive_rate()).product();
+        Stats {
+            live_pids,
+            layers: layers.len() as u64,
+            fill,
+            false_positive_rate: 1.0 - passes_all,
+            ..Stats::default()
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! The exact set of a small principal: up to 64 keys, each with the time when it was last recorded.
+//! It has no false positives.
+
+use crate::ring::Window;
+use crate::small_map::{SmallMap, INLINE};
+
+/// Two under a model checker, so that a set grows into a filter within the steps it can explore.
+pub(crate) const SMALL_CAPACITY: usize = if cfg!(tollgate_loom) { 2 } else { 64 };
+
+type RecordedTimes = SmallMap<u64, { SMALL_CAPACITY - INLINE }>;
+
+#[derive(Clone)]
+pub(crate) struct SmallSet(RecordedTimes);
+
+impl SmallSet {
+    /// The bytes that a set holds outside its principal's value.
+    pub(crate) const BYTES: u64 = RecordedTimes::BYTES;
+
+    pub(crate) fn new() -> Self {
+        Self(RecordedTimes::new())
+    }
+
+    #[inline]
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// The keys, live or not.
+    #[inline]
+    pub(crate) fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// When a key was last recorded, however long ago.
+    #[inline]
+    pub(crate) fn recorded_ms(&self, key: u64) -> Option<u64> {
+        self.0.get(key)
+    }
+
+    /// `false` if all entries are live, and hold other keys.
+    pub(crate) fn has_room_for(&self, key: u64, window: Window) -> bool {
+        !self.0.is_full()
+            || self.entries().any(|(held, recorded_ms)| held == key || !window.is_live(recorded_ms))
+    }
+
+    pub(crate) fn record(&mut self, key: u64, window: Window) {
+        debug_assert!(self.has_room_for(key, window));
+        self.drop_expired(window);
+        let before_ms = self.recorded_ms(key);
+        // An entry that can still show a ghost makes room only if nothing else does.
+        if before_ms.is_none() && self.0.is_full() {
+            if let Some((oldest, _)) = self.entries().min_by_key(|&(_, recorded_ms)| recorded_ms) {
+                self.0.remove(oldest);
+            }
+        }
+        self.0.insert(key, window.now_ms.max(before_ms.unwrap_or(0)));
+    }
+
+    #[inline]
+    pub(crate) fn remove(&mut self, key: u64) {
+        self.0.remove(key);
+    }
+
+    /// Drops the keys that are past their ghost period.
+    pub(crate) fn drop_expired(&mut self, window: Window) {
+        self.0.retain(|recorded_ms| window.is_retained(recorded_ms));
+    }
+
+    /// The keys, and when each was last recorded.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
+        self.0.entries()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const WINDOW: Window = Window { now_ms: 10, window_ms: 400, period_ms: 100 };
+
+    fn with_all(mut set: SmallSet, keys: impl IntoIterator<Item = u64>, now_ms: u64) -> SmallSet {
+        keys.into_iter().for_each(|key| set.record(key, Window { now_ms, ..WINDOW }));
+        set
+    }
+
+    #[test]
+    fn sixty_four_keys_are_exact_and_the_next_is_refused() {
+        let set = with_all(SmallSet::new(), 0..64, 10);
+        assert!(!set.has_room_for(64, WINDOW) && set.has_room_for(63, WINDOW));
+        assert!((0..64).all(|key| set.recorded_ms(key) == Some(10)));
+        assert!((64..100_000).all(|key| set.recorded_ms(key).is_none()));
+        assert!(with_all(SmallSet::new(), [7], 10).recorded_ms(0).is_none());
+    }
+
+    #[test]
+    fn expired_entries_are_used_again_and_ghosts_last() {
+        let set = with_all(with_all(SmallSet::new(), 0..32, 0), 100..131, 50);
+        let set = with_all(set, [200, 201], 460);
+        assert_eq!((0..32).filter(|&key| set.recorded_ms(key) == Some(0)).count(), 31);
+        let set = with_all(set, 300..331, 520);
+        assert!((0..32).all(|key| set.recorded_ms(key).is_none()));
+        assert_eq!(set.recorded_ms(130), Some(50));
+    }
+
+    #[test]
+    fn the_ends_of_time_are_legal() {
+        let set = with_all(with_all(SmallSet::new(), [1], 0), [2], u64::MAX);
+        assert_eq!((set.recorded_ms(2), set.recorded_ms(1)), (Some(u64::MAX), None));
+    }
+}

@@ -1,0 +1,81 @@
+//! Calculates how much memory a filter will take.
+
+use crate::config::Config;
+use crate::ring::shape::{rate_of_load, Sizing};
+
+/// The calculated size of one principal's filter, from [`Config::size_of_filter`].
+///
+/// It holds once the principal has outgrown the exact set of 64 keys. [`Stats`](crate::Stats) say
+/// what an engine really uses.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct FilterSize {
+    /// Keys for which one layer has room, at least as many as were asked for.
+    pub layer_pids: u64,
+    /// Size of one layer in bits.
+    pub layer_bits: u64,
+    /// Size of one layer in bytes.
+    pub layer_bytes: u64,
+    /// Layers held at once: L, and one expired layer that is kept to count ghosts.
+    pub layers: u64,
+    /// Size of all these layers in bytes.
+    pub bytes: u64,
+    /// The share of never-seen keys that is called Known when L layers are full. It is at most the
+    /// config's rate, and far below that for a quota of up to 100,000 an hour.
+    pub false_positive_rate: f64,
+}
+
+impl Config {
+    /// Returns the size of a filter that remembers `keys` keys at once, for a principal with a
+    /// quota.
+    ///
+    /// The keys are expected to come evenly over a window. The size is not limited to
+    /// `max_memory_bytes`. An engine for one principal needs these bytes and 1 MiB more.
+    ///
+    /// src/ring/shape.rs has the formula. docs/measurements.md has the bytes for each key.
+    ///
+    /// # Examples
+    /// ```
+    /// let config = tollgate::Config::builder().seed(0x5eed).build()?;
+    /// assert!(config.size_of_filter(1_000).bytes < 16_384);
+    /// # Ok::<(), tollgate::ConfigError>(())
+    /// ```
+    #[must_use]
+    pub fn size_of_filter(&self, keys: u64) -> FilterSize {
+        let layers = self.layers();
+        let sizing = Sizing::new(self.false_positive_rate(), layers, u64::MAX).under_quota();
+        let shape = sizing.shape(keys.div_ceil(u64::from(layers)), 0);
+        let passes = 1.0 - rate_of_load(shape.capacity as f64 / shape.blocks as f64);
+        let held = u64::from(layers) + 1;
+        FilterSize {
+            layer_pids: shape.capacity,
+            layer_bits: shape.bytes().saturating_mul(8),
+            layer_bytes: shape.bytes(),
+            layers: held,
+            bytes: shape.bytes().saturating_mul(held),
+            false_positive_rate: 1.0 - passes.powi(layers as i32),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_thousand_keys_an_hour() {
+        let config = Config::builder().seed(1).build().unwrap();
+        let size = config.size_of_filter(1000);
+        assert!((250..275).contains(&size.layer_pids), "{size:?}");
+        assert_eq!((size.layers, size.layer_bits), (5, size.layer_bytes * 8));
+        assert_eq!(size.bytes, 5 * size.layer_bytes);
+        assert!(size.layer_bytes as f64 <= 11.0 * size.layer_pids as f64, "{size:?}");
+        assert!(size.false_positive_rate > 2e-7 && size.false_positive_rate < 3e-7, "{size:?}");
+    }
+
+    #[test]
+    fn the_ends_are_legal() {
+        let config = Config::builder().seed(1).layers(64).false_positive_rate(1e-6).build().unwrap();
+        assert!(config.size_of_filter(0).layer_pids >= 1);
+        assert_eq!(config.size_of_filter(u64::MAX).bytes, u64::MAX);
+    }
+}

@@ -1,0 +1,38 @@
+//! Sizes layers for keys that a host has announced without a quota.
+
+use crate::decision::Decision;
+use crate::engine::principal::{Principal, PrincipalId};
+use crate::engine::Engine;
+use crate::ring::Layer;
+
+impl Engine {
+    /// Like [`track`](Self::track), for a principal without limits that is expected to bring
+    /// `keys_per_window` new keys. Once its exact set is full, it gets a layer for a period of
+    /// them, if that memory is free. Later layers follow the keys that have come.
+    #[cfg_attr(any(not(feature = "jni"), tollgate_loom), allow(dead_code, reason = "only Java calls it"))]
+    pub(crate) fn track_expecting(
+        &self,
+        id: PrincipalId,
+        key: u64,
+        keys_per_window: u64,
+        now_ms: u64,
+    ) -> Decision {
+        let decision = self.track(id, key, now_ms);
+        if decision != Decision::Admitted {
+            return decision;
+        }
+        let window = self.window(self.time.at(now_ms));
+        let first_layer = |principal: &Principal| {
+            if principal.has_key_limit() || !principal.keys.needs_first_layer(window) {
+                return None;
+            }
+            Some(self.growth.announced_layer(&principal.keys, keys_per_window, window))
+        };
+        if let Some(shape) = self.registry.peek(id, first_layer).flatten() {
+            if let Some(memory) = self.budget.reserve(Layer::bytes_for(shape)) {
+                self.publish_layer(id, &Layer::reserved(window.now_ms, shape, memory), window);
+            }
+        }
+        decision
+    }
+}

@@ -1,0 +1,275 @@
+//! Finds memory for layers and names. These are the only places where a call waits.
+//!
+//! Names, principals and their exact sets may take half of the memory; the layers have what is
+//! left. So many principals cannot starve the layers. Nor can large layers keep a new name out:
+//! they are evicted for it. No caller may hold a value here, or its layers could not come free.
+//!
+//! What holds an active key under a key limit is never evicted: neither a table nor a live layer.
+
+mod expected;
+mod pages;
+mod shortage;
+mod sweep;
+
+pub(crate) use shortage::Shortage;
+
+use super::keys::Overfill;
+use super::principal::{CountedSources, Principal, PrincipalId};
+use super::registry::{Seat, Slot};
+use super::Engine;
+use crate::memory::{NameMemory, Reservation};
+use crate::ring::{Layer, Window};
+use crate::sync::{pause, Arc, Ordering::Relaxed};
+use std::collections::BinaryHeap;
+use sweep::drop_expired;
+
+/// They take some microseconds.
+const FEW_PAUSES: u32 = 8;
+/// They take about a tenth of a second.
+const MANY_PAUSES: u32 = 110;
+/// An eviction also frees a sixteenth of the memory, so that the next one is not due at once.
+const EVICTION_HEADROOM_DIVISOR: u64 = 16;
+
+/// How far a call has come that needs another layer or page.
+#[derive(Default)]
+pub(crate) struct Growth {
+    pub(crate) overfill: Overfill,
+    /// Apart from `overfill`, because a key limit may come after the call has added a layer.
+    pub(crate) lacks_page: bool,
+    pauses: u32,
+}
+
+/// Whether a call still needs the memory for which it evicts.
+type IsNeeded<'a> = &'a dyn Fn() -> bool;
+
+/// How long a call waits for memory.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Patience {
+    /// The call can do without it for a while.
+    Brief,
+    Long,
+}
+
+#[derive(PartialEq)]
+enum Eviction {
+    Unhindered,
+    /// Active keys under a key limit hold memory, and no wait will free that.
+    HasSpared,
+}
+
+/// What came of a try to add a layer.
+pub(crate) enum LayerTry {
+    Added,
+    NoMemory,
+    /// Another thread has added it, or dropped the principal.
+    NotNeeded,
+}
+
+impl Engine {
+    /// Takes one step towards a layer with room.
+    #[cold]
+    pub(crate) fn grow(&self, slot: &Slot, id: PrincipalId, window: Window, growth: &mut Growth) {
+        // If each thread made a layer, they would evict for memory that nobody needs. But the
+        // thread that makes it may be gone, so nobody waits for long.
+        let is_another_growing = slot.growing.swap(1, Relaxed) != 0;
+        if is_another_growing && growth.pauses < MANY_PAUSES {
+            pause(growth.pauses);
+            growth.pauses += 1;
+            growth.overfill = Overfill::Double;
+            return;
+        }
+        match self.try_to_add_layer(id, window) {
+            LayerTry::Added | LayerTry::NoMemory => growth.overfill = Overfill::Any,
+            LayerTry::NotNeeded => {}
+        }
+        slot.growing.store(0, Relaxed);
+    }
+
+    fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
+        let next_layer = |principal: &Principal| {
+            let per_hour = principal.gate.quota().map(|quota| quota.rate_per_hour());
+            self.growth.next_layer(&principal.keys, per_hour, self.budget.used(), window)
+        };
+        let Some((start_ms, shape)) = self.registry.with(id, next_layer).flatten() else {
+            return LayerTry::NotNeeded;
+        };
+        // A full layer of this period will do for a while, so only the first one is waited for.
+        let patience = if shape.growth == 0 { Patience::Long } else { Patience::Brief };
+        // Another thread may add it meanwhile.
+        let is_missing = |principal: &Principal| principal.keys.ring.room(window) == 0;
+        let is_needed = || self.registry.with(id, is_missing).unwrap_or(false);
+        let Some(memory) = self.reserve_while(Layer::bytes_for(shape), patience, &is_needed) else {
+            return if is_needed() { LayerTry::NoMemory } else { LayerTry::NotNeeded };
+        };
+        self.publish_layer(id, &Layer::reserved(start_ms, shape, memory), window)
+    }
+
+    pub(crate) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> LayerTry {
+        let is_added = self.registry.change(id, |old| {
+            if !old.keys.ring.is_next(layer, window) {
+                return None;
+            }
+            let mut next = old.successor();
+            next.keys.add_layer(layer, window);
+            Some(next)
+        });
+        if is_added {
+            self.shortage.end();
+            LayerTry::Added
+        } else {
+            LayerTry::NotNeeded
+        }
+    }
+
+    /// Lets a principal count its sources, if there is memory for that.
+    #[cold]
+    pub(crate) fn add_sources(&self, id: PrincipalId, now_ms: u64) {
+        let Some(memory) = self.reserve_for_name(CountedSources::BYTES) else {
+            self.ignored_sources.fetch_add(1, Relaxed);
+            return;
+        };
+        let sources = Arc::new(CountedSources::new(memory, now_ms));
+        self.registry.change(id, |old| {
+            if old.sources.is_some() {
+                return None;
+            }
+            Some(Principal { sources: Some(Arc::clone(&sources)), ..old.successor() })
+        });
+    }
+
+    pub(crate) fn reserve_for_name(&self, bytes: u64) -> Option<NameMemory> {
+        let in_names_part = self.names_budget.reserve(bytes)?;
+        let in_total = self.reserve(bytes, Patience::Long)?;
+        Some(NameMemory::new(in_names_part, in_total))
+    }
+
+    /// Evicts layers if need be. Once a long wait for their readers has failed, no other follows.
+    pub(crate) fn reserve(&self, bytes: u64, patience: Patience) -> Option<Reservation> {
+        self.reserve_while(bytes, patience, &|| true)
+    }
+
+    fn reserve_while(&self, bytes: u64, patience: Patience, is_needed: IsNeeded<'_>) -> Option<Reservation> {
+        if let Some(reserved) = self.budget.reserve(bytes) {
+            return Some(reserved);
+        }
+        let now_ms = self.time.latest_ms();
+        if self.shortage.is_fresh(now_ms) {
+            return None;
+        }
+        let is_known_to_be_short = self.shortage.is_noted();
+        let reserved = self.evict_and_wait(
+            bytes,
+            if is_known_to_be_short { Patience::Brief } else { patience },
+            is_needed,
+        );
+        if reserved.is_none() && patience == Patience::Long && is_needed() {
+            self.shortage.note(now_ms);
+        }
+        reserved
+    }
+
+    fn evict_and_wait(&self, bytes: u64, patience: Patience, is_needed: IsNeeded<'_>) -> Option<Reservation> {
+        let pauses = match patience {
+            Patience::Brief => FEW_PAUSES,
+            Patience::Long => MANY_PAUSES,
+        };
+        for paused in 0..pauses {
+            if let Some(reserved) = self.budget.reserve(bytes) {
+                return Some(reserved);
+            }
+            if !is_needed() {
+                return None;
+            }
+            let eviction = self.evict(bytes, is_needed);
+            if let Some(reserved) = self.budget.reserve(bytes) {
+                return Some(reserved);
+            }
+            if eviction == Eviction::HasSpared && !self.budget.will_fit(bytes) {
+                return None;
+            }
+            pause(paused);
+        }
+        if patience == Patience::Brief {
+            return None;
+        }
+        // The evicted layers still have readers. Evict further layers instead of failing.
+        self.evict(bytes.saturating_add(self.budget.leaving()), is_needed);
+        self.budget.reserve(bytes)
+    }
+
+    /// Drops the oldest layers of the largest principals until `bytes` and a little more will fit.
+    /// Expired layers go first. If they make room for `bytes`, all live ones stay.
+    fn evict(&self, bytes: u64, is_needed: IsNeeded<'_>) -> Eviction {
+        let wanted = bytes.saturating_add(self.budget.limit / EVICTION_HEADROOM_DIVISOR);
+        let mut eviction = Eviction::Unhindered;
+        if self.budget.will_fit(wanted) {
+            return eviction;
+        }
+        let window = self.window(self.time.latest_ms());
+        if self.config.is_for_key_limiter() {
+            // It has no layer to evict, and a search of all tenants would take long.
+            self.sweep_for_room(window);
+            return Eviction::HasSpared;
+        }
+        let mut by_size = BinaryHeap::new();
+        for (number, slot) in self.registry.slots().enumerate() {
+            let loaded = slot.load();
+            let Some(principal) = loaded.as_deref() else { continue };
+            if principal.has_key_limit() {
+                eviction = Eviction::HasSpared;
+            }
+            // The host may not sweep.
+            if principal.keys.has_expired_table(window) {
+                drop_expired(slot, window);
+            }
+            by_size.extend(victim(principal, window).map(|victim| (victim, number)));
+        }
+        let mut needs_live_layers = false;
+        // Other threads may evict, too.
+        while !self.budget.will_fit(wanted) && is_needed() {
+            let Some((Victim { is_expired, .. }, largest)) = by_size.pop() else { break };
+            if !is_expired && !needs_live_layers {
+                if self.budget.will_fit(bytes) {
+                    break;
+                }
+                needs_live_layers = true;
+            }
+            let Some(Seat { slot, .. }) = self.registry.seat_at(largest) else { break };
+            self.evict_oldest_layer(slot, window, is_needed);
+            let left = slot.load().as_deref().and_then(|principal| victim(principal, window));
+            by_size.extend(left.map(|victim| (victim, largest)));
+        }
+        eviction
+    }
+
+    fn evict_oldest_layer(&self, slot: &Slot, window: Window, is_needed: IsNeeded<'_>) {
+        let without_oldest = |old: &Principal| {
+            if victim(old, window).is_none() || !is_needed() {
+                return None;
+            }
+            let mut next = old.successor();
+            next.keys.ring.keep_newest(old.keys.ring.len() - 1, window);
+            Some(next)
+        };
+        let Some(before) = slot.change(without_oldest) else { return };
+        if let Some(memory) = before.keys.ring.last().and_then(|oldest| oldest.info.memory.as_ref()) {
+            memory.leave();
+            self.evicted_layers.fetch_add(1, Relaxed);
+        }
+    }
+}
+
+/// A principal's oldest layer. The greatest is evicted first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Victim {
+    is_expired: bool,
+    bytes_of_all_layers: u64,
+}
+
+/// `None` if the principal has no layer, or the oldest one must stay.
+fn victim(principal: &Principal, window: Window) -> Option<Victim> {
+    let oldest = principal.keys.ring.last()?;
+    let is_expired = !window.is_live(oldest.start_ms);
+    let may_go = is_expired || !principal.has_key_limit();
+    may_go.then(|| Victim { is_expired, bytes_of_all_layers: principal.keys.ring.bytes() })
+}

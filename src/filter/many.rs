@@ -1,0 +1,131 @@
+//! Gives a filter many keys in one call.
+
+use super::{LayeredBloomFilter, State};
+use crate::key::ToKey;
+use crate::ring::{HashedKey, KeyHash, GROUP};
+use crate::sync::Guard;
+
+/// Keys that share a reading of the clock. They wait on the caller's stack, which may be small.
+const CHUNK: usize = 2 * GROUP;
+/// The cache lines of so many keys are on their way while one is recorded. A processor has room for
+/// only a few dozen such requests.
+const PREFETCHED_KEYS: usize = 4;
+
+/// What to do with each key.
+#[derive(Clone, Copy)]
+pub(crate) enum Operation {
+    Insert,
+    Contains,
+}
+
+impl LayeredBloomFilter {
+    /// Does one [`insert`](Self::insert) for each key, in their order, and returns which were new.
+    ///
+    /// The keys share the work of a call, and their cache misses overlap. Calls of other threads
+    /// may come in between.
+    ///
+    /// # Examples
+    /// ```
+    /// use std::time::Duration;
+    ///
+    /// let seen = tollgate::LayeredBloomFilter::new(1_000_000, Duration::from_secs(3600), 0.001)?;
+    /// assert_eq!(seen.insert_many(["a", "b", "a"]), [true, true, false]);
+    /// assert_eq!(seen.contains_many(["b", "c"]), [true, false]);
+    /// # Ok::<(), tollgate::ConfigError>(())
+    /// ```
+    pub fn insert_many(&self, keys: impl IntoIterator<Item: ToKey>) -> Vec<bool> {
+        self.collect(Operation::Insert, keys.into_iter())
+    }
+
+    /// Returns the answer of [`contains`](Self::contains) for each key, in their order.
+    #[must_use]
+    pub fn contains_many(&self, keys: impl IntoIterator<Item: ToKey>) -> Vec<bool> {
+        self.collect(Operation::Contains, keys.into_iter())
+    }
+
+    fn collect(&self, operation: Operation, keys: impl Iterator<Item: ToKey>) -> Vec<bool> {
+        let mut all = Vec::with_capacity(keys.size_hint().0);
+        self.apply(operation, keys, None, |answers| all.extend_from_slice(answers));
+        all
+    }
+
+    /// Passes the answers to `take`, chunk by chunk. Without `now_ms`, it reads the clock after it
+    /// has got each chunk, so that a slow iterator shortens no key's window.
+    pub(crate) fn apply(
+        &self,
+        operation: Operation,
+        keys: impl Iterator<Item: ToKey>,
+        now_ms: Option<u64>,
+        mut take: impl FnMut(&[bool]),
+    ) {
+        let mut keys = keys.fuse();
+        let mut numbers = [0; CHUNK];
+        let mut answers = [false; CHUNK];
+        loop {
+            let mut count = 0;
+            for (number, key) in numbers.iter_mut().zip(&mut keys) {
+                *number = key.with_key(|key| key.number(self.seed));
+                count += 1;
+            }
+            if count == 0 {
+                return;
+            }
+            let now_ms = now_ms.unwrap_or_else(|| self.settings.clock.now_ms());
+            let numbers = &numbers[..count];
+            let answers = &mut answers[..count];
+            match operation {
+                Operation::Insert => self.insert_chunk(numbers, now_ms, answers),
+                Operation::Contains => self.contains_chunk(numbers, now_ms, answers),
+            }
+            take(answers);
+        }
+    }
+
+    fn insert_chunk(&self, keys: &[u64], now_ms: u64, are_new: &mut [bool]) {
+        let window = self.window_at(self.time.advance(now_ms));
+        let mut loaded = self.state.load();
+        for (keys, are_new) in keys.chunks(GROUP).zip(are_new.chunks_mut(GROUP)) {
+            let newest = State::of(&loaded).ring.recent(window);
+            let known = newest.map_or(0, |newest| newest.count_contained::<GROUP>(keys, self.seed));
+            are_new[..known].fill(false);
+            if known < keys.len() {
+                self.record_each(&mut loaded, &keys[known..], &mut are_new[known..]);
+            }
+        }
+    }
+
+    #[inline(never)]
+    fn record_each(&self, loaded: &mut Guard<State>, keys: &[u64], are_new: &mut [bool]) {
+        self.releases.step();
+        let hashed = &mut [HashedKey::default(); GROUP][..keys.len()];
+        for (hashed, &key) in hashed.iter_mut().zip(keys) {
+            *hashed = HashedKey::new(key, self.seed);
+        }
+        for &key in hashed.iter().take(PREFETCHED_KEYS) {
+            State::of(loaded).prefetch(key);
+        }
+        for (index, is_new) in are_new.iter_mut().enumerate() {
+            if let Some(&later) = hashed.get(index + PREFETCHED_KEYS) {
+                State::of(loaded).prefetch(later);
+            }
+            *is_new = self.record(loaded, hashed[index]);
+        }
+    }
+
+    fn contains_chunk(&self, keys: &[u64], now_ms: u64, answers: &mut [bool]) {
+        let window = self.window_at(self.time.at(now_ms));
+        let loaded = self.state.load();
+        for (keys, answers) in keys.chunks(GROUP).zip(answers.chunks_mut(GROUP)) {
+            let hashes = &mut [KeyHash::default(); GROUP][..keys.len()];
+            for (hash, &key) in hashes.iter_mut().zip(keys) {
+                *hash = KeyHash::new(key, self.seed);
+            }
+            State::of(&loaded).ring.contains_each(hashes, window, answers);
+        }
+        if self.exact_keys.is_live(window) {
+            for (answer, &key) in answers.iter_mut().zip(keys) {
+                *answer |= self.exact_keys.contains(key, window);
+            }
+        }
+    }
+}

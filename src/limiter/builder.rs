@@ -1,0 +1,154 @@
+//! The settings of a limiter, and the three ways to create one.
+
+use super::KeyLimiter;
+use crate::config::{MAX_MEMORY_BYTES, MAX_PRINCIPALS, MIN_MEMORY_BYTES};
+use crate::error::within;
+use crate::settings::{checked_ms, invalid_input, secret_seed};
+use crate::sync::Arc;
+use crate::time::source::Clock;
+use crate::{filter, snapshot, Config, ConfigError, Engine, Quota, Restored};
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+const DEFAULT_WINDOW: Duration = Duration::from_secs(3600);
+const DEFAULT_TENANTS: u64 = 100_000;
+const DEFAULT_MEMORY_BYTES: u64 = 512 << 20;
+/// A tenant with up to 64 keys takes under half of this, and tenants may take half the memory.
+const BYTES_PER_TENANT: u64 = 4096;
+/// No memory holds so many keys. Without any key limit the engine would use Bloom filters, which
+/// cannot end a key, and which forget active keys when the memory is full.
+pub(super) const UNREACHABLE_KEY_LIMIT: u64 = MAX_MEMORY_BYTES;
+
+/// Builds a [`KeyLimiter`].
+#[derive(Clone, Debug, Default)]
+pub struct KeyLimiterBuilder {
+    key_limit: Option<u64>,
+    quota: Option<Quota>,
+    window: Option<Duration>,
+    max_tenants: Option<u32>,
+    max_memory_bytes: Option<u64>,
+    pub(crate) clock: Option<Clock>,
+}
+
+impl KeyLimiterBuilder {
+    /// Sets how many active keys each tenant may have.
+    #[must_use]
+    pub fn key_limit(mut self, keys: u64) -> Self {
+        self.key_limit = Some(keys);
+        self
+    }
+
+    /// Sets how many new keys each tenant may bring per hour, and how many at once.
+    #[must_use]
+    pub fn quota(mut self, quota: Quota) -> Self {
+        self.quota = Some(quota);
+        self
+    }
+
+    /// Sets how long an unused key stays active at least: a second to 30 days. Default: an hour.
+    #[must_use]
+    pub fn window(mut self, window: Duration) -> Self {
+        self.window = Some(window);
+        self
+    }
+
+    /// Sets how many tenants there may be at a time, up to a million. Default: 100,000, or as many
+    /// as the memory limit allows, which is one for each 4 KiB.
+    ///
+    /// Each possible tenant takes 160 bytes from the start. An idle tenant makes room once its keys
+    /// have expired and its quota is full again. Allow 5 % more than the tenants that call within
+    /// four thirds of a window.
+    #[must_use]
+    pub fn max_tenants(mut self, tenants: u32) -> Self {
+        self.max_tenants = Some(tenants);
+        self
+    }
+
+    /// Sets the limit up to which the memory grows. Default: 512 MiB, or 4 KiB for each of
+    /// `max_tenants` if that is more.
+    #[must_use]
+    pub fn max_memory_bytes(mut self, bytes: u64) -> Self {
+        self.max_memory_bytes = Some(bytes);
+        self
+    }
+
+    /// Replaces the system's monotonic clock, in a test for example. The clock may have any origin.
+    /// If it goes back, the limiter's time stands still until the clock has caught up.
+    #[must_use]
+    pub fn clock(mut self, clock: impl Fn() -> Duration + Send + Sync + 'static) -> Self {
+        self.clock = Some(Clock::Replaced(Arc::new(clock)));
+        self
+    }
+
+    /// Creates an empty limiter.
+    ///
+    /// # Errors
+    /// Returns an error if a setting is out of its range, or if there is no key limit and no quota.
+    pub fn build(self) -> Result<KeyLimiter, ConfigError> {
+        let engine = Engine::new(self.config()?);
+        Ok(KeyLimiter::new(engine, self.clock.unwrap_or_else(Clock::system), Restored::default()))
+    }
+
+    /// Creates a limiter with these settings that knows what a [`KeyLimiter::snapshot`] holds.
+    ///
+    /// The time since the snapshot counts: keys expire and quotas refill while a program is down.
+    /// That time is measured by the system's date, or else by the replaced clock. If that has gone
+    /// back, no time has passed. [`KeyLimiter::restored`] counts what no longer fits.
+    ///
+    /// # Errors
+    /// Returns `InvalidInput` with a [`ConfigError`] inside, `InvalidData` with a
+    /// [`SnapshotError`](crate::SnapshotError) inside, or `OutOfMemory`. A filter's snapshot is
+    /// `InvalidData`, too.
+    pub fn restore(self, snapshot: &[u8]) -> io::Result<KeyLimiter> {
+        let config = self.config().map_err(invalid_input)?;
+        filter::refuse_for_limiter(snapshot)?;
+        let clock = self.clock.unwrap_or_else(Clock::system);
+        let (engine, restored) = Engine::try_restore(config, snapshot, clock.now_ms())?;
+        Ok(KeyLimiter::new(engine, clock, restored))
+    }
+
+    /// Like [`restore`](Self::restore), from a file that [`KeyLimiter::save`] wrote. If there is no
+    /// such file, the limiter is empty.
+    ///
+    /// # Errors
+    /// Returns the errors of `restore` and of the file system. A damaged file stays as it is.
+    pub fn restore_file(self, path: impl AsRef<Path>) -> io::Result<KeyLimiter> {
+        match snapshot::read_snapshot_file(path.as_ref()) {
+            Ok(bytes) => self.restore(&bytes),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => self.build().map_err(invalid_input),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn config(&self) -> Result<Config, ConfigError> {
+        if self.key_limit.is_none() && self.quota.is_none() {
+            let range = "set, unless there is a quota".to_owned();
+            return Err(ConfigError { field: "key_limit", value: "unset".to_owned(), range });
+        }
+        let (tenants, bytes) = self.tenants_and_bytes()?;
+        let config = Config::builder()
+            .seed(secret_seed())
+            .monotonic_clock(true)
+            .window_ms(checked_ms(self.window.unwrap_or(DEFAULT_WINDOW))?)
+            .default_key_limit(Some(self.key_limit.unwrap_or(u64::MAX).min(UNREACHABLE_KEY_LIMIT)))
+            .default_quota(self.quota)
+            .max_principals(tenants)
+            .max_memory_bytes(bytes)
+            .build()?;
+        Ok(config.for_key_limiter())
+    }
+
+    /// If only one of the two limits is set, the other one follows it.
+    fn tenants_and_bytes(&self) -> Result<(u32, u64), ConfigError> {
+        let wanted = self.max_tenants.map_or(DEFAULT_TENANTS, u64::from);
+        within("max_tenants", wanted, 1, MAX_PRINCIPALS.into(), "")?;
+        let bytes = self.max_memory_bytes.unwrap_or(DEFAULT_MEMORY_BYTES.max(wanted * BYTES_PER_TENANT));
+        within("max_memory_bytes", bytes, MIN_MEMORY_BYTES, MAX_MEMORY_BYTES, " (bytes)")?;
+        let affordable = bytes / BYTES_PER_TENANT;
+        if self.max_tenants.is_some() {
+            within("max_tenants", wanted, 1, affordable, &format!(" (under max_memory_bytes = {bytes})"))?;
+        }
+        Ok((wanted.min(affordable) as u32, bytes))
+    }
+}

@@ -1,0 +1,197 @@
+//! A limiter with one call: an engine with a principal for each tenant.
+
+#![allow(clippy::needless_pass_by_value, reason = "a key may be a number or a reference")]
+
+mod builder;
+pub(crate) mod limits;
+mod refused;
+mod sweeper;
+pub(crate) mod tenant;
+mod usage;
+
+pub use builder::KeyLimiterBuilder;
+pub use refused::{Reason, Refused};
+pub use usage::TenantUsage;
+
+use crate::engine::Checked;
+use crate::key::{Key, ToKey};
+use crate::sync::{AtomicU64, Ordering::Relaxed};
+use crate::time::source::Clock;
+use crate::{file, snapshot, Engine, Restored};
+use std::path::Path;
+use std::{fmt, io};
+use sweeper::Sweeper;
+use tenant::NameBuffer;
+
+/// A call that finds no room takes up to so many further steps of a sweep that is due.
+const MOST_STEPS_FOR_ROOM: u32 = 32;
+
+/// Limits each tenant's active keys, its new keys per hour, or both. Any number of threads may
+/// share it.
+///
+/// An active key always passes. It stays active for at least the window after it last passed, and
+/// at most a third longer. The limiter keeps a fingerprint of each key, so its counts are exact.
+/// Tenants never share a limit: one that finds no room is refused.
+///
+/// # Examples
+/// ```
+/// use tollgate::{KeyLimiter, Reason};
+///
+/// let devices = KeyLimiter::builder().key_limit(1).build()?;
+/// assert!(devices.check("alice", "phone").is_ok());
+/// assert_eq!(devices.check("alice", "laptop").unwrap_err().reason(), Reason::KeyLimit);
+/// assert!(devices.check("alice", "phone").is_ok());
+/// # Ok::<(), tollgate::ConfigError>(())
+/// ```
+pub struct KeyLimiter {
+    /// Boxed, because a restore has several copies of a limiter on a stack that may be small.
+    pub(crate) engine: Box<Engine>,
+    clock: Clock,
+    sweeper: Sweeper,
+    restored: Restored,
+    /// Relaxed, because it is only a count.
+    refused_for_room: AtomicU64,
+}
+
+impl KeyLimiter {
+    /// Returns a builder. Give it a key limit, a quota or both.
+    #[must_use]
+    pub fn builder() -> KeyLimiterBuilder {
+        KeyLimiterBuilder::default()
+    }
+
+    fn new(engine: Engine, clock: Clock, restored: Restored) -> Self {
+        Self {
+            engine: Box::new(engine),
+            clock,
+            sweeper: Sweeper::default(),
+            restored,
+            refused_for_room: AtomicU64::new(0),
+        }
+    }
+
+    /// Lets a key pass if it is active, or if its tenant may have another one. Then it is active.
+    ///
+    /// # Errors
+    /// Returns why a new key is refused, and when to try again.
+    #[inline]
+    pub fn check(&self, tenant: impl ToKey, key: impl ToKey) -> Result<(), Refused> {
+        self.insert(tenant, key).map(drop)
+    }
+
+    /// Like [`check`](Self::check), but also returns whether the key was new.
+    ///
+    /// Of the threads that bring one new key at once, exactly one gets `true`. After
+    /// [`forget`](Self::forget), the key is new again.
+    ///
+    /// # Errors
+    /// Returns why a new key is refused, and when to try again.
+    #[inline]
+    pub fn insert(&self, tenant: impl ToKey, key: impl ToKey) -> Result<bool, Refused> {
+        tenant.with_key(|tenant| key.with_key(|key| self.insert_at(tenant, key, self.clock.now_ms())))
+    }
+
+    #[inline]
+    pub(crate) fn insert_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> Result<bool, Refused> {
+        let mut buffer = NameBuffer::default();
+        let name = buffer.name_of(tenant, self.engine.config().seed());
+        self.decide(name, key.number(self.engine.config().seed()), now_ms)
+    }
+
+    /// Returns whether the key was new.
+    fn decide(&self, name: &str, key: u64, now_ms: u64) -> Result<bool, Refused> {
+        self.sweeper.step_if_due(&self.engine, now_ms);
+        let mut steps = 0;
+        loop {
+            let refused = |reason, retry_after_ms| Err(Refused { reason, retry_after_ms });
+            let reason = match self.engine.check(name, key, now_ms) {
+                Checked::Known => return Ok(false),
+                Checked::New => return Ok(true),
+                Checked::OverQuota { wait_ms } => return refused(Reason::Quota, wait_ms),
+                Checked::OverKeyLimit { wait_ms } => return refused(Reason::KeyLimit, wait_ms),
+                Checked::NoMemory => Reason::Memory,
+                Checked::NoSlot => Reason::TooManyTenants,
+            };
+            if steps == MOST_STEPS_FOR_ROOM || !self.sweeper.step_if_due(&self.engine, now_ms) {
+                self.refused_for_room.fetch_add(1, Relaxed);
+                return refused(reason, self.engine.config().layer_period_ms());
+            }
+            steps += 1;
+        }
+    }
+
+    /// Ends a key, such as a session at its logout. Returns `false` if it was not active.
+    ///
+    /// Its place under the key limit is free at once. The quota gets nothing back.
+    pub fn forget(&self, tenant: impl ToKey, key: impl ToKey) -> bool {
+        tenant.with_key(|tenant| key.with_key(|key| self.forget_at(tenant, key, self.clock.now_ms())))
+    }
+
+    pub(crate) fn forget_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> bool {
+        self.sweeper.step_if_due(&self.engine, now_ms);
+        let mut buffer = NameBuffer::default();
+        let name = buffer.name_of(tenant, self.engine.config().seed());
+        let Some(tenant) = self.engine.find(name) else { return false };
+        self.engine.forget(tenant, key.number(self.engine.config().seed()), now_ms)
+    }
+
+    /// Returns the active keys and what is left of each quota, for [`KeyLimiterBuilder::restore`].
+    ///
+    /// Calls may go on meanwhile. Keep the bytes secret, because they hold the seed of the hash.
+    ///
+    /// # Errors
+    /// Returns `OutOfMemory` if the system has no memory for the bytes.
+    pub fn snapshot(&self) -> io::Result<Vec<u8>> {
+        self.snapshot_at(self.clock.now_ms())
+    }
+
+    pub(crate) fn snapshot_at(&self, now_ms: u64) -> io::Result<Vec<u8>> {
+        let mut bytes = self.engine.try_snapshot(now_ms)?;
+        snapshot::add_to_lead(&mut bytes, self.clock.drift_ms());
+        Ok(bytes)
+    }
+
+    /// Writes a snapshot to a file, for [`KeyLimiterBuilder::restore_file`].
+    ///
+    /// The file is always whole, whoever else saves to it and whenever a saver is killed. Saves of
+    /// one process to one path wait for each other, so the later one wins.
+    ///
+    /// # Errors
+    /// Returns the error of the file system, or `OutOfMemory`.
+    pub fn save(&self, path: impl AsRef<Path>) -> io::Result<()> {
+        file::save(path.as_ref(), || self.snapshot())
+    }
+
+    /// Returns what the restore has kept and left out. All counts are 0 if there was no restore.
+    #[must_use]
+    pub fn restored(&self) -> Restored {
+        self.restored
+    }
+
+    /// Counts the tenants, including idle ones that are not dropped yet.
+    #[must_use]
+    pub fn tenants(&self) -> u64 {
+        self.engine.principal_count().into()
+    }
+
+    /// Returns the bytes that count against `max_memory_bytes` now.
+    #[must_use]
+    pub fn memory_bytes(&self) -> u64 {
+        self.engine.memory_bytes()
+    }
+
+    /// Returns how many calls were refused with [`Reason::TooManyTenants`] or [`Reason::Memory`].
+    #[must_use]
+    pub fn refused_for_room(&self) -> u64 {
+        self.refused_for_room.load(Relaxed)
+    }
+}
+
+impl fmt::Debug for KeyLimiter {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("KeyLimiter")
+            .field("memory_bytes", &self.memory_bytes())
+            .field("refused_for_room", &self.refused_for_room())
+            .finish_non_exhaustive()
+    }
+}

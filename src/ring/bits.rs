@@ -1,0 +1,131 @@
+//! The memory of a layer's bits.
+//!
+//! A large layer is mapped (mapped.rs), so the system supplies it page by page at first use. A
+//! small one asks the allocator for zeroed memory. Rust's allocator would write the zeros itself if
+//! it had to align them to a cache line. So it takes plain words, and skips those before the first
+//! line.
+
+use super::{Block, WORDS};
+use crate::memory::{Mapping, Releases};
+use crate::sync::{Arc, AtomicU64};
+use yoke::Yoke;
+
+/// The most words to skip. A model checker's atomics have another size, and need no alignment.
+const SPARE_WORDS: usize = if cfg!(tollgate_loom) { 0 } else { WORDS - 1 };
+/// 128 KiB, from which glibc would begin to map, too.
+const LEAST_MAPPED_BLOCKS: usize = 2048;
+
+type Line = [AtomicU64; WORDS];
+
+/// The whole lines, and the words that own them. So a lookup follows one pointer, and need not find
+/// the first line. Clones share their bits.
+#[derive(Clone)]
+pub(super) struct Blocks(Yoke<&'static [Line], Arc<Words>>);
+
+enum Words {
+    Allocated(Box<[AtomicU64]>),
+    /// Boxed, so that a small layer takes no more than `BYTES_BESIDE_BLOCKS` allows.
+    Mapped(Box<Mapped>),
+}
+
+struct Mapped {
+    /// `None` only while it is dropped.
+    mapping: Option<Mapping>,
+    releases: Releases,
+}
+
+impl Drop for Mapped {
+    fn drop(&mut self) {
+        if let Some(mapping) = self.mapping.take() {
+            self.releases.add(mapping.into_unused());
+        }
+    }
+}
+
+#[cfg(not(tollgate_loom))]
+fn allocate_zeroed(words: usize) -> Option<Box<[AtomicU64]>> {
+    bytemuck::try_zeroed_slice_box(words).ok()
+}
+
+#[cfg(tollgate_loom)]
+fn allocate_zeroed(words: usize) -> Option<Box<[AtomicU64]>> {
+    Some((0..words).map(|_| AtomicU64::new(0)).collect())
+}
+
+impl Words {
+    fn for_blocks(count: usize, releases: &Releases) -> Option<Self> {
+        let words = count.checked_mul(WORDS)?;
+        if count >= LEAST_MAPPED_BLOCKS {
+            if let Some(mapping) = Mapping::new(words) {
+                return Some(Self::Mapped(Box::new(Mapped {
+                    mapping: Some(mapping),
+                    releases: releases.clone(),
+                })));
+            }
+        }
+        allocate_zeroed(words.checked_add(SPARE_WORDS)?).map(Self::Allocated)
+    }
+
+    fn lines(&self) -> &[Line] {
+        let words: &[AtomicU64] = match self {
+            Self::Allocated(words) => words,
+            Self::Mapped(mapped) => mapped.mapping.as_ref().map_or(&[], Mapping::words),
+        };
+        let skipped = (words.as_ptr().addr().wrapping_neg() / size_of::<u64>()) & SPARE_WORDS;
+        words[skipped..].as_chunks().0
+    }
+}
+
+impl Blocks {
+    /// `None` if the system has no memory. Mapped memory goes back through `releases`.
+    #[allow(clippy::redundant_closure, reason = "yoke does not take the function itself")]
+    pub(super) fn empty(count: usize, releases: &Releases) -> Option<Self> {
+        let words = Arc::new(Words::for_blocks(count, releases)?);
+        Some(Self(Yoke::attach_to_cart(words, |words| Words::lines(words))))
+    }
+
+    #[inline(always)]
+    pub(super) fn len(&self) -> usize {
+        self.0.get().len()
+    }
+
+    #[inline(always)]
+    pub(super) fn at(&self, index: usize) -> Block<'_> {
+        Block(&self.0.get()[index])
+    }
+
+    pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = Block<'_>> {
+        self.0.get().iter().map(Block)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sync::Ordering::Relaxed;
+
+    #[test]
+    fn each_block_is_an_empty_cache_line_of_its_own() {
+        for count in (1..20).chain(2_040..2_060) {
+            let blocks = Blocks::empty(count, &Releases::new()).unwrap();
+            assert_eq!(blocks.len(), count);
+            for block in blocks.iter() {
+                assert_eq!(block.words().as_ptr().addr() % 64, 0);
+                assert!(block.words().iter().all(|word| word.swap(1, Relaxed) == 0));
+            }
+        }
+    }
+
+    #[test]
+    #[cfg(all(target_os = "linux", not(any(miri, tollgate_scalar))))]
+    fn a_large_layer_is_made_without_touching_its_pages() {
+        let page_faults = || -> u64 {
+            let stat = std::fs::read_to_string("/proc/thread-self/stat").unwrap();
+            stat.rsplit(')').next().unwrap().split_whitespace().nth(7).unwrap().parse().unwrap()
+        };
+        let before = page_faults();
+        // 512 MiB, which are 256 pages even if they are huge ones.
+        std::hint::black_box(Blocks::empty(8 << 20, &Releases::new()).unwrap());
+        assert!(page_faults() - before < 100);
+    }
+}

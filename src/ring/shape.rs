@@ -1,0 +1,276 @@
+//! Calculates how large a layer must be for a number of keys and a false-positive rate.
+//!
+//! A layer is a row of 512-bit blocks. A key has one bit in each of the eight 64-bit words of its
+//! block. With `j` keys in a block, a new one finds its eight bits set with probability `(1 -
+//! (63/64)^j)^8`. `j` varies from block to block as a Poisson number around the mean load `m`. So
+//! the rate of a layer is
+//!
+//! ```text
+//! rate(m) = sum over j of  e^-m m^j / j!  (1 - (63/64)^j)^8
+//! ```
+//!
+//! That is higher than the textbook formula says for filters without blocks. The sum is from Putze,
+//! Sanders and Singler, "Cache-, Hash- and Space-Efficient Bloom Filters" (2007), section 3.
+//!
+//! The rate P is for the whole filter. A layer period gets `p = 1 - (1-P)^(1/L)` of it. The first
+//! layer of a period gets three quarters of that, and the i-th layer by which the period grows `1 /
+//! 4i(i+1)`. The sum of these shares is less than one. So L periods stay within P, however often a
+//! period grows. The shares fall slowly, because the last layer is the largest and its bits cost
+//! the most. A very large layer gets the share of step 1, if those before it have left that unused.
+
+/// 512 bits.
+pub(crate) const BLOCK_BYTES: u64 = 64;
+const WORDS: i32 = 8;
+const WORD_BITS: f64 = 64.0;
+/// A fuller block calls nearly every key known. A restored shape may have any load.
+const MOST_LOAD: f64 = 512.0;
+/// The first layer's share of its period's rate.
+const FIRST_SHARE: f64 = 0.75;
+/// Spare blocks for each block that the rate needs, under a quota. They make false positives
+/// thousands of times rarer. That matters under a quota: a refused key costs its sender nothing, so
+/// millions may come in an hour, and each false positive passes uncharged.
+const SPARE_TIMES: u64 = 3;
+/// The most spare blocks of a layer: 64 KiB. A large quota needs no more, because it admits far
+/// more keys than its filter lets through by mistake.
+const MOST_SPARE: u64 = 1024;
+/// Spare blocks take at most this part of the largest layer.
+const SPARE_DIVISOR: u64 = 8;
+/// Growth steps for which a load is computed. Later ones, beyond a millionfold, use the last one.
+const GROWTH_STEPS: usize = 21;
+/// A layer is *very large* from this part of the largest one. Its size decides what is evicted.
+pub(crate) const VERY_LARGE_DIVISOR: u64 = 4;
+
+/// The rate of a layer whose blocks hold `load` keys on average, above 0.
+pub(crate) fn rate_of_load(load: f64) -> f64 {
+    rate_and_slope(load.min(MOST_LOAD)).0
+}
+
+/// The slope is that of the rate's logarithm over the load's.
+fn rate_and_slope(load: f64) -> (f64, f64) {
+    let last = (load + 10.0 * load.sqrt() + 25.0) as u32;
+    let mut rate = 0.0;
+    let mut weighted_by_keys = 0.0;
+    let mut probability = (-load).exp();
+    let mut missing = 1.0;
+    for keys in (1..=last).map(f64::from) {
+        probability *= load / keys;
+        missing *= 1.0 - 1.0 / WORD_BITS;
+        let term = probability * f64::powi(1.0 - missing, WORDS);
+        rate += term;
+        weighted_by_keys += keys * term;
+    }
+    (rate, weighted_by_keys / rate - load)
+}
+
+/// The largest mean load whose rate is at most `rate`: the inverse of [`rate_of_load`].
+///
+/// On logarithmic axes the curve is nearly straight, so Newton's method takes about five steps.
+fn load_of_rate(rate: f64) -> f64 {
+    const MOST_STEPS: u32 = 20;
+    let mut load = 10.0;
+    for _ in 0..MOST_STEPS {
+        let (reached, slope) = rate_and_slope(load);
+        let factor = (rate / reached).powf(slope.recip());
+        load *= factor;
+        // The error that is left is about the square of this step.
+        if (factor - 1.0).abs() < 1e-8 {
+            break;
+        }
+    }
+    // Rounding must not leave it above the rate.
+    load * (1.0 - 1e-13)
+}
+
+/// The size of one layer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Shape {
+    /// Distinct keys that it takes until it is full.
+    pub(crate) capacity: u64,
+    /// 512-bit blocks.
+    pub(crate) blocks: u64,
+    /// Its place in its layer period, from 0.
+    pub(crate) growth: u32,
+}
+
+impl Shape {
+    pub(crate) fn bytes(self) -> u64 {
+        self.blocks.saturating_mul(BLOCK_BYTES)
+    }
+
+    /// A shape of at most `bytes`, with the same false-positive rate.
+    pub(crate) fn cut_to(self, bytes: u64) -> Self {
+        let blocks = (bytes / BLOCK_BYTES).clamp(1, self.blocks);
+        let capacity = u128::from(self.capacity) * u128::from(blocks) / u128::from(self.blocks);
+        Self { capacity: (capacity as u64).max(1), blocks, ..self }
+    }
+}
+
+/// Turns a number of keys into a shape that keeps the rate. growth/ chooses the number.
+#[derive(Clone, Debug)]
+pub(crate) struct Sizing {
+    /// Keys per block, by growth step.
+    loads: [f64; GROWTH_STEPS],
+    /// The largest layer, so that one layer cannot take all of the memory.
+    pub(crate) most_blocks: u64,
+    /// Blocks that a layer may get beyond those that its rate needs.
+    most_spare: u64,
+    /// The false-positive rate of one period.
+    period_rate: f64,
+}
+
+impl Sizing {
+    /// Sizes the layers of a filter with `layers` periods and the false-positive rate `rate` in
+    /// all. No layer exceeds `most_bytes`.
+    pub(crate) fn new(rate: f64, layers: u32, most_bytes: u64) -> Self {
+        let period = -((-rate).ln_1p() / f64::from(layers)).exp_m1();
+        let loads = std::array::from_fn(|growth| match growth as f64 {
+            // A model makes an engine for each schedule, and has no time to compute this.
+            _ if cfg!(tollgate_loom) => 4.0,
+            0.0 => load_of_rate(period * FIRST_SHARE),
+            i => load_of_rate(period * ((1.0 - FIRST_SHARE) / (i * (i + 1.0)))),
+        });
+        Self { loads, most_blocks: (most_bytes / BLOCK_BYTES).max(1), most_spare: 0, period_rate: period }
+    }
+
+    /// The same sizing, but layers may have at least so many blocks.
+    pub(crate) fn allowing(&self, blocks: u64) -> Self {
+        Self { most_blocks: self.most_blocks.max(blocks), ..self.clone() }
+    }
+
+    /// The sizing for principals that have a quota.
+    pub(crate) fn under_quota(&self) -> Self {
+        Self { most_spare: MOST_SPARE.min(self.most_blocks / SPARE_DIVISOR), ..self.clone() }
+    }
+
+    /// The keys that so many bytes hold at a growth step.
+    pub(crate) fn capacity_of(&self, bytes: u64, growth: u32) -> u64 {
+        ((bytes / BLOCK_BYTES) as f64 * self.load(growth)) as u64
+    }
+
+    /// The blocks that so many keys need at a growth step, even if no layer may be that large.
+    pub(crate) fn blocks_for(&self, keys: u64, growth: u32) -> u64 {
+        (keys.max(1) as f64 / self.load(growth)).ceil() as u64
+    }
+
+    /// Doubles the blocks of a tiny first layer, so that it leaves its share to very large ones.
+    /// Under a quota its spare blocks do that already.
+    pub(crate) fn with_share_unused(&self, shape: Shape) -> Shape {
+        // A model needs keys that collide.
+        if self.most_spare > 0 || cfg!(tollgate_loom) {
+            return shape;
+        }
+        Shape { blocks: 2 * shape.blocks, ..shape }
+    }
+
+    /// The layer that follows the `full` ones of its period, which are listed newest first.
+    pub(crate) fn shape_after(&self, full: &[Shape], capacity: u64) -> Shape {
+        let growth = full[0].growth.saturating_add(1);
+        let shape = self.shape(capacity, growth);
+        if shape.blocks >= self.most_blocks / VERY_LARGE_DIVISOR && self.has_share_of_step_one(full, growth) {
+            return Shape { growth, ..self.shape(capacity, 1) };
+        }
+        shape
+    }
+
+    /// Whether the `full` layers leave that share, and also those of all steps after `growth`.
+    fn has_share_of_step_one(&self, full: &[Shape], growth: u32) -> bool {
+        let load_of = |shape: &Shape| shape.capacity as f64 / shape.blocks as f64;
+        let used: f64 = full.iter().map(|shape| rate_of_load(load_of(shape))).sum();
+        let step_one = (1.0 - FIRST_SHARE) / 2.0;
+        let later_steps = (1.0 - FIRST_SHARE) / (f64::from(growth) + 1.0);
+        used / self.period_rate + step_one + later_steps <= 1.0
+    }
+
+    fn load(&self, growth: u32) -> f64 {
+        self.loads[(growth as usize).min(GROWTH_STEPS - 1)]
+    }
+
+    /// A layer for at least `capacity` keys, or the largest one allowed.
+    pub(crate) fn shape(&self, capacity: u64, growth: u32) -> Shape {
+        let blocks = self.blocks_for(capacity, growth).clamp(1, self.most_blocks);
+        // What the whole blocks hold. With a load below one key per block, still one.
+        let holds = ((blocks as f64 * self.load(growth)) as u64).max(1);
+        let spare = blocks.saturating_mul(SPARE_TIMES).min(self.most_spare).min(self.most_blocks - blocks);
+        Shape { capacity: holds, blocks: blocks + spare, growth }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn sizing(rate: f64, layers: u32) -> Sizing {
+        Sizing::new(rate, layers, u64::MAX)
+    }
+
+    #[test]
+    fn all_layers_together_stay_within_the_rate() {
+        for rate in [0.5, 0.05, 0.01, 0.001, 0.0001, 1e-6] {
+            for layers in [3, 4, 8, 16, 64] {
+                let sizing = sizing(rate, layers);
+                for first in [1u64, 25, 250, 250_000] {
+                    let mut passes = 1.0;
+                    for _ in 0..layers {
+                        for growth in 0..12 {
+                            let shape = sizing.shape(first << growth, growth);
+                            passes *= 1.0 - rate_of_load(shape.capacity as f64 / shape.blocks as f64);
+                        }
+                    }
+                    assert!(1.0 - passes <= rate * (1.0 + 1e-9), "P {rate}, L {layers}: {}", 1.0 - passes);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_period_stays_within_its_rate_when_large_layers_take_unused_shares() {
+        for rate in [0.5, 0.001, 1e-6] {
+            let sizing = Sizing::new(rate, 4, 1 << 20);
+            let plain = sizing.shape(128, 0);
+            for first in [plain, sizing.with_share_unused(plain)] {
+                for times in [1, 2, 8] {
+                    let mut full = vec![first];
+                    for _ in 1..GROWTH_STEPS {
+                        full.insert(0, sizing.shape_after(&full, times * full[0].capacity));
+                    }
+                    let rates =
+                        full.iter().map(|shape| rate_of_load(shape.capacity as f64 / shape.blocks as f64));
+                    assert!(rates.sum::<f64>() <= sizing.period_rate, "P {rate}: {full:?}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn ten_million_keys_get_at_least_the_textbook_size() {
+        // The textbook says 143,775,876 bits for one layer at 0.001.
+        let load = load_of_rate(0.001);
+        assert!((1e7 / load).ceil() * 512.0 >= 143_775_876.0);
+    }
+
+    #[test]
+    fn a_layer_sized_for_a_rate_has_that_rate() {
+        // From above the largest share of any layer to below the smallest.
+        for rate in (0..2_600).map(|step| 0.2 * 0.99_f64.powi(step)) {
+            let load = load_of_rate(rate);
+            assert!(rate_of_load(load) <= rate);
+            assert!(rate_of_load(load * (1.0 + 1e-11)) > rate);
+        }
+    }
+
+    #[test]
+    fn bytes_per_key_meet_the_target() {
+        // At most 2.8 bytes per key and layer at P = 0.001 and L = 4.
+        let shape = sizing(0.001, 4).shape(250_000, 0);
+        let bytes = shape.bytes() as f64 / shape.capacity as f64;
+        assert!(bytes <= 2.8, "{bytes}");
+    }
+
+    #[test]
+    fn no_capacity_is_zero() {
+        let shape = sizing(0.001, 4).shape(0, 0);
+        assert!(shape.capacity >= 1 && shape.blocks == 1);
+        let strict = sizing(1e-6, 64).shape(1, 20);
+        assert!(strict.capacity >= 1);
+    }
+}

@@ -1,0 +1,200 @@
+//! The test of a block in vector instructions, and prefetch.
+//!
+//! The processor decides at run time: AVX2 on x86-64, NEON on ARM64. Other processors use the
+//! scalar code of block.rs. So do the model checkers, Miri and ThreadSanitizer (cfg
+//! `tollgate_scalar`), because they can't see into assembly.
+//!
+//! # Why the loads are assembly
+//! Other threads set bits while a block is read, and Rust has no atomic vector load. An intrinsic
+//! would be a data race. The compiler assumes nothing about assembly, and the processor reads each
+//! byte whole. Bits are only ever set, and a key needs one bit of each word. So each answer is one
+//! that eight relaxed loads could have given.
+
+#![allow(unsafe_code, reason = "vector instructions need it")]
+
+use super::block::Block;
+
+const IS_CHECKED: bool = cfg!(any(tollgate_loom, tollgate_scalar, miri));
+
+/// Where each word's six bits begin in a hash.
+#[cfg(any(target_arch = "x86_64", all(target_arch = "aarch64", target_endian = "little")))]
+const SHIFTS: [i64; 8] = [0, 6, 12, 18, 24, 30, 36, 42];
+
+/// Whether the block has the eight bits. `None` if the scalar code must answer.
+#[inline(always)]
+pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
+    if IS_CHECKED {
+        return None;
+    }
+    processor::contains(block, bits)
+}
+
+/// Lets the processor begin to fetch a block, so that several cache misses overlap.
+#[inline(always)]
+pub(crate) fn prefetch(block: Block<'_>) {
+    if !IS_CHECKED {
+        processor::prefetch(block);
+    }
+}
+
+/// Like [`prefetch`], for a cache line that will be written. Otherwise the line would come twice
+/// from another processor: first to be read, and then to be owned.
+#[inline(always)]
+pub(crate) fn prefetch_to_write<T>(line: &T) {
+    if !IS_CHECKED {
+        processor::prefetch_to_write(std::ptr::from_ref(line).cast());
+    }
+}
+
+#[cfg(target_arch = "x86_64")]
+mod processor {
+    use super::{Block, SHIFTS};
+    use std::arch::x86_64::{_mm_prefetch, _MM_HINT_T0};
+
+    #[repr(C, align(32))]
+    struct Constants {
+        shifts: [i64; 8],
+        six_bits: [u64; 4],
+    }
+
+    static CONSTANTS: Constants = Constants { shifts: SHIFTS, six_bits: [63; 4] };
+
+    /// All in assembly, because a function with intrinsics for AVX2 could not be inlined here.
+    #[inline(always)]
+    pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
+        if !is_x86_feature_detected!("avx2") {
+            return None;
+        }
+        let signs: u32;
+        // SAFETY: the processor has AVX2. It reads the constants, and a block of 64 bytes;
+        // the head of this file explains the race. `vzeroupper` changes all sixteen registers, so
+        // all are named: the caller may itself be compiled for AVX.
+        unsafe {
+            std::arch::asm!(
+                // For each word: 63 less the number of the key's bit.
+                "vmovq xmm0, {bits}",
+                "vpbroadcastq ymm0, xmm0",
+                "vpsrlvq ymm1, ymm0, [{constants}]",
+                "vpsrlvq ymm2, ymm0, [{constants} + 32]",
+                "vpandn ymm1, ymm1, [{constants} + 64]",
+                "vpandn ymm2, ymm2, [{constants} + 64]",
+                // That shift moves the key's bit to the word's sign.
+                "vmovdqu ymm3, [{block}]",
+                "vmovdqu ymm4, [{block} + 32]",
+                "vpsllvq ymm3, ymm3, ymm1",
+                "vpsllvq ymm4, ymm4, ymm2",
+                "vpand ymm3, ymm3, ymm4",
+                "vmovmskpd {signs:e}, ymm3",
+                // Otherwise SSE code that follows is slow on some processors.
+                "vzeroupper",
+                bits = in(reg) bits,
+                block = in(reg) block.words(),
+                constants = in(reg) &raw const CONSTANTS,
+                signs = lateout(reg) signs,
+                out("xmm0") _, out("xmm1") _, out("xmm2") _, out("xmm3") _,
+                out("xmm4") _, out("xmm5") _, out("xmm6") _, out("xmm7") _,
+                out("xmm8") _, out("xmm9") _, out("xmm10") _, out("xmm11") _,
+                out("xmm12") _, out("xmm13") _, out("xmm14") _, out("xmm15") _,
+                options(nostack, readonly, preserves_flags),
+            );
+        }
+        Some(signs == 0b1111)
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch(block: Block<'_>) {
+        // SAFETY: each x86-64 has this instruction, and it reads nothing that the program sees.
+        unsafe { _mm_prefetch::<_MM_HINT_T0>(block.words().as_ptr().cast()) };
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch_to_write(line: *const u8) {
+        // Only the first few x86-64 of Intel fault at this instruction, and they lack SSSE3.
+        if is_x86_feature_detected!("ssse3") {
+            // SAFETY: it is a hint, which reads and writes nothing that the program sees.
+            unsafe {
+                std::arch::asm!("prefetchw [{}]", in(reg) line, options(nostack, readonly, preserves_flags));
+            };
+        }
+    }
+}
+
+#[cfg(all(target_arch = "aarch64", target_endian = "little"))]
+mod processor {
+    use super::{Block, SHIFTS};
+    use std::arch::aarch64::{
+        uint64x2_t, vandq_s64, vandq_u64, vcombine_s64, vdup_n_s64, vdupq_n_s64, vgetq_lane_u64, vnegq_s64,
+        vshlq_s64, vshlq_u64,
+    };
+
+    #[inline(always)]
+    pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
+        if !std::arch::is_aarch64_feature_detected!("neon") {
+            return None;
+        }
+        // SAFETY: the processor has NEON.
+        Some(unsafe { contains_neon(block, bits) })
+    }
+
+    #[inline]
+    #[target_feature(enable = "neon")]
+    fn contains_neon(block: Block<'_>, bits: u64) -> bool {
+        let first: uint64x2_t;
+        let second: uint64x2_t;
+        let third: uint64x2_t;
+        let fourth: uint64x2_t;
+        // SAFETY: a block is 64 bytes. The head of this file explains the race.
+        unsafe {
+            std::arch::asm!(
+                "ldp {first:q}, {second:q}, [{block}]",
+                "ldp {third:q}, {fourth:q}, [{block}, #32]",
+                block = in(reg) block.words(),
+                first = out(vreg) first,
+                second = out(vreg) second,
+                third = out(vreg) third,
+                fourth = out(vreg) fourth,
+                options(nostack, readonly, preserves_flags),
+            );
+        }
+        let bits = vdupq_n_s64(bits as i64);
+        // Moves the key's bit of two words to their lowest bits. A negative shift goes right.
+        let to_lowest = |words, word: usize| {
+            let shifts = vcombine_s64(vdup_n_s64(-SHIFTS[word]), vdup_n_s64(-SHIFTS[word + 1]));
+            let numbers = vandq_s64(vshlq_s64(bits, shifts), vdupq_n_s64(63));
+            vshlq_u64(words, vnegq_s64(numbers))
+        };
+        let low = vandq_u64(to_lowest(first, 0), to_lowest(second, 2));
+        let high = vandq_u64(to_lowest(third, 4), to_lowest(fourth, 6));
+        let all = vandq_u64(low, high);
+        vgetq_lane_u64::<0>(all) & vgetq_lane_u64::<1>(all) & 1 == 1
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch(block: Block<'_>) {
+        // SAFETY: each ARM64 has this instruction, and it reads nothing that the program sees.
+        unsafe {
+            std::arch::asm!("prfm pldl1keep, [{}]", in(reg) block.words(), options(nostack, readonly, preserves_flags));
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch_to_write(line: *const u8) {
+        // SAFETY: each ARM64 has this instruction, and it writes nothing that the program sees.
+        unsafe {
+            std::arch::asm!("prfm pstl1keep, [{}]", in(reg) line, options(nostack, readonly, preserves_flags));
+        }
+    }
+}
+
+#[cfg(not(any(target_arch = "x86_64", all(target_arch = "aarch64", target_endian = "little"))))]
+mod processor {
+    use super::Block;
+
+    pub(super) fn contains(_: Block<'_>, _: u64) -> Option<bool> {
+        None
+    }
+
+    pub(super) fn prefetch(_: Block<'_>) {}
+
+    pub(super) fn prefetch_to_write(_: *const u8) {}
+}
