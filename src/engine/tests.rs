@@ -231,6 +231,54 @@ fn steps_of(call: impl FnOnce()) -> u64 {
     steps.load(Relaxed)
 }
 
+/// Another thread changes the principal before each step, so a call that begins again never ends.
+#[test]
+fn a_known_key_is_wait_free() {
+    for keys in [1, 50, 5_000] {
+        let config = Config::builder().seed(7).default_key_limit(Some(keys + 1));
+        let engine = Arc::new(Engine::new(config.build().unwrap()));
+        let alice = engine.intern("alice", 0);
+        (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, 0), Decision::Admitted));
+        for key in keys.saturating_sub(20)..keys {
+            let shared = Arc::clone(&engine);
+            let mut steps = 0..100;
+            STEP.set(Some(Box::new(move || {
+                assert!(steps.next().is_some(), "a call has begun again");
+                let change =
+                    || shared.forget(alice, keys, 0) || shared.track(alice, keys, 0) == Decision::Admitted;
+                assert!(thread::scope(|scope| scope.spawn(change).join().unwrap()));
+            })));
+            assert_eq!(engine.track(engine.intern("alice", 0), key, 0), Decision::Known);
+            assert!(engine.contains(alice, key, 0) && engine.wait_ms(alice, 0, 0).is_some());
+            STEP.set(None);
+        }
+    }
+}
+
+/// The others end the same key, and then bring more keys than the limit has room for.
+#[test]
+fn a_stopped_logout_or_login_leaves_the_limit_exact() {
+    for limit in [1, 8, 200] {
+        let stops_at = |&stop: &u32| {
+            let settings = KeyLimiter::builder().max_tenants(2).key_limit(limit).clock(|| Duration::ZERO);
+            let limiter = Arc::new(settings.build().unwrap());
+            (0..limit).for_each(|key| limiter.check("acme", key).unwrap());
+            let changes = Arc::new(AtomicU64::new(0));
+            let (shared, counted) = (Arc::clone(&limiter), Arc::clone(&changes));
+            let replace_a_key = move || {
+                let ended = usize::from(shared.forget("acme", 0));
+                let admitted =
+                    (limit..limit + 3).filter(|key| shared.insert("acme", key) == Ok(true)).count();
+                counted.fetch_add((ended + admitted) as u64, Relaxed);
+            };
+            let has_stopped = overtake(stop, replace_a_key.clone(), replace_a_key);
+            assert_eq!((changes.load(Relaxed), limiter.usage("acme").active_keys), (2, limit), "step {stop}");
+            has_stopped
+        };
+        assert!((0..).take_while(stops_at).count() > 5);
+    }
+}
+
 /// To look at a slot is a step.
 #[test]
 fn no_call_of_a_full_limiter_looks_at_all_tenants() {

@@ -170,3 +170,27 @@ fn errors_name_the_setting() {
     );
     assert!(limited().max_memory_bytes(1 << 20).build().is_ok());
 }
+
+/// That holds for the first 64 keys, also under a limit that was raised, and while keys come and go.
+#[test]
+fn a_small_tenant_is_not_refused_for_memory_that_a_large_one_has_taken() {
+    for (default, own) in [(5, 5), (8, 8), (9, 9), (64, 64), (1_000, 1_000), (1, 50), (1, 1_000)] {
+        let clock = TestClock::default();
+        let limiter = builder(&clock).key_limit(default).max_memory_bytes(1 << 20).build().unwrap();
+        limiter.check("small", 0).unwrap();
+        limiter.set_key_limit("small", Some(own)).unwrap();
+        limiter.set_key_limit("large", None).unwrap();
+        let large = (0..).take_while(|key| limiter.check("large", key).is_ok()).count();
+        assert!((0..190).any(|tenant| limiter.set_quota(tenant, None).is_err()), "memory is left");
+        let keys = own.min(64);
+        for oldest in 0..2_000 {
+            assert!(
+                (oldest..oldest + keys).all(|key| limiter.check("small", key).is_ok()),
+                "{default}, {own}"
+            );
+            assert!(limiter.forget("small", oldest));
+            clock.pass(WINDOW_MS / 2_000);
+        }
+        assert_eq!(limiter.usage("large").active_keys, large as u64);
+    }
+}

@@ -55,6 +55,24 @@ fn the_bytes_counted_for_tables_are_those_allocated() {
     }
 }
 
+#[test]
+fn a_stalled_reader_keeps_only_what_it_has_loaded() {
+    let _alone = ALONE.lock().unwrap();
+    for keys in [5, 1_000] {
+        let engine = Engine::new(Config::builder().seed(1).default_key_limit(Some(keys)).build().unwrap());
+        let alice = engine.intern("alice", 0);
+        (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, 0), Decision::Admitted));
+        let _stalled = engine.pin(alice, 0);
+        let before = allocated();
+        for key in 0..200_000 {
+            assert!(engine.forget(alice, key, 0));
+            assert_eq!(engine.track(alice, keys + key, 0), Decision::Admitted);
+        }
+        let kept = allocated().saturating_sub(before);
+        assert!(kept < 32 << 10, "{kept} bytes beside {keys} keys");
+    }
+}
+
 /// A copy allocates what it copies. So bytes measure a call's work, also on a busy machine.
 fn bytes_allocated_by(call: impl FnOnce()) -> usize {
     let before = ALLOCATOR.stats().bytes_allocated;
