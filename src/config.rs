@@ -24,8 +24,8 @@ pub const MIN_MEMORY_BYTES: u64 = 1 << 20;
 pub const MIN_MEMORY_BYTES: u64 = 1 << 11;
 pub const MAX_MEMORY_BYTES: u64 = 1 << 40;
 /// Memory that the registry takes for each principal that may come: its slot and its place in the
-/// stack of free slots (28), a counter in each of twelve rows (96), its part of the maps of names
-/// and quotas (8) and of a bucket of names (16), two hints (8), and what allocators round up.
+/// stack of free slots (28), a counter in each of twelve rows (96), and its parts of the index (32)
+/// and of the map of limits (4).
 pub(crate) const BYTES_PER_PRINCIPAL_SLOT: u64 = 160;
 /// Memory of an engine without principals.
 #[cfg(not(tollgate_loom))]

@@ -176,7 +176,7 @@ impl Engine {
             let destination = keys.exact_destination(key, Added::default(), window, lacks_page);
             (destination == Some(Destination::Nowhere)).then_some(Refusal::Memory)
         };
-        let slot = self.registry.seat(id)?.slot;
+        let slot = self.registry.slot(id)?;
         let checked = |principal: &Principal| {
             // A copy has no tally, which could take the key between the search and the limits.
             let refusal = reason(&principal.with(principal.tallied()))?;

@@ -24,14 +24,13 @@ impl Engine {
 
     /// Like [`intern`](Self::intern), but creates no principal.
     pub(crate) fn find(&self, name: &str) -> Option<PrincipalId> {
-        self.registry.find(name)
+        self.registry.load(name).map(|(id, ..)| id)
     }
 
     /// Creates no principal, and keeps none from going idle.
     pub(crate) fn usage_of(&self, name: &str, now_ms: u64) -> Usage {
-        // A new principal does not have its limits yet.
-        let usage = |principal: &Principal| (!principal.is_new).then(|| self.usage(principal, now_ms));
-        if let Some(usage) = self.find(name).and_then(|id| self.registry.with(id, usage)).flatten() {
+        let usage = |principal: &Principal| self.usage(principal, now_ms);
+        if let Some(usage) = self.find(name).and_then(|id| self.registry.with(id, usage)) {
             return usage;
         }
         let (quota, key_limit) = self.limits_of(name);
@@ -42,7 +41,7 @@ impl Engine {
 
     /// Like [`usage_of`](Self::usage_of), for each principal that has a name.
     pub(crate) fn for_each_usage(&self, now_ms: u64, mut visit: impl FnMut(&str, Usage)) {
-        for principal in self.registry.principals().filter(|principal| principal.is_listed()) {
+        for principal in self.registry.principals().filter(|principal| principal.has_name()) {
             visit(&principal.name, self.usage(&principal, now_ms));
         }
     }

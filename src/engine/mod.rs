@@ -11,8 +11,8 @@ use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use crate::time::EngineTime;
 use crossbeam_utils::CachePadded;
 use keys::SharedGrowth;
+use limits::Limits;
 use principal::Principal;
-use quotas::Quotas;
 use registry::{Registry, Rows};
 use totals::LastingCounts;
 use upkeep::Shortage;
@@ -22,8 +22,8 @@ mod calls;
 mod capacity;
 mod inspect;
 mod keys;
+mod limits;
 mod principal;
-mod quotas;
 mod registry;
 mod restore;
 mod size;
@@ -55,7 +55,7 @@ pub struct Engine {
     /// Boxed, because a restore has several copies of an engine on a stack that may be small.
     growth: Box<SharedGrowth>,
     registry: Registry,
-    quotas: Quotas,
+    limits: Limits,
     budget: Budget,
     /// The part of the memory that names and principals may take.
     names_budget: Budget,
@@ -89,12 +89,12 @@ impl Engine {
         let overflow_memory =
             NameMemory::outside_names_part(reserve(Principal::bytes_for("", config.limiter())));
         let overflow = Principal::new(PrincipalId::OVERFLOW, "".into(), overflow_memory, 0);
-        let engine = Self {
+        let mut engine = Self {
             _fixed: reserve(BYTES_PER_ENGINE + registry_bytes),
             period_ms: config.layer_period_ms(),
             growth: Box::new(SharedGrowth::new(config.false_positive_rate(), config.layers(), budget.limit)),
-            registry: Registry::new(&config, overflow),
-            quotas: Quotas::new(&config),
+            registry: Registry::new(&config),
+            limits: Limits::new(&config),
             names_budget: Budget::new(budget.limit / 2),
             shortage: Shortage::new(),
             time: CachePadded::new(EngineTime::new(config.monotonic_clock())),
@@ -109,7 +109,7 @@ impl Engine {
             known_of_dropped: AtomicU64::new(0),
             returned: LastingCounts::default(),
         };
-        engine.apply_quota(PrincipalId::OVERFLOW);
+        engine.registry.insert(engine.with_limits(overflow), 0);
         engine
     }
 
@@ -134,39 +134,35 @@ impl Engine {
     /// `max_principals`.
     #[inline]
     pub fn intern(&self, name: &str, now_ms: u64) -> PrincipalId {
-        self.registry.load_by_hint(name).map_or_else(|| self.intern_by_map(name, now_ms), |(id, ..)| id)
+        self.registry.load(name).map_or_else(|| self.intern_new(name, now_ms), |(id, ..)| id)
     }
 
-    fn intern_by_map(&self, name: &str, now_ms: u64) -> PrincipalId {
-        let mut found = self.registry.find(name);
-        if let Some(id) = found {
-            match self.registry.peek(id, |principal| principal.is_new) {
-                Some(false) => return id,
-                // Another thread has made the principal, but may not have applied its quota.
-                Some(true) => {}
-                None => {
-                    // A sweep has dropped the principal, but not yet removed its name.
-                    self.registry.forget(&name.into(), id);
-                    found = None;
-                }
-            }
+    #[inline(never)]
+    fn intern_new(&self, name: &str, now_ms: u64) -> PrincipalId {
+        let window = self.window(self.time.advance(now_ms));
+        if let Some(id) = self.registry.find(name) {
+            // Another thread has added it, and may have been stopped since.
+            self.list(id, None);
+            return id;
         }
-        let now_ms = self.time.advance(now_ms);
-        if found.is_none() {
-            if self.config.is_for_key_limiter() && self.is_short_of_slots() {
-                self.sweep_for_room(self.window(now_ms));
-            }
-            let bytes = Principal::bytes_for(name, self.config.limiter());
-            let rows = if self.has_own_key_limit(name) { Rows::MainOrSpare } else { Rows::Main };
-            found = self.registry.add(name, now_ms, rows, bytes, |bytes| self.reserve_for_name(bytes));
-        }
-        let Some(id) = found else {
+        self.add_principal(name, window).unwrap_or_else(|| {
             self.overflow_interns.fetch_add(1, Relaxed);
-            return PrincipalId::OVERFLOW;
-        };
-        // The quota must hold before anyone gets the handle, whichever thread made the principal.
-        self.apply_quota_of(name);
-        id
+            PrincipalId::OVERFLOW
+        })
+    }
+
+    fn add_principal(&self, name: &str, window: Window) -> Option<PrincipalId> {
+        if self.config.is_for_key_limiter() && self.is_short_of_slots() {
+            self.sweep_for_room(window);
+        }
+        let changes = self.limits.changes();
+        let bytes = Principal::bytes_for(name, self.config.limiter());
+        let rows = if self.has_own_key_limit(name) { Rows::MainOrSpare } else { Rows::Main };
+        let principal = self.registry.create(name, rows, bytes, |bytes| self.reserve_for_name(bytes))?;
+        let own_id = principal.id;
+        let id = self.registry.add(name, self.with_limits(principal), window.now_ms)?;
+        self.list(id, (id == own_id).then_some(changes));
+        Some(id)
     }
 
     /// Returns `true` if the handle still stands for its principal. Changes nothing.
@@ -184,7 +180,7 @@ impl Engine {
     /// Calls `visit` with the handle and name of each principal, except the overflow gate.
     pub fn for_each_principal(&self, mut visit: impl FnMut(PrincipalId, &str)) {
         for principal in self.registry.principals() {
-            if principal.is_listed() {
+            if principal.has_name() {
                 visit(principal.id, &principal.name);
             }
         }

@@ -1,13 +1,13 @@
 //! Saves an engine to a snapshot and restores it. src/snapshot.rs has the format.
 //!
-//! Principals are saved one by one while calls go on, and restored as if their names were interned.
-//! A restore adds all names first. Then it shares out the memory that is left in rounds: the newest
+//! Principals are saved one by one while calls go on, and a restore builds them without a swap.
+//! It gives slots to all names first. Then it shares out the memory that is left in rounds: the newest
 //! layer of each principal, then the next of each, and so on. Within a round, the principal that
 //! has least comes first.
 
 use super::keys::{SavedKeys, SLICES};
 use super::principal::{Principal, PrincipalId};
-use super::registry::{Rows, Seat};
+use super::registry::{Rows, SlotRef};
 use super::Engine;
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
 use crate::memory::NameMemory;
@@ -16,16 +16,13 @@ use crate::ring::Window;
 use crate::snapshot::{can_allocate, out_of_memory, Head, Reader, Restored, SnapshotError, Writer, VERSION};
 use crate::sync::Ordering::Relaxed;
 use std::cmp::Reverse;
-use std::collections::BinaryHeap;
+use std::collections::{BinaryHeap, HashSet};
 use std::io;
 
 /// A principal of a snapshot that has a slot, but no keys yet.
 struct Saved<'a> {
-    id: PrincipalId,
+    principal: Principal,
     last_call_ms: u64,
-    /// Known, admitted, throttled, recorded again, and ghosts.
-    counts: [u64; 5],
-    gate: Gate,
     keys: SavedKeys<'a>,
     /// How many parts of its keys get memory.
     parts: usize,
@@ -83,7 +80,7 @@ impl Engine {
 
     fn read(config: Config, reader: &mut Reader<'_>, now_ms: u64) -> Option<(Self, Restored)> {
         let head = Head::read(reader)?;
-        let engine = Self::new(config.with_seed(head.seed));
+        let mut engine = Self::new(config.with_seed(head.seed));
         engine.time.resume(head.taken_ms, head.lead_ms, now_ms);
         let restored = engine.read_principals(reader, head)?;
         Some((engine, restored))
@@ -92,12 +89,13 @@ impl Engine {
     /// Not inlined, so that its stack and that of `new` are not needed at once. tollgate.h promises
     /// that 16 kB are enough.
     #[inline(never)]
-    fn read_principals(&self, reader: &mut Reader<'_>, head: Head) -> Option<Restored> {
+    fn read_principals(&mut self, reader: &mut Reader<'_>, head: Head) -> Option<Restored> {
         let window = self.window(self.time.latest_ms());
         let mut restored = Restored::default();
         let mut principals = Vec::new();
+        let mut names = HashSet::new();
         reader.list(|reader| {
-            principals.extend(self.read_principal(reader, head, window, &mut restored)?);
+            principals.extend(self.read_principal(reader, head, window, &mut names, &mut restored)?);
             Some(())
         })?;
         if !reader.rest.is_empty() {
@@ -108,7 +106,9 @@ impl Engine {
             let whole = saved.keys.layers_in(saved.parts);
             restored.layers += whole as u64;
             restored.layers_left_out += (saved.keys.layers() - whole) as u64;
-            self.fill_in(saved, window)?;
+            let keys = saved.keys.restore(saved.parts, window, self.config.seed(), &self.budget)?;
+            self.registry
+                .insert(self.with_limits(Principal { keys, ..saved.principal }), saved.last_call_ms)?;
         }
         self.top_up_tables();
         Some(restored)
@@ -120,51 +120,38 @@ impl Engine {
         reader: &mut Reader<'a>,
         head: Head,
         window: Window,
+        names: &mut HashSet<&'a str>,
         restored: &mut Restored,
     ) -> Option<Option<Saved<'a>>> {
         let name = str::from_utf8(reader.slice::<1>()?.as_flattened()).ok()?;
         let is_overflow = reader.flag()?;
         let rows = if reader.version >= 5 && reader.flag()? { Rows::MainOrSpare } else { Rows::Main };
-        let [last_call_ms] = reader.numbers()?;
-        let counts = reader.numbers()?;
+        let [last_call_ms, known, admitted, throttled, re_recorded, ghost_hits] = reader.numbers()?;
         let kept_ms = head.taken_ms..window.now_ms + window.window_ms;
         let gate = Gate::read(reader, self.config.limiter_config(), self.config.default_quota(), kept_ms)?;
         let keys =
             SavedKeys::read(reader, window, |recorded_ms| head.converted(recorded_ms, window.period_ms))?;
-        let id =
-            if is_overflow { Some(PrincipalId::OVERFLOW) } else { self.add_saved(name, last_call_ms, rows) };
-        let Some(id) = id else {
+        // A restore evicts nothing, and leaves out a name that comes twice.
+        let reserve =
+            |bytes| Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?));
+        let empty = if is_overflow {
+            self.registry.with(PrincipalId::OVERFLOW, Principal::successor)
+        } else if names.insert(name) {
+            self.registry.create(name, rows, Principal::bytes_for(name, self.config.limiter()), reserve)
+        } else {
+            None
+        };
+        let Some(empty) = empty else {
             restored.principals_left_out += 1;
             restored.layers_left_out += keys.layers() as u64;
             return Some(None);
         };
         restored.principals += u64::from(!is_overflow);
-        Some(Some(Saved { id, last_call_ms, counts, gate, keys, parts: 0 }))
-    }
-
-    /// Adds a name of a snapshot, and evicts nothing for it. A name that comes twice is left out.
-    fn add_saved(&self, name: &str, last_call_ms: u64, rows: Rows) -> Option<PrincipalId> {
-        if self.registry.find(name).is_some() {
-            return None;
-        }
-        let bytes = Principal::bytes_for(name, self.config.limiter());
-        let reserve =
-            |bytes| Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?));
-        self.registry.add(name, last_call_ms, rows, bytes, reserve)
-    }
-
-    fn fill_in(&self, saved: Saved<'_>, window: Window) -> Option<()> {
-        let [known, admitted, throttled, re_recorded, ghost_hits] = saved.counts;
-        let keys = saved.keys.restore(saved.parts, window, self.config.seed(), &self.budget)?;
-        let seat = self.registry.seat(saved.id)?;
-        let empty = self.registry.with(saved.id, Principal::successor)?;
-        seat.restore_known(known);
+        self.registry.slot(empty.id)?.restore_known(known);
         empty.shared.throttled.store(throttled, Relaxed);
         empty.shared.re_recorded.store(re_recorded, Relaxed);
-        let principal = Principal { keys, gate: saved.gate, admitted, ghost_hits, ..empty };
-        seat.slot.store(Some(principal), saved.last_call_ms);
-        self.apply_quota(saved.id);
-        Some(())
+        let principal = Principal { gate, admitted, ghost_hits, ..empty };
+        Some(Some(Saved { principal, last_call_ms, keys, parts: 0 }))
     }
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
@@ -192,23 +179,20 @@ impl Engine {
         let mut writer = Writer::new(VERSION, most_bytes);
         Head { seed: self.config.seed(), taken_ms: now_ms, lead_ms, period_ms: window.period_ms }
             .write(&mut writer);
-        // A new principal holds nothing yet, and may still lose the race for its name.
-        let principals = self.registry.principals().filter(|principal| !principal.is_new);
-        let seated = principals.filter_map(|principal| Some((self.registry.seat(principal.id)?, principal)));
-        writer
-            .list(seated, |writer, (seat, principal)| self.write_principal(writer, seat, &principal, window));
+        let principals = self.registry.principals();
+        let with_slots =
+            principals.filter_map(|principal| Some((self.registry.slot(principal.id)?, principal)));
+        writer.list(with_slots, |writer, (slot, principal)| {
+            self.write_principal(writer, slot, &principal, window)
+        });
         writer.finish().ok_or_else(|| out_of_memory("a snapshot", most_bytes))
     }
 
-    fn write_principal(&self, writer: &mut Writer, seat: Seat<'_>, principal: &Principal, window: Window) {
+    fn write_principal(&self, writer: &mut Writer, slot: SlotRef<'_>, principal: &Principal, window: Window) {
         writer.list(principal.name.bytes(), Writer::byte);
         writer.byte((principal.id == PrincipalId::OVERFLOW).into());
         writer.byte((self.registry.rows_of(principal.id) == Rows::MainOrSpare).into());
-        writer.numbers([
-            seat.slot.last_call_ms.load(Relaxed),
-            principal.known(seat.known()),
-            principal.admitted,
-        ]);
+        writer.numbers([slot.last_call_ms.load(Relaxed), principal.known(slot.known()), principal.admitted]);
         let shared = &principal.shared;
         writer.numbers([
             shared.throttled.load(Relaxed),

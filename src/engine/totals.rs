@@ -33,7 +33,7 @@ impl Engine {
     /// Returns the statistics of one principal, or `None` for a stale handle.
     #[must_use]
     pub fn stats(&self, id: PrincipalId, now_ms: u64) -> Option<Stats> {
-        let known = self.registry.seat(id)?.known();
+        let known = self.registry.slot(id)?.known();
         let window = self.window(self.time.at(now_ms));
         self.registry.with(id, |principal| principal.stats(known, window))
     }
@@ -51,7 +51,7 @@ impl Engine {
         let mut principals = 0;
         for principal in self.registry.principals() {
             add(&mut sum, &principal.stats(0, window));
-            principals += u64::from(principal.is_listed());
+            principals += u64::from(principal.has_name());
         }
         // A principal that is being dropped may be missed. A monitoring system would take a counter
         // that falls for a restart.

@@ -2,7 +2,7 @@
 
 use crate::decision::{Decision, Touch};
 use crate::engine::principal::{Principal, PrincipalId};
-use crate::engine::registry::{Loaded, Seat};
+use crate::engine::registry::{Loaded, SlotRef};
 use crate::engine::upkeep::Growth;
 use crate::ring::Window;
 
@@ -55,7 +55,7 @@ impl Outcome {
 #[derive(Clone, Copy)]
 pub(crate) struct Call<'a> {
     pub(crate) id: PrincipalId,
-    pub(crate) seat: Seat<'a>,
+    pub(crate) slot: SlotRef<'a>,
     pub(crate) window: Window,
     pub(crate) ask: Ask,
 }
@@ -67,7 +67,7 @@ impl Call<'_> {
     #[inline(always)]
     pub(crate) fn enter<'v>(&self, loaded: &'v Loaded) -> Option<&'v Principal> {
         let principal = loaded.as_deref().filter(|principal| principal.id == self.id)?;
-        self.seat.slot.note_call(self.window.now_ms);
+        self.slot.note_call(self.window.now_ms);
         Some(principal)
     }
 
@@ -75,7 +75,7 @@ impl Call<'_> {
     pub(crate) fn count_known(&self, known: usize) {
         // `remember` decides nothing.
         if self.ask != Ask::Record {
-            self.seat.add_known(known as u64);
+            self.slot.add_known(known as u64);
         }
     }
 }

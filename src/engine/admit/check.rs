@@ -32,8 +32,8 @@ impl Engine {
     pub(crate) fn check(&self, name: &str, key: u64, now_ms: u64) -> Checked {
         let key = self.hashed(key);
         let window = self.window(self.time.advance(now_ms));
-        if let Some((id, seat, loaded)) = self.registry.load_by_hint(name) {
-            let call = Call { id, seat, window, ask: Ask::Check };
+        if let Some((id, slot, loaded)) = self.registry.load(name) {
+            let call = Call { id, slot, window, ask: Ask::Check };
             if !needs_sweep(&call, &loaded) {
                 if let Some(checked) = self.check_loaded(call, loaded, key) {
                     return checked;
@@ -53,7 +53,7 @@ impl Engine {
             else {
                 return Checked::NoSlot;
             };
-            let loaded = call.seat.slot.load();
+            let loaded = call.slot.load();
             if !has_swept && needs_sweep(&call, &loaded) {
                 drop(loaded);
                 self.sweep_name(name, now_ms);
@@ -107,7 +107,7 @@ impl Engine {
 
 #[inline(always)]
 fn needs_sweep(call: &Call<'_>, loaded: &Loaded) -> bool {
-    let is_idle = !call.window.is_live(call.seat.slot.last_call_ms.load(Relaxed));
+    let is_idle = !call.window.is_live(call.slot.last_call_ms.load(Relaxed));
     is_idle || loaded.as_deref().is_some_and(|principal| principal.keys.has_expired_table(call.window))
 }
 

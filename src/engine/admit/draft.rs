@@ -263,7 +263,7 @@ impl<'a> Draft<'a> {
     #[inline(always)]
     fn holds_unchanged(&self) -> bool {
         let rests_on_one_word = self.is_for_one_key && self.throttled == 0;
-        rests_on_one_word || self.call.seat.slot.agrees_with_table(self.loaded)
+        rests_on_one_word || self.call.slot.agrees_with_table(self.loaded)
     }
 
     #[inline(always)]
@@ -282,7 +282,7 @@ impl<'a> Draft<'a> {
             return false;
         }
         let next = Arc::new(self.next.take().expect("the draft has a change"));
-        if !self.call.seat.slot.replace(loaded, Some(Arc::clone(&next))) {
+        if !self.call.slot.replace(loaded, Some(Arc::clone(&next))) {
             return false;
         }
         step();

@@ -71,18 +71,18 @@ impl Engine {
         };
         let mut were_all_recent = true;
         for (keys, decisions) in keys.chunks(GROUP).zip(decisions.chunks_mut(GROUP)) {
-            let loaded = call.seat.slot.load();
+            let loaded = call.slot.load();
             let Some(principal) = call.enter(&loaded) else {
                 decisions.fill(Decision::Stale);
                 continue;
             };
             let known = principal.keys.count_recent(keys, self.config.seed(), call.window);
-            if known > 1 && !call.seat.slot.agrees_with_table(principal) {
+            if known > 1 && !call.slot.agrees_with_table(principal) {
                 // One of them may have ended before an earlier one came. Single calls cannot mix
                 // two values, and are wait-free for known keys, which a second try would not be.
                 drop(loaded);
                 for (&key, decision) in keys.iter().zip(decisions) {
-                    *decision = self.decide_one(call, call.seat.slot.load(), self.hashed(key)).decision();
+                    *decision = self.decide_one(call, call.slot.load(), self.hashed(key)).decision();
                 }
                 continue;
             }
@@ -98,7 +98,7 @@ impl Engine {
         }
         // Recent keys change nothing, and their call must stay wait-free.
         if !were_all_recent {
-            free_pending_list(call.seat.slot);
+            free_pending_list(&call.slot);
         }
     }
 

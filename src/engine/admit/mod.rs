@@ -47,7 +47,7 @@ impl Engine {
     #[inline(always)]
     pub(crate) fn begin(&self, id: PrincipalId, ask: Ask, now_ms: u64) -> Option<Call<'_>> {
         let window = self.window(self.time.advance(now_ms));
-        Some(Call { id, seat: self.registry.seat(id)?, window, ask })
+        Some(Call { id, slot: self.registry.slot(id)?, window, ask })
     }
 
     #[inline(always)]
@@ -68,7 +68,7 @@ impl Engine {
     ) -> T {
         let Some(call) = self.begin(id, ask, now_ms) else { return answer(Outcome::Stale) };
         let key = self.hashed(key);
-        let loaded = call.seat.slot.load();
+        let loaded = call.slot.load();
         let Some(principal) = call.enter(&loaded) else { return answer(Outcome::Stale) };
         if principal.keys.is_recent(key, call.window) {
             call.count_known(1);
@@ -131,7 +131,7 @@ impl Engine {
                 let Some(lack) = filled.lack else { break };
                 self.supply(call, lack, &mut attempt);
             }
-            loaded = call.seat.slot.load();
+            loaded = call.slot.load();
         }
         self.budget.releases().step();
         let known = outcomes.iter().filter(|&&outcome| outcome == Outcome::Known).count();
@@ -152,7 +152,7 @@ impl Engine {
         // The limits come first, so that a key within them is not searched for twice.
         let refused = principal.payment(None, tallied, call.window).err()?;
         let is_new = principal.keys.find(key, call.window) == Found::Absent;
-        (is_new && call.seat.slot.agrees_with_table(principal)).then_some(refused)
+        (is_new && call.slot.agrees_with_table(principal)).then_some(refused)
     }
 
     /// A call can be long, or pinned. At its own time it would revive keys that have expired for
@@ -187,7 +187,7 @@ impl Engine {
     #[cold]
     fn supply(&self, call: &Call<'_>, lack: Lack, attempt: &mut Attempt) {
         match lack {
-            Lack::Layer => self.grow(call.seat.slot, call.id, call.window, &mut attempt.growth),
+            Lack::Layer => self.grow(&call.slot, call.id, call.window, &mut attempt.growth),
             Lack::Page(key) => self.make_room(call.id, key, call.window, &mut attempt.growth),
             Lack::SourceCounts => {
                 self.add_sources(call.id, call.window.now_ms);

@@ -53,7 +53,7 @@ impl Engine {
 
 #[inline]
 fn load_unless_stale(call: &Call<'_>) -> Option<Loaded> {
-    let loaded = call.seat.slot.load();
+    let loaded = call.slot.load();
     call.enter(&loaded)?;
     Some(loaded)
 }
@@ -92,7 +92,7 @@ impl<'a> Pinned<'a> {
     fn decide_on_newest_value(&mut self, mut call: Call<'a>, key: u64) -> Decision {
         // Otherwise the call could wait for memory that this handle holds.
         self.loaded = None;
-        let outcome = self.engine.decide_one(call, call.seat.slot.load(), self.engine.hashed(key));
+        let outcome = self.engine.decide_one(call, call.slot.load(), self.engine.hashed(key));
         self.engine.move_to_latest_time(&mut call);
         self.loaded = load_unless_stale(&call);
         self.call = Some(call);

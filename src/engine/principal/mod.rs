@@ -86,9 +86,6 @@ pub(crate) struct Principal {
     /// one more cache miss there.
     pub(crate) name: Arc<str>,
     pub(crate) id: PrincipalId,
-    /// Its name is not in the map yet, or its quota not applied. Sweeps leave it alone, and whoever
-    /// finds it applies the quota first.
-    pub(crate) is_new: bool,
     pub(crate) keys: Keys,
     pub(crate) gate: Gate,
     /// A new key is refused while so many are live. [`NO_KEY_LIMIT`] if there is no limit.
@@ -126,7 +123,6 @@ impl Principal {
         Self {
             name,
             id,
-            is_new: true,
             keys: Keys::new(),
             gate: Gate::default(),
             key_limit: NO_KEY_LIMIT,
@@ -203,7 +199,6 @@ impl Principal {
         Self {
             name: Arc::clone(&self.name),
             id: self.id,
-            is_new: self.is_new,
             keys: self.keys.successor(),
             gate: self.gate.clone(),
             key_limit: self.key_limit,
@@ -347,8 +342,8 @@ impl Principal {
         }
     }
 
-    /// `false` for the overflow gate, and for a new principal, which may lose the race for its name.
-    pub(crate) fn is_listed(&self) -> bool {
-        self.id != PrincipalId::OVERFLOW && !self.is_new
+    /// `false` for the overflow gate.
+    pub(crate) fn has_name(&self) -> bool {
+        self.id != PrincipalId::OVERFLOW
     }
 }

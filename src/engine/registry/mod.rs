@@ -1,24 +1,22 @@
 //! Finds principals by name and by handle.
 //!
-//! There is a fixed row of slots, a map from names to handles, and a stack of free slots. A handle
-//! is `generation << slot_bits | slot`. The principal in a slot knows its handle, so one comparison
+//! There is a fixed row of slots, an index of their names, and a stack of free slots. A handle is
+//! `generation << slot_bits | slot`. The principal in a slot knows its handle, so one comparison
 //! tells a stale one.
 //!
-//! Whoever puts a name into the map first has interned it; the loser of a race gives its slot back.
-//! A principal is new, and safe from sweeps, until its name is in the map and its quota applied. To
-//! drop a principal, a sweep empties the slot, takes the name out of the map and frees the slot.
-//! The slot's next principal gets the next generation.
+//! A thread builds a whole principal and stores it in a free slot, which is its only swap. Whoever
+//! adds the name to the index first has interned it, and the loser of a race gives its slot back.
+//! The principal is *listed* once its limits are known to be the latest. Until then no caller gets
+//! its handle, and no sweep drops it.
 //!
 //! A name with a key limit of its own must not share the overflow gate, where that limit would not
 //! hold. So if it finds the row full, a second row is made for such names.
 
 mod free;
-mod hints;
+mod index;
 mod known;
-mod names;
 mod slot;
 
-pub(crate) use names::Names;
 pub(crate) use slot::{Loaded, Slot};
 
 use super::principal::{Principal, PrincipalId};
@@ -27,8 +25,10 @@ use crate::memory::NameMemory;
 use crate::sync::{Arc, AtomicU32, OnceLock, Ordering::Relaxed};
 use crossbeam_utils::CachePadded;
 use free::FreeSlots;
-use hints::Hints;
+use index::{Index, Search};
 use known::KnownCounts;
+use std::ops::Deref;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 pub(crate) struct Registry {
     /// A slot for each principal, and the last for the overflow gate.
@@ -36,8 +36,8 @@ pub(crate) struct Registry {
     /// Its slots have the numbers after those of the main row.
     spare: OnceLock<Box<(Row, NameMemory)>>,
     slot_bits: u32,
-    names: Names<PrincipalId>,
-    hints: Hints,
+    index: Index,
+    seed: u64,
     /// Relaxed, because it is only a count. Boxed and padded, because each call reads the other
     /// fields.
     taken_slots: Box<CachePadded<AtomicU32>>,
@@ -60,20 +60,29 @@ impl Row {
     }
 
     #[inline(always)]
-    fn seat(&self, index: usize) -> Option<Seat<'_>> {
-        Some(Seat { slot: self.slots.get(index)?, row: self, index })
+    fn slot(&self, index: usize) -> Option<SlotRef<'_>> {
+        Some(SlotRef { slot: self.slots.get(index)?, row: self, index })
     }
 }
 
 /// A slot, and what stands beside it in its row.
 #[derive(Clone, Copy)]
-pub(crate) struct Seat<'a> {
-    pub(crate) slot: &'a Slot,
+pub(crate) struct SlotRef<'a> {
+    slot: &'a Slot,
     row: &'a Row,
     index: usize,
 }
 
-impl Seat<'_> {
+impl Deref for SlotRef<'_> {
+    type Target = Slot;
+
+    #[inline(always)]
+    fn deref(&self) -> &Slot {
+        self.slot
+    }
+}
+
+impl SlotRef<'_> {
     /// The Known count of all principals that have had this slot.
     pub(crate) fn known(self) -> u64 {
         self.row.known.of(self.index)
@@ -87,10 +96,6 @@ impl Seat<'_> {
     pub(crate) fn restore_known(self, known: u64) {
         self.row.known.restore(self.index, known);
     }
-
-    fn free(self) {
-        self.row.free.push(self.index as u32);
-    }
 }
 
 /// Which rows a name may use.
@@ -101,17 +106,16 @@ pub(crate) enum Rows {
 }
 
 impl Registry {
-    pub(crate) fn new(config: &Config, overflow: Principal) -> Self {
+    pub(crate) fn new(config: &Config) -> Self {
         let count = config.max_principals();
         let main = Row::new(count + 1, count);
-        main.slots[count as usize].store(Some(overflow), 0);
         let slot_bits = count.ilog2() + 2;
         Self {
             main,
             spare: OnceLock::new(),
             slot_bits,
-            names: Names::new(count, config.seed()),
-            hints: Hints::new(count, slot_bits),
+            index: Index::new(count, slot_bits),
+            seed: config.seed(),
             taken_slots: Box::default(),
         }
     }
@@ -140,7 +144,7 @@ impl Registry {
 
     /// Which rows a restore may use for a principal that has this handle now.
     pub(crate) fn rows_of(&self, id: PrincipalId) -> Rows {
-        if self.slot_of(id) < self.main.slots.len() {
+        if self.number_of(id) < self.main.slots.len() {
             return Rows::Main;
         }
         Rows::MainOrSpare
@@ -148,22 +152,22 @@ impl Registry {
 
     /// The slot may hold another principal by now. `None` if the number is no handle.
     #[inline(always)]
-    pub(crate) fn seat(&self, id: PrincipalId) -> Option<Seat<'_>> {
-        self.seat_at(self.slot_of(id))
+    pub(crate) fn slot(&self, id: PrincipalId) -> Option<SlotRef<'_>> {
+        self.slot_at(self.number_of(id))
     }
 
     #[inline(always)]
-    pub(crate) fn seat_at(&self, number: usize) -> Option<Seat<'_>> {
-        self.main.seat(number).or_else(|| self.spare_seat(number))
+    pub(crate) fn slot_at(&self, number: usize) -> Option<SlotRef<'_>> {
+        self.main.slot(number).or_else(|| self.spare_slot(number))
     }
 
     #[cold]
-    fn spare_seat(&self, number: usize) -> Option<Seat<'_>> {
-        self.spare.get()?.0.seat(number - self.main.slots.len())
+    fn spare_slot(&self, number: usize) -> Option<SlotRef<'_>> {
+        self.spare.get()?.0.slot(number - self.main.slots.len())
     }
 
     #[inline]
-    fn slot_of(&self, id: PrincipalId) -> usize {
+    fn number_of(&self, id: PrincipalId) -> usize {
         match id {
             PrincipalId::OVERFLOW => self.main.slots.len() - 1,
             PrincipalId(raw) => (raw & ((1 << self.slot_bits) - 1)) as usize,
@@ -177,7 +181,7 @@ impl Registry {
 
     /// Like [`with`](Self::with), but counts and tokens lack the keys of the tally.
     pub(crate) fn peek<T>(&self, id: PrincipalId, read: impl FnOnce(&Principal) -> T) -> Option<T> {
-        let loaded = self.seat(id)?.slot.load();
+        let loaded = self.slot(id)?.load();
         let principal = loaded.as_deref().filter(|principal| principal.id == id)?;
         principal.catch_up(principal.tallied());
         Some(read(principal))
@@ -185,30 +189,59 @@ impl Registry {
 
     /// [`Slot::change`], for a handle that was given out. `false` if nothing has changed.
     pub(crate) fn change(&self, id: PrincipalId, next: impl Fn(&Principal) -> Option<Principal>) -> bool {
-        let Some(Seat { slot, .. }) = self.seat(id) else { return false };
+        let Some(slot) = self.slot(id) else { return false };
         let before = slot.change(|old| if old.id == id { next(old) } else { None });
         before.is_some()
     }
 
-    /// All principals, and the overflow gate.
+    /// All listed principals, and the overflow gate.
     pub(crate) fn principals(&self) -> impl Iterator<Item = Arc<Principal>> + '_ {
-        let loaded = self.slots().filter_map(|slot| slot.load().clone());
+        let loaded =
+            self.slots().filter_map(|slot| slot.load().clone().filter(|held| slot.is_listed(held.id)));
         loaded.map(|principal| principal.with_tally().map_or(principal, Arc::new))
     }
 
-    pub(crate) fn find(&self, name: &str) -> Option<PrincipalId> {
-        self.names.get(name, |&id| id)
+    #[inline(always)]
+    fn search(&self, name: &str) -> Search<'_> {
+        self.index.search(xxh3_64_with_seed(name.as_bytes(), self.seed))
     }
 
-    /// The quick way to nearly all principals that are no longer new. Wait-free.
+    /// The principal of a slot, if it has this name.
     #[inline(always)]
-    pub(crate) fn load_by_hint(&self, name: &str) -> Option<(PrincipalId, Seat<'_>, Loaded)> {
-        let seat = self.seat_at(self.hints.slot_of(self.names.hash_of(name))?)?;
-        let loaded = seat.slot.load();
-        let principal = loaded.as_deref()?;
-        // Of two principals with one name, the loser of the race stays new.
-        let id = (!principal.is_new && *principal.name == *name).then_some(principal.id)?;
-        Some((id, seat, loaded))
+    fn load_at(&self, number: usize, name: &str) -> Option<(PrincipalId, SlotRef<'_>, Loaded)> {
+        let slot = self.slot_at(number)?;
+        let loaded = slot.load();
+        let id = loaded.as_deref().filter(|principal| *principal.name == *name)?.id;
+        Some((id, slot, loaded))
+    }
+
+    /// The listed principal of a name. Wait-free.
+    #[inline(always)]
+    pub(crate) fn load(&self, name: &str) -> Option<(PrincipalId, SlotRef<'_>, Loaded)> {
+        for number in self.search(name) {
+            match self.load_at(number, name) {
+                Some((id, slot, loaded)) if slot.is_listed(id) => return Some((id, slot, loaded)),
+                _ => {}
+            }
+        }
+        None
+    }
+
+    /// The principal of a name, listed or not. Lock-free.
+    pub(crate) fn find(&self, name: &str) -> Option<PrincipalId> {
+        self.find_or_search(name).ok()
+    }
+
+    /// The error is the search that has found nothing.
+    fn find_or_search(&self, name: &str) -> Result<PrincipalId, Search<'_>> {
+        loop {
+            let mut search = self.search(name);
+            match search.find_map(|number| self.load_at(number, name)) {
+                None => return Err(search),
+                Some((id, ..)) if search.is_current() => return Ok(id),
+                Some(_) => {}
+            }
+        }
     }
 
     /// The number of a free slot, which no other thread gets.
@@ -227,56 +260,70 @@ impl Registry {
         Some(count + 1 + self.spare.get()?.0.free.pop()?)
     }
 
-    /// Adds a name and its principal of `bytes`. `None` if there is no slot, or no memory.
-    pub(crate) fn add(
+    /// Makes a principal of `bytes` for a free slot. `None` if there is no slot, or no memory.
+    pub(crate) fn create(
         &self,
         name: &str,
-        at_ms: u64,
         rows: Rows,
         bytes: u64,
         reserve: impl Fn(u64) -> Option<NameMemory>,
-    ) -> Option<PrincipalId> {
+    ) -> Option<Principal> {
         // The slot comes first. Without one, the reservation might evict layers for nothing.
         let number = self.take_slot(rows, &reserve)?;
-        let seat = self.seat_at(number as usize)?;
+        let slot = self.slot_at(number as usize)?;
+        self.taken_slots.fetch_add(1, Relaxed);
         let Some(memory) = reserve(bytes) else {
-            seat.free();
+            self.free_slot(slot);
             return None;
         };
-        self.taken_slots.fetch_add(1, Relaxed);
-        let slot = seat.slot;
-        let name = Arc::from(name);
-        let generation = slot.generation.fetch_add(1, Relaxed).wrapping_add(1);
-        let id = PrincipalId(generation << self.slot_bits | number);
-        debug_assert_ne!(id, PrincipalId::OVERFLOW, "no slot number has all its bits set");
-        let principal = Principal::new(id, Arc::clone(&name), memory, seat.known());
-        // Stored before the map publishes its handle, so whoever finds the handle finds it.
-        slot.store(Some(principal), at_ms);
-        let hash = self.names.hash_of(&name);
-        self.hints.add(hash, number);
-        let winner = self.names.update(&name, |entry| Some(*entry.unwrap_or(&id)));
-        if winner != Some(id) {
-            self.hints.remove(hash, number);
-            self.taken_slots.fetch_sub(1, Relaxed);
-            // No sweep has taken it, because it is new, and no caller has its handle.
-            slot.store(None, 0);
-            seat.free();
-        }
+        let id = slot.next_handle(number, self.slot_bits);
+        Some(Principal::new(id, name.into(), memory, slot.known()))
+    }
+
+    /// Publishes a created principal, but does not list it. Returns the handle of its name, which
+    /// is another one if another thread was faster. `None` if the index has no room.
+    pub(crate) fn add(&self, name: &str, principal: Principal, now_ms: u64) -> Option<PrincipalId> {
+        let id = principal.id;
+        let slot = self.slot(id)?;
+        slot.store(Some(principal), now_ms);
+        let winner = loop {
+            match self.find_or_search(name) {
+                Ok(winner) => break Some(winner),
+                Err(search) if search.add(self.number_of(id) as u32) => return Some(id),
+                Err(search) if search.is_current() => break None,
+                Err(_) => {}
+            }
+        };
+        slot.store(None, 0);
+        self.free_slot(slot);
         winner
     }
 
-    /// Removes the name of a principal that is gone, unless it has another handle by now.
-    pub(crate) fn forget(&self, name: &Arc<str>, id: PrincipalId) {
-        self.names.update(name, |entry| entry.copied().filter(|&entry| entry != id));
+    /// Adds and lists a principal without a swap, before any other thread has the engine. Its name
+    /// must be new. `None` if the index has no room.
+    pub(crate) fn insert(&mut self, principal: Principal, last_call_ms: u64) -> Option<()> {
+        let number = self.number_of(principal.id);
+        if principal.has_name() && !self.search(&principal.name).add(number as u32) {
+            return None;
+        }
+        let slot = match number.checked_sub(self.main.slots.len()) {
+            None => &mut self.main.slots[number],
+            Some(index) => &mut self.spare.get_mut()?.0.slots[index],
+        };
+        *slot = Slot::holding(principal, last_call_ms);
+        Some(())
     }
 
-    /// Frees the slot of a principal that a sweep has taken out.
-    pub(crate) fn free(&self, principal: &Principal) {
-        self.forget(&principal.name, principal.id);
-        self.hints.remove(self.names.hash_of(&principal.name), self.slot_of(principal.id) as u32);
-        self.taken_slots.fetch_sub(1, Relaxed);
-        if let Some(seat) = self.seat(principal.id) {
-            seat.free();
+    /// Frees the name and the slot of a principal that this thread has taken out.
+    pub(crate) fn free(&self, name: &str, id: PrincipalId) {
+        self.search(name).remove(self.number_of(id) as u32);
+        if let Some(slot) = self.slot(id) {
+            self.free_slot(slot);
         }
+    }
+
+    fn free_slot(&self, slot: SlotRef<'_>) {
+        self.taken_slots.fetch_sub(1, Relaxed);
+        slot.row.free.push(slot.index as u32);
     }
 }

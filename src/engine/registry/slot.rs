@@ -3,20 +3,22 @@
 //! The cell swaps with release and loads with acquire. So whoever loads a value sees the bits that
 //! were set and the times that were noted before it was published.
 
-use crate::engine::principal::Principal;
+use crate::engine::principal::{Principal, PrincipalId};
 use crate::quota::LimiterConfig;
 use crate::ring::Window;
-use crate::sync::Ordering::{Acquire, Relaxed};
+use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{fence, Arc, AtomicU32, AtomicU64, Guard, Swap};
 
 /// A value keeps its layers in memory while it is loaded. So drop it before you wait for memory.
 pub(crate) type Loaded = Guard<Principal>;
 
+const LISTED: u32 = 1;
+
 pub(crate) struct Slot {
     principal: Swap<Principal>,
     pub(crate) last_call_ms: AtomicU64,
-    /// How many principals have moved in.
-    pub(crate) generation: AtomicU32,
+    /// The last handle that it gave out, with [`LISTED`] in place of its lowest bit.
+    handle: AtomicU32,
     /// 1 while a thread makes the next layer. A hint: any value is safe.
     pub(crate) growing: AtomicU32,
 }
@@ -26,9 +28,37 @@ impl Slot {
         Self {
             principal: Swap::new(None),
             last_call_ms: AtomicU64::new(0),
-            generation: AtomicU32::new(0),
+            handle: AtomicU32::new(0),
             growing: AtomicU32::new(0),
         }
+    }
+
+    pub(super) fn holding(principal: Principal, last_call_ms: u64) -> Self {
+        Self {
+            handle: AtomicU32::new(principal.id.0 | LISTED),
+            principal: Swap::new(Some(principal)),
+            last_call_ms: AtomicU64::new(last_call_ms),
+            growing: AtomicU32::new(0),
+        }
+    }
+
+    /// Begins the next generation. Only for the thread that has taken the slot.
+    pub(super) fn next_handle(&self, number: u32, slot_bits: u32) -> PrincipalId {
+        let generation = (self.handle.load(Relaxed) >> slot_bits) + 1;
+        let id = PrincipalId(generation << slot_bits | number);
+        self.handle.store(id.0 & !LISTED, Relaxed);
+        id
+    }
+
+    /// Does nothing if the handle is stale.
+    pub(crate) fn list(&self, id: PrincipalId) {
+        let _ = self.handle.compare_exchange(id.0 & !LISTED, id.0 | LISTED, Release, Relaxed);
+    }
+
+    #[inline(always)]
+    pub(crate) fn is_listed(&self, id: PrincipalId) -> bool {
+        // Whoever gets the handle must see the limits that were applied before it was listed.
+        self.handle.load(Acquire) == id.0 | LISTED
     }
 
     /// Only for a slot whose handle no caller has.
@@ -94,7 +124,10 @@ impl Slot {
     pub(crate) fn retire(&self, config: LimiterConfig, window: Window) -> Option<Principal> {
         let loaded = self.load();
         let is_idle = !window.is_live(self.last_call_ms.load(Relaxed));
-        let last = loaded.as_ref().filter(|principal| is_idle && principal.is_listed())?.successor();
+        let last = loaded
+            .as_ref()
+            .filter(|principal| is_idle && principal.has_name() && self.is_listed(principal.id))?
+            .successor();
         (last.gate.is_as_new(config, window.now_ms) && self.replace(&loaded, None)).then_some(last)
     }
 }

@@ -15,7 +15,7 @@ pub(crate) use shortage::Shortage;
 
 use super::keys::Overfill;
 use super::principal::{CountedSources, Principal, PrincipalId};
-use super::registry::{Seat, Slot};
+use super::registry::Slot;
 use super::Engine;
 use crate::memory::{NameMemory, Reservation};
 use crate::ring::{Layer, Window};
@@ -234,8 +234,8 @@ impl Engine {
                 }
                 needs_live_layers = true;
             }
-            let Some(Seat { slot, .. }) = self.registry.seat_at(largest) else { break };
-            self.evict_oldest_layer(slot, window, is_needed);
+            let Some(slot) = self.registry.slot_at(largest) else { break };
+            self.evict_oldest_layer(&slot, window, is_needed);
             let left = slot.load().as_deref().and_then(|principal| victim(principal, window));
             by_size.extend(left.map(|victim| (victim, largest)));
         }

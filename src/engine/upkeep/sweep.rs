@@ -47,9 +47,9 @@ impl Engine {
         let slots = self.registry.slot_count() as u64;
         let first = self.swept_for_room.fetch_add(SLOTS_FOR_ROOM, Relaxed) % slots;
         let numbers = first..first + SLOTS_FOR_ROOM.min(slots);
-        for seat in numbers.filter_map(|number| self.registry.seat_at((number % slots) as usize)) {
-            drop_expired(seat.slot, window);
-            self.drop_if_idle(seat.slot, window);
+        for slot in numbers.filter_map(|number| self.registry.slot_at((number % slots) as usize)) {
+            drop_expired(&slot, window);
+            self.drop_if_idle(&slot, window);
         }
     }
 
@@ -57,25 +57,25 @@ impl Engine {
     #[cold]
     pub(crate) fn sweep_name(&self, name: &str, now_ms: u64) {
         let window = self.window(self.time.advance(now_ms));
-        if let Some(seat) = self.registry.find(name).and_then(|id| self.registry.seat(id)) {
-            drop_expired(seat.slot, window);
-            self.drop_if_idle(seat.slot, window);
+        if let Some(slot) = self.registry.find(name).and_then(|id| self.registry.slot(id)) {
+            drop_expired(&slot, window);
+            self.drop_if_idle(&slot, window);
         }
     }
 
     fn drop_if_idle(&self, slot: &Slot, window: Window) -> bool {
         let Some(idle) = slot.retire(self.config.limiter_config(), window) else { return false };
-        self.registry.free(&idle);
+        self.registry.free(&idle.name, idle.id);
         self.keep_counts_of_dropped(&idle, window);
         true
     }
 
     fn sweep_at(&self, cursor: u64, window: Window, swept: &mut Swept) -> Option<u64> {
         let start = cursor - cursor % CURSORS_OF_A_SLOT;
-        let slot = self.registry.seat_at((cursor / CURSORS_OF_A_SLOT) as usize)?.slot;
+        let slot = self.registry.slot_at((cursor / CURSORS_OF_A_SLOT) as usize)?;
         if let Some(principal) = slot.load().as_deref() {
             if principal.keys.has_expired_parts(window) {
-                swept.layers += drop_expired(slot, window);
+                swept.layers += drop_expired(&slot, window);
             }
             if principal.keys.has_table() {
                 if let Some(next) =
@@ -85,7 +85,7 @@ impl Engine {
                 }
             }
         }
-        if self.drop_if_idle(slot, window) {
+        if self.drop_if_idle(&slot, window) {
             swept.principals += 1;
         }
         Some(start + CURSORS_OF_A_SLOT)

@@ -27,13 +27,8 @@ impl<V: Clone> Names<V> {
         Self { buckets: buckets.map(|_| Bucket::new(None)).collect(), seed }
     }
 
-    #[inline]
-    pub(crate) fn hash_of(&self, name: &str) -> u64 {
-        xxh3_64_with_seed(name.as_bytes(), self.seed)
-    }
-
     fn bucket(&self, name: &str) -> &Bucket<V> {
-        &self.buckets[(self.hash_of(name) % self.buckets.len() as u64) as usize]
+        &self.buckets[(xxh3_64_with_seed(name.as_bytes(), self.seed) % self.buckets.len() as u64) as usize]
     }
 
     /// Wait-free.

@@ -1,15 +1,19 @@
 //! Keeps quotas and key limits, as defaults and for names, and applies them to principals.
 //!
-//! One thread stores a quota and then looks for its principals. Another one stores a principal and
-//! then looks for its quota. Each has a sequentially consistent fence in between, so at least one
-//! of them finds what the other has stored, and applies the quota. Key limits go the same way.
+//! One thread stores a limit and then looks for its principals. Another one builds a principal with
+//! the limits that it reads, publishes it, and then asks whether any limit has changed. In between,
+//! each updates the count of changes with acquire and release. So the later one sees what the
+//! earlier one has stored, and applies the limit.
+
+mod names;
 
 use super::principal::{Principal, PrincipalId, NO_KEY_LIMIT};
-use super::registry::Names;
 use super::Engine;
 use crate::memory::{Budget, NameMemory, Reservation};
-use crate::sync::{fence, Arc, Ordering::SeqCst, Swap};
+use crate::sync::Ordering::{AcqRel, Acquire};
+use crate::sync::{Arc, AtomicU64, Swap};
 use crate::{config::Config, error::ConfigError, quota::Quota};
+use names::Names;
 
 /// The bytes of a name with limits of its own: key, value, and their place in the map.
 const BYTES_PER_OWN_QUOTA: u64 = 256;
@@ -35,23 +39,35 @@ struct Place {
     _memory: NameMemory,
 }
 
-pub(super) struct Quotas {
+pub(super) struct Limits {
     default: Swap<Quota>,
     default_key_limit: Swap<u64>,
     /// Their principals may come and go.
     own: Names<NameEntry>,
     /// Its limit is a number of names, not of bytes.
     places: Budget,
+    changes: AtomicU64,
 }
 
-impl Quotas {
+impl Limits {
     pub(super) fn new(config: &Config) -> Self {
         Self {
             default: Swap::new(config.default_quota()),
             default_key_limit: Swap::new(config.default_key_limit()),
             own: Names::new(config.max_principals(), config.seed()),
             places: Budget::new(config.max_principals().into()),
+            changes: AtomicU64::new(0),
         }
+    }
+
+    /// Read it before the limits of a new principal, which must include each counted change.
+    pub(super) fn changes(&self) -> u64 {
+        self.changes.load(Acquire)
+    }
+
+    /// Returns the count before. The head of this file explains the ordering.
+    fn add_changes(&self, count: u64) -> u64 {
+        self.changes.fetch_add(count, AcqRel)
     }
 }
 
@@ -81,7 +97,7 @@ impl Engine {
     /// This visits every principal. When it returns, the quota holds for all of them.
     pub fn set_default_quota(&self, quota: Option<Quota>, now_ms: u64) {
         self.time.advance(now_ms);
-        self.quotas.default.store(quota);
+        self.limits.default.store(quota);
         self.apply_defaults();
     }
 
@@ -136,7 +152,7 @@ impl Engine {
     /// This visits every principal. When it returns, the limit holds for all of them.
     pub fn set_default_key_limit(&self, limit: Option<u64>, now_ms: u64) {
         self.time.advance(now_ms);
-        self.quotas.default_key_limit.store(limit);
+        self.limits.default_key_limit.store(limit);
         self.apply_defaults();
     }
 
@@ -149,17 +165,17 @@ impl Engine {
 
     /// The quota and the key limit that a new principal of this name would get.
     pub(super) fn limits_of(&self, name: &str) -> (Option<Quota>, u64) {
-        self.or_defaults(self.quotas.own.get(name, |entry| entry.limits).unwrap_or_default())
+        self.or_defaults(self.limits.own.get(name, |entry| entry.limits).unwrap_or_default())
     }
 
     fn or_defaults(&self, own: OwnLimits) -> (Option<Quota>, u64) {
-        let quota = own.quota.unwrap_or_else(|| self.quotas.default.load().as_deref().copied());
-        let key_limit = own.key_limit.or_else(|| self.quotas.default_key_limit.load().as_deref().copied());
+        let quota = own.quota.unwrap_or_else(|| self.limits.default.load().as_deref().copied());
+        let key_limit = own.key_limit.or_else(|| self.limits.default_key_limit.load().as_deref().copied());
         (quota, key_limit.unwrap_or(NO_KEY_LIMIT))
     }
 
     pub(super) fn has_own_key_limit(&self, name: &str) -> bool {
-        self.quotas.own.get(name, |entry| entry.limits.key_limit.is_some()) == Some(true)
+        self.limits.own.get(name, |entry| entry.limits.key_limit.is_some()) == Some(true)
     }
 
     /// A name has an entry while something is set for it.
@@ -170,7 +186,7 @@ impl Engine {
         change: impl Fn(OwnLimits) -> OwnLimits,
     ) -> Result<(), ConfigError> {
         self.time.advance(now_ms);
-        let stored = self.quotas.own.update(&name.into(), |before| {
+        let stored = self.limits.own.update(&name.into(), |before| {
             let limits = change(before.map(|before| before.limits).unwrap_or_default());
             if limits == OwnLimits::default() {
                 return None;
@@ -185,20 +201,23 @@ impl Engine {
         if sets_something && stored.is_none() {
             return Err(self.too_many_names());
         }
-        self.apply_quota_of(name);
+        self.limits.add_changes(1);
+        if let Some(id) = self.registry.find(name) {
+            self.apply_limits(id);
+        }
         Ok(())
     }
 
     fn apply_defaults(&self) {
-        fence(SeqCst); // before the slots are read
+        self.limits.add_changes(1);
         for slot in self.registry.slots() {
-            slot.change(|old| Some(self.with_quota(old)));
+            slot.change(|old| Some(self.with_limits(old.successor())));
         }
     }
 
     fn reserve_place(&self, name: &str) -> Option<Place> {
         Some(Place {
-            _one_of_the_names: self.quotas.places.reserve(1)?,
+            _one_of_the_names: self.limits.places.reserve(1)?,
             _memory: self.reserve_for_name(BYTES_PER_OWN_QUOTA + name.len() as u64)?,
         })
     }
@@ -215,35 +234,34 @@ impl Engine {
         }
     }
 
-    pub(super) fn apply_quota_of(&self, name: &str) {
-        fence(SeqCst); // before the name and its quota are read
-        if let Some(id) = self.registry.find(name) {
-            self.apply_quota(id);
+    /// Lists a principal that is in the index. `changes` is the count from before it was built, if
+    /// this thread has built it.
+    pub(super) fn list(&self, id: PrincipalId, changes: Option<u64>) {
+        if Some(self.limits.add_changes(0)) != changes {
+            self.apply_limits(id);
+        }
+        if let Some(slot) = self.registry.slot(id) {
+            slot.list(id);
         }
     }
 
-    /// For a principal that can be found. It is no longer new afterwards.
-    pub(super) fn apply_quota(&self, id: PrincipalId) {
-        self.registry.change(id, |old| Some(Principal { is_new: false, ..self.with_quota(old) }));
+    /// The limits and the time are read after the value, and the value is replaced even if it has
+    /// those limits. So a thread that has read older ones fails with its swap.
+    fn apply_limits(&self, id: PrincipalId) {
+        self.registry.change(id, |old| Some(self.with_limits(old.successor())));
     }
 
-    /// The quota and the time are read after the value, and the value is replaced even if it has
-    /// that quota. So a thread that has read an older quota fails with its swap.
-    fn with_quota(&self, old: &Principal) -> Principal {
-        let own = match old.id {
-            PrincipalId::OVERFLOW => None,
-            _ => self.quotas.own.get(&old.name, |entry| entry.limits),
-        };
-        let own = own.unwrap_or_default();
+    pub(super) fn with_limits(&self, mut next: Principal) -> Principal {
+        let own = self.limits.own.get(&next.name, |entry| entry.limits);
+        let own = own.filter(|_| next.has_name()).unwrap_or_default();
         let (quota, key_limit) = self.or_defaults(own);
         let config = self.config.limiter_config();
         let now_ms = self.time.latest_ms();
-        let mut next = old.successor();
+        let period_ms = next.gate.period_ms(config.window_ms);
         next.key_limit = key_limit;
         next.gate = next.gate.changed(quota, own.quota.is_some(), config, now_ms);
         if let Some(sources) = &mut next.sources {
-            let times = next.gate.period_ms(config.window_ms) / old.gate.period_ms(config.window_ms);
-            Arc::make_mut(sources).counts.stretch(times, now_ms);
+            Arc::make_mut(sources).counts.stretch(next.gate.period_ms(config.window_ms) / period_ms, now_ms);
         }
         next
     }

@@ -1,0 +1,130 @@
+//! Finds the slot of a name by its hash. It has only atomic words, so no change scans the threads.
+//!
+//! The hash chooses a bucket. An *entry* of the bucket has a slot's number and some bits of the
+//! hash, so the caller must still compare the name in that slot. The bucket's *members* word says
+//! which entries count:
+//!
+//! ```text
+//! | version: 32 bits | a bit for each entry: 32 bits |
+//! ```
+//!
+//! To add a name, a thread takes an empty entry, and sets its bit by compare-and-swap. That fails
+//! if the bucket has changed since the thread searched it. So no name is added twice.
+//!
+//! A name whose bucket is full gets no principal. With `max_principals` names that happens to one
+//! in 10^16, and with a full spare row to one in 400 million.
+
+use crate::sync::Ordering::{Acquire, Relaxed, Release};
+use crate::sync::{step, AtomicU32, AtomicU64};
+
+const NAMES_PER_BUCKET: u32 = 4;
+/// Two cache lines, of which a search seldom reads the second. Fewer under a model checker.
+const ENTRIES: usize = if cfg!(tollgate_loom) { 8 } else { 30 };
+/// No slot number has all its bits set.
+const EMPTY: u32 = u32::MAX;
+const NEXT_VERSION: u64 = 1 << 32;
+
+pub(super) struct Index {
+    buckets: Box<[Bucket]>,
+    /// The bits of an entry that hold the slot's number.
+    slot_mask: u32,
+}
+
+#[repr(C, align(64))]
+struct Bucket {
+    members: AtomicU64,
+    entries: [AtomicU32; ENTRIES],
+}
+
+/// The bucket of one hash at one moment. It iterates over the slots that may hold the name.
+pub(super) struct Search<'a> {
+    bucket: &'a Bucket,
+    members: u64,
+    unread: u32,
+    hash_bits: u32,
+    slot_mask: u32,
+}
+
+impl Index {
+    pub(super) fn new(names: u32, slot_bits: u32) -> Self {
+        let bucket = |_| Bucket { members: AtomicU64::new(0), entries: [EMPTY; ENTRIES].map(AtomicU32::new) };
+        let buckets = (0..names.div_ceil(NAMES_PER_BUCKET)).map(bucket).collect();
+        Self { buckets, slot_mask: (1 << slot_bits) - 1 }
+    }
+
+    /// The high half of the hash chooses the bucket, and the low half goes into the entry.
+    #[inline(always)]
+    pub(super) fn search(&self, hash: u64) -> Search<'_> {
+        let bucket = &self.buckets[(((hash >> 32) * self.buckets.len() as u64) >> 32) as usize];
+        // The search must see each member's entry, and the principal in its slot.
+        let members = bucket.members.load(Acquire);
+        let hash_bits = hash as u32 & !self.slot_mask;
+        Search { bucket, members, unread: members as u32, hash_bits, slot_mask: self.slot_mask }
+    }
+}
+
+impl Iterator for Search<'_> {
+    type Item = usize;
+
+    #[inline(always)]
+    fn next(&mut self) -> Option<usize> {
+        loop {
+            let entry = self.bucket.entries.get(self.unread.trailing_zeros() as usize)?;
+            self.unread &= self.unread - 1;
+            // If the entry has a new owner, `is_current` must see that the last one has gone.
+            let slot = entry.load(Acquire) ^ self.hash_bits;
+            if slot < self.slot_mask {
+                return Some(slot as usize);
+            }
+        }
+    }
+}
+
+impl Search<'_> {
+    /// Whether no name has come or gone. If one has, the search may have read an entry of no member.
+    pub(super) fn is_current(&self) -> bool {
+        self.bucket.members.load(Relaxed) == self.members
+    }
+
+    /// `false` if the bucket is full, or has changed since this search began.
+    #[must_use]
+    pub(super) fn add(&self, slot: u32) -> bool {
+        let take = |entry: &AtomicU32| entry.compare_exchange(EMPTY, self.hash_bits | slot, Relaxed, Relaxed);
+        let Some(index) = self.bucket.entries.iter().position(|entry| take(entry).is_ok()) else {
+            return false;
+        };
+        step();
+        let next = self.members.wrapping_add(NEXT_VERSION) | 1 << index;
+        let is_added = self.bucket.members.compare_exchange(self.members, next, Release, Relaxed).is_ok();
+        if !is_added {
+            self.remove(slot);
+        }
+        is_added
+    }
+
+    /// Frees the entry of a slot, if it has one. Only for the thread that adds or frees the slot.
+    pub(super) fn remove(&self, slot: u32) {
+        let is_own = |entry: &AtomicU32| entry.load(Relaxed) == self.hash_bits | slot;
+        let Some(index) = self.bucket.entries.iter().position(is_own) else { return };
+        self.bucket.members.fetch_and(!(1 << index), Relaxed);
+        self.bucket.entries[index].store(EMPTY, Release);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_bucket_keeps_its_names_and_a_removed_one_makes_room() {
+        let index = Index::new(1, 8);
+        let search = |name: u32| index.search(u64::from(name) << 8);
+        let add = |name| search(name).add(name + 7);
+        assert!((0..30).all(add) && !add(30));
+        search(1).remove(8);
+        assert!(add(30));
+        for name in 0..=30 {
+            assert_eq!(search(name).next(), (name != 1).then_some(name as usize + 7));
+        }
+    }
+}
