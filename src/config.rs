@@ -154,6 +154,11 @@ impl Config {
         self.is_for_key_limiter
     }
 
+    /// The window at the time 0.
+    pub(crate) fn window(&self) -> Window {
+        Window { now_ms: 0, window_ms: self.window_ms, period_ms: self.layer_period_ms() }
+    }
+
     pub(crate) fn with_seed(self, seed: u64) -> Self {
         Self { seed: Seed(seed), ..self }
     }

@@ -45,6 +45,8 @@ mod real {
 
         pub(crate) fn store(&self, value: Option<T>) {
             step();
+            #[cfg(test)]
+            super::SWAPS.set(super::SWAPS.get() + 1);
             self.0.store(value.map(Arc::new));
         }
 
@@ -52,6 +54,8 @@ mod real {
         #[must_use]
         pub(crate) fn replace(&self, current: &Guard<T>, next: Option<Arc<T>>) -> bool {
             step();
+            #[cfg(test)]
+            super::SWAPS.set(super::SWAPS.get() + 1);
             let previous = self.0.compare_and_swap(current, next);
             previous.as_ref().map(Arc::as_ptr) == current.as_ref().map(Arc::as_ptr)
         }
@@ -108,6 +112,10 @@ mod real {
 thread_local! {
     /// What this thread does before each step.
     pub(crate) static STEP: std::cell::RefCell<Option<Box<dyn FnMut()>>> = const { std::cell::RefCell::new(None) };
+    /// The pages of tables that this thread has built.
+    pub(crate) static BUILT_PAGES: std::cell::Cell<u64> = const { std::cell::Cell::new(0) };
+    /// The swaps that it has tried, each of which scans all threads.
+    pub(crate) static SWAPS: std::cell::Cell<u64> = const { std::cell::Cell::new(0) };
 }
 
 /// Stands before each step by which a thread tells others of its work. Tests stop a thread there.

@@ -1,13 +1,13 @@
-//! The public calls about keys. decide.rs has what they share.
+//! The public calls about keys. admit/ has what they share.
 
-use super::admit::{Ask, Outcome};
-use super::keys::{Added, Destination, Found};
-use super::principal::{Principal, PrincipalId};
+use super::principal::{Ask, PrincipalId, View};
 use super::Engine;
 use crate::decision::{Decision, Refusal, Touch};
 use crate::quota::SourceCount;
-use crate::ring::key_of;
-use std::cell::Cell;
+use crate::ring::{key_of, HashedKey};
+
+/// `wait_ms` is wait-free. So after so many tries it takes counts that were changing meanwhile.
+const MOST_TRIES_FOR_WAIT: u32 = 16;
 
 impl Engine {
     /// Turns bytes into a key or a source: a session, a series, a device's name or an address.
@@ -36,7 +36,7 @@ impl Engine {
     /// [Progress](crate::engine_guide#progress).
     #[inline]
     pub fn track(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Charge { source: None }, now_ms, Outcome::decision)
+        self.ask(id, key, Ask::Charge { source: None }, now_ms, |outcome, key| self.decision(outcome, key))
     }
 
     /// Decides about one key that comes from a source within the principal.
@@ -56,7 +56,9 @@ impl Engine {
     /// [`track`](Self::track) answers as if no call named a source.
     #[inline]
     pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms, Outcome::decision)
+        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms, |outcome, key| {
+            self.decision(outcome, key)
+        })
     }
 
     /// Looks for a key, but does not admit it if it is new.
@@ -79,7 +81,7 @@ impl Engine {
     /// ```
     #[inline]
     pub fn touch(&self, id: PrincipalId, key: u64, now_ms: u64) -> Touch {
-        self.ask(id, key, Ask::Touch, now_ms, Outcome::touch)
+        self.ask(id, key, Ask::Touch, now_ms, |outcome, _| outcome.touch())
     }
 
     /// Records a key without charging it, because the host knows it already.
@@ -88,7 +90,7 @@ impl Engine {
     /// [`Stats::re_recorded`](crate::Stats::re_recorded), since it decides nothing. Without a key
     /// limit, a call of `track` that is already under way may still be charged for the key.
     pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Record, now_ms, Outcome::decision)
+        self.ask(id, key, Ask::Record, now_ms, |outcome, key| self.decision(outcome, key))
     }
 
     /// Ends an active key, such as a session at its logout. Its place under the key limit is free
@@ -110,33 +112,8 @@ impl Engine {
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
     pub fn forget(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
-        self.time.advance(now_ms);
-        let key = self.hashed(key);
-        let has_table = Cell::new(false);
-        let sealed_page = Cell::new(None);
-        let without_key = |old: &Principal| {
-            old.catch_up(old.tallied());
-            has_table.set(old.keys.has_table());
-            if !old.keys.can_end(key, self.window(self.time.latest_ms())) {
-                return None;
-            }
-            if let Some(page) = old.keys.table().and_then(|table| table.sealed_page_of(key.hash)) {
-                sealed_page.set(Some(page));
-                return None;
-            }
-            let mut next = old.successor();
-            next.keys.end(key);
-            Some(next)
-        };
-        while !self.registry.change(id, without_key) {
-            let Some(page) = sealed_page.take() else { return false };
-            self.rebuild(id, &page);
-        }
-        // The quick test of a known key reads only the table's words.
-        if has_table.get() {
-            self.registry.peek(id, |principal| principal.keys.settle());
-        }
-        true
+        let load = || self.registry.slot(id).map(|slot| (id, slot, slot.load()));
+        self.end(load, key, now_ms)
     }
 
     /// Returns why [`track`](Self::track) would refuse a key, or with a source
@@ -158,36 +135,20 @@ impl Engine {
     /// ```
     #[must_use]
     pub fn refusal(&self, id: PrincipalId, source: Option<u64>, key: u64, now_ms: u64) -> Option<Refusal> {
-        let window = self.window(self.time.at(now_ms));
         let key = self.hashed(key);
-        let reason = |principal: &Principal| {
-            let keys = &principal.keys;
-            if keys.find(key, window) != Found::Absent {
-                return None;
+        self.retry(id, self.time.at(now_ms), |view| {
+            if view.contains(key) {
+                return Some(None);
             }
-            if let Some(refusal) = principal.refusal(source, window) {
-                return Some(refusal);
-            }
-            if !principal.has_key_limit() || !self.shortage.is_fresh(window.now_ms) {
-                return None;
-            }
-            let need = keys.need_for(key.hash, principal.key_limit, window)?;
-            let lacks_page = !self.budget.has_free(need.least_bytes());
-            let destination = keys.exact_destination(key, Added::default(), window, lacks_page);
-            (destination == Some(Destination::Nowhere)).then_some(Refusal::Memory)
-        };
-        let slot = self.registry.slot(id)?;
-        let checked = |principal: &Principal| {
-            // A copy has no tally, which could take the key between the search and the limits.
-            let refusal = reason(&principal.with(principal.tallied()))?;
-            Some((refusal, slot.agrees_with_table(principal)))
-        };
-        loop {
-            let (refusal, holds) = self.registry.peek(id, checked).flatten()?;
-            if holds {
-                return Some(refusal);
-            }
-        }
+            let refusal = view.refusal(source).or_else(|| self.refusal_for_memory(view, key));
+            view.is_consistent().then_some(refusal)
+        })?
+    }
+
+    fn refusal_for_memory(&self, view: &View<'_>, key: HashedKey) -> Option<Refusal> {
+        let key_limit = view.key_limit().filter(|_| self.shortage.is_fresh(view.window.now_ms))?;
+        let need = view.table()?.need_for(key.hash, key_limit, view.window)?;
+        (!self.budget.has_free(need.small.wanted_bytes)).then_some(Refusal::Memory)
     }
 
     /// Returns `true` if [`track`](Self::track) would answer Known, and `false` for a stale handle.
@@ -195,10 +156,7 @@ impl Engine {
     /// [Progress](crate::engine_guide#progress).
     #[must_use]
     pub fn contains(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
-        let window = self.window(self.time.at(now_ms));
-        let key = self.hashed(key);
-        let is_known = |principal: &Principal| principal.keys.find(key, window) != Found::Absent;
-        self.registry.peek(id, is_known).unwrap_or(false)
+        self.retry(id, self.time.at(now_ms), |view| Some(view.contains(self.hashed(key)))) == Some(true)
     }
 
     /// Returns the milliseconds until [`track`](Self::track) would admit a new key.
@@ -209,8 +167,7 @@ impl Engine {
     /// Wait-free on most processors: see [Progress](crate::engine_guide#progress).
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
-        let window = self.window(self.time.at(now_ms));
-        self.registry.peek(id, |principal| principal.wait_ms(None, ahead, window))
+        self.wait(id, None, ahead, now_ms)
     }
 
     /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key.
@@ -219,8 +176,16 @@ impl Engine {
     /// are any, or under a key limit, the result is an estimate.
     #[must_use]
     pub fn wait_ms_from(&self, id: PrincipalId, source: u64, ahead: u32, now_ms: u64) -> Option<u64> {
-        let window = self.window(self.time.at(now_ms));
-        self.registry.peek(id, |principal| principal.wait_ms(Some(source), ahead, window))
+        self.wait(id, Some(source), ahead, now_ms)
+    }
+
+    fn wait(&self, id: PrincipalId, source: Option<u64>, ahead: u32, now_ms: u64) -> Option<u64> {
+        let mut tries = 0;
+        self.retry(id, self.time.at(now_ms), |view| {
+            tries += 1;
+            let wait_ms = view.wait_ms(source, ahead);
+            (view.is_consistent() || tries == MOST_TRIES_FOR_WAIT).then_some(wait_ms)
+        })
     }
 
     /// Returns the sources that brought most of a principal's new keys, the heaviest first, or
@@ -232,7 +197,7 @@ impl Engine {
     #[must_use]
     pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
         let now_ms = self.time.at(now_ms);
-        self.registry.with(id, |principal| match &principal.sources {
+        self.copy_of(id).map(|principal| match &principal.sources {
             Some(sources) => {
                 sources.counts.heaviest(principal.gate.period_ms(self.config.window_ms()), now_ms)
             }

@@ -1,9 +1,8 @@
 //! Calculates the memory that an engine needs to keep its key limits.
 
-use super::keys::most_table_bytes;
+use super::keys::table;
 use super::principal::Principal;
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT, MIN_MEMORY_BYTES};
-use crate::ring::Window;
 
 /// The names for which the result holds.
 const NAME_BYTES: u64 = 64;
@@ -27,11 +26,11 @@ impl Config {
     #[must_use]
     pub fn memory_for_keys(&self, principals: u32, keys: u64) -> u64 {
         let principals = u64::from(principals);
-        let window = Window { now_ms: 0, window_ms: self.window_ms(), period_ms: self.layer_period_ms() };
         let slots = principals * BYTES_PER_PRINCIPAL_SLOT;
         // One more for the overflow gate.
-        let names = (principals + 1) * (Principal::bytes_for("", self.limiter()) + NAME_BYTES);
-        let tables = principals.saturating_mul(most_table_bytes(keys, window));
+        let names = (principals + 1)
+            * (Principal::bytes_for("", Principal::first_keys_for(keys, self), self) + NAME_BYTES);
+        let tables = principals.saturating_mul(table::most_bytes(keys, self.window()));
         let all = tables.saturating_add(BYTES_PER_ENGINE + slots + names + BYTES_FOR_GROWTH);
         // Names may take half of the memory.
         all.max(2 * names).max(MIN_MEMORY_BYTES)

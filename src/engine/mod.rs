@@ -1,7 +1,7 @@
 //! The engine, and its principals by name. calls.rs has the calls about keys.
 //!
 //! Each call first turns the host's time into the engine's own (src/time). Then it finds the
-//! principal's slot by its handle (registry.rs), and decides (decide.rs). Each memory ordering has
+//! principal's slot by its handle (registry/), and decides (admit/). Each memory ordering has
 //! its reason beside it, and loom-tests/weaken.py names the model that fails without it.
 
 use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
@@ -10,33 +10,33 @@ use crate::ring::Window;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use crate::time::EngineTime;
 use crossbeam_utils::CachePadded;
-use keys::SharedGrowth;
+use keys::{table::Table, SharedGrowth};
 use limits::Limits;
-use principal::Principal;
-use registry::{Registry, Rows};
+use principal::{Loaded, Principal, View, NO_KEY_LIMIT};
+use registry::{Registry, Rows, Slot};
 use totals::LastingCounts;
 use upkeep::Shortage;
 
 mod admit;
 mod calls;
 mod capacity;
-mod inspect;
 mod keys;
 mod limits;
 mod principal;
 mod registry;
 mod restore;
 mod size;
+mod tenants;
 #[cfg(all(test, not(tollgate_loom)))]
 mod tests;
 mod totals;
 mod upkeep;
 
-pub(crate) use admit::Checked;
+pub(crate) use admit::Outcome;
 pub use admit::Pinned;
-pub(crate) use inspect::Usage;
 pub use principal::PrincipalId;
 pub use size::FilterSize;
+pub(crate) use tenants::Usage;
 
 /// Decides for each principal whether a key is known, new and admitted, or over the quota.
 ///
@@ -86,9 +86,10 @@ impl Engine {
         let budget = Budget::new(config.max_memory_bytes());
         let reserve = |bytes| budget.reserve(bytes).expect("Config checks that the fixed part fits");
         let registry_bytes = u64::from(config.max_principals()) * BYTES_PER_PRINCIPAL_SLOT;
+        let first_keys = Principal::first_keys_for(NO_KEY_LIMIT, &config);
         let overflow_memory =
-            NameMemory::outside_names_part(reserve(Principal::bytes_for("", config.limiter())));
-        let overflow = Principal::new(PrincipalId::OVERFLOW, "".into(), overflow_memory, 0);
+            NameMemory::outside_names_part(reserve(Principal::bytes_for("", first_keys, &config)));
+        let mut overflow = Principal::new(PrincipalId::OVERFLOW, "".into(), first_keys, overflow_memory, 0);
         let mut engine = Self {
             _fixed: reserve(BYTES_PER_ENGINE + registry_bytes),
             period_ms: config.layer_period_ms(),
@@ -109,7 +110,8 @@ impl Engine {
             known_of_dropped: AtomicU64::new(0),
             returned: LastingCounts::default(),
         };
-        engine.registry.insert(engine.with_limits(overflow), 0);
+        engine.set_limits(&mut overflow, engine.limits.defaults(), engine.window(0));
+        engine.registry.insert(overflow, 0);
         engine
     }
 
@@ -153,14 +155,21 @@ impl Engine {
 
     fn add_principal(&self, name: &str, window: Window) -> Option<PrincipalId> {
         if self.config.is_for_key_limiter() && self.is_short_of_slots() {
-            self.sweep_for_room(window);
+            self.sweep_for_room();
         }
         let changes = self.limits.changes();
-        let bytes = Principal::bytes_for(name, self.config.limiter());
-        let rows = if self.has_own_key_limit(name) { Rows::MainOrSpare } else { Rows::Main };
-        let principal = self.registry.create(name, rows, bytes, |bytes| self.reserve_for_name(bytes))?;
+        let limits = self.limits.of(name);
+        let first_keys = Principal::first_keys_for(limits.key_limit, &self.config);
+        let rows = if limits.is_own_key_limit { Rows::MainOrSpare } else { Rows::Main };
+        let mut principal = self
+            .registry
+            .create(name, rows, first_keys, &self.config, |bytes| self.reserve_for_name(bytes))?;
+        if limits.key_limit != NO_KEY_LIMIT {
+            principal.keys.set_table(Table::empty(first_keys.into(), window), window);
+        }
+        self.set_limits(&mut principal, limits, window);
         let own_id = principal.id;
-        let id = self.registry.add(name, self.with_limits(principal), window.now_ms)?;
+        let id = self.registry.add(name, principal, window.now_ms)?;
         self.list(id, (id == own_id).then_some(changes));
         Some(id)
     }
@@ -168,21 +177,81 @@ impl Engine {
     /// Returns `true` if the handle still stands for its principal. Changes nothing.
     #[must_use]
     pub fn is_live(&self, id: PrincipalId) -> bool {
-        self.registry.peek(id, |_| ()).is_some()
+        self.registry.slot(id).is_some_and(|slot| slot.handle() == Some(id))
     }
 
     /// Returns the name of a principal, or `None` for a stale handle.
     #[must_use]
     pub fn name(&self, id: PrincipalId) -> Option<Arc<str>> {
-        self.registry.peek(id, |principal| Arc::clone(&principal.name))
+        self.registry
+            .slot(id)?
+            .load()
+            .as_ref()
+            .filter(|held| held.id() == id)
+            .map(|held| Arc::clone(held.name()))
     }
 
     /// Calls `visit` with the handle and name of each principal, except the overflow gate.
     pub fn for_each_principal(&self, mut visit: impl FnMut(PrincipalId, &str)) {
-        for principal in self.registry.principals() {
+        for principal in self.principals() {
             if principal.has_name() {
                 visit(principal.id, &principal.name);
             }
         }
+    }
+}
+
+/// The ways to a principal. Each returns `None` for a stale handle.
+impl Engine {
+    #[inline(always)]
+    fn view_of<'a>(
+        &self,
+        slot: &'a Slot,
+        loaded: &'a Loaded,
+        id: PrincipalId,
+        window: Window,
+    ) -> Option<View<'a>> {
+        loaded.as_ref().filter(|held| held.id() == id)?;
+        View::new(&slot.principal, loaded, window, &self.time)
+    }
+
+    /// Calls `call` with a new view until it has a result. The time is at least the engine's own.
+    fn retry<T>(
+        &self,
+        id: PrincipalId,
+        at_ms: u64,
+        mut call: impl FnMut(&View<'_>) -> Option<T>,
+    ) -> Option<T> {
+        let slot = self.registry.slot(id)?;
+        loop {
+            if let Some(result) = call(&self.view_of(&slot, &slot.load(), id, self.window(at_ms))?) {
+                return Some(result);
+            }
+        }
+    }
+
+    /// Reads one view. Wait-free.
+    fn view<T>(&self, id: PrincipalId, read: impl Fn(&View<'_>) -> T) -> Option<T> {
+        self.retry(id, 0, |view| Some(read(view)))
+    }
+
+    /// The principal with the counts of one moment. Lock-free.
+    fn copy_of(&self, id: PrincipalId) -> Option<Principal> {
+        self.retry(id, 0, |view| Some(view.copy()).filter(|_| view.is_consistent()))
+    }
+
+    /// Copies of all listed principals, and of the overflow gate.
+    fn principals(&self) -> impl Iterator<Item = Principal> + '_ {
+        self.registry.handles().filter(|&id| self.registry.is_listed(id)).filter_map(|id| self.copy_of(id))
+    }
+
+    /// Swaps in a copy that `change` has changed, unless that returns `None`. Lock-free: `change`
+    /// runs again if another thread was faster.
+    fn change<T>(&self, id: PrincipalId, change: impl Fn(&mut Principal, Window) -> Option<T>) -> Option<T> {
+        self.retry(id, 0, |view| {
+            let mut next = view.copy();
+            let result = change(&mut next, view.window);
+            (result.is_none() || view.replace(next)).then_some(result)
+        })?
     }
 }

@@ -5,7 +5,7 @@
 //! layer of each principal, then the next of each, and so on. Within a round, the principal that
 //! has least comes first.
 
-use super::keys::{SavedKeys, SLICES};
+use super::keys::{table::SLICES, SavedKeys};
 use super::principal::{Principal, PrincipalId};
 use super::registry::{Rows, SlotRef};
 use super::Engine;
@@ -102,15 +102,26 @@ impl Engine {
             return None;
         }
         share_out(self.budget.limit - self.budget.used(), &mut principals);
-        for saved in principals {
-            let whole = saved.keys.layers_in(saved.parts);
+        for Saved { principal, keys, parts, .. } in &mut principals {
+            let whole = keys.layers_in(*parts);
             restored.layers += whole as u64;
-            restored.layers_left_out += (saved.keys.layers() - whole) as u64;
-            let keys = saved.keys.restore(saved.parts, window, self.config.seed(), &self.budget)?;
-            self.registry
-                .insert(self.with_limits(Principal { keys, ..saved.principal }), saved.last_call_ms)?;
+            restored.layers_left_out += (keys.layers() - whole) as u64;
+            let first_keys = principal.first_keys.into();
+            principal.keys = keys.restore(*parts, first_keys, head, window, &self.budget)?;
         }
-        self.top_up_tables();
+        // All tables get their spare bytes, or none. If they took the last of a short memory, the
+        // host could not set its limits again.
+        let tables = principals.iter().filter_map(|saved| saved.principal.keys.table());
+        let has_spare_bytes = self
+            .budget
+            .has_free(tables.map(|table| table.bytes(window) + table.top_up(window).wanted_bytes).sum());
+        for Saved { mut principal, last_call_ms, .. } in principals {
+            if let Some(table) = principal.keys.table_mut() {
+                let resize = if has_spare_bytes { table.top_up(window) } else { table.same_size(window) };
+                table.reserve_anew(resize, &self.budget, window)?;
+            }
+            self.registry.insert(principal, last_call_ms)?;
+        }
         Some(restored)
     }
 
@@ -129,15 +140,15 @@ impl Engine {
         let [last_call_ms, known, admitted, throttled, re_recorded, ghost_hits] = reader.numbers()?;
         let kept_ms = head.taken_ms..window.now_ms + window.window_ms;
         let gate = Gate::read(reader, self.config.limiter_config(), self.config.default_quota(), kept_ms)?;
-        let keys =
-            SavedKeys::read(reader, window, |recorded_ms| head.converted(recorded_ms, window.period_ms))?;
+        let keys = SavedKeys::read(reader, head, window)?;
         // A restore evicts nothing, and leaves out a name that comes twice.
         let reserve =
             |bytes| Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?));
         let empty = if is_overflow {
-            self.registry.with(PrincipalId::OVERFLOW, Principal::successor)
+            self.copy_of(PrincipalId::OVERFLOW)
         } else if names.insert(name) {
-            self.registry.create(name, rows, Principal::bytes_for(name, self.config.limiter()), reserve)
+            let first_keys = Principal::first_keys_for(keys.exact_keys(window), &self.config);
+            self.registry.create(name, rows, first_keys, &self.config, reserve)
         } else {
             None
         };
@@ -150,7 +161,9 @@ impl Engine {
         self.registry.slot(empty.id)?.restore_known(known);
         empty.shared.throttled.store(throttled, Relaxed);
         empty.shared.re_recorded.store(re_recorded, Relaxed);
-        let principal = Principal { gate, admitted, ghost_hits, ..empty };
+        empty.shared.ghost_hits.store(ghost_hits, Relaxed);
+        let mut principal = Principal { gate, admitted, ..empty };
+        self.set_limits(&mut principal, self.limits.defaults(), window);
         Some(Some(Saved { principal, last_call_ms, keys, parts: 0 }))
     }
 
@@ -179,11 +192,11 @@ impl Engine {
         let mut writer = Writer::new(VERSION, most_bytes);
         Head { seed: self.config.seed(), taken_ms: now_ms, lead_ms, period_ms: window.period_ms }
             .write(&mut writer);
-        let principals = self.registry.principals();
+        let principals = self.principals();
         let with_slots =
             principals.filter_map(|principal| Some((self.registry.slot(principal.id)?, principal)));
         writer.list(with_slots, |writer, (slot, principal)| {
-            self.write_principal(writer, slot, &principal, window)
+            self.write_principal(writer, slot, &principal, window);
         });
         writer.finish().ok_or_else(|| out_of_memory("a snapshot", most_bytes))
     }
@@ -197,7 +210,7 @@ impl Engine {
         writer.numbers([
             shared.throttled.load(Relaxed),
             shared.re_recorded.load(Relaxed),
-            principal.ghost_hits,
+            shared.ghost_hits.load(Relaxed),
         ]);
         principal.gate.write(writer, self.config.limiter_config(), window.now_ms);
         principal.keys.write(writer, window);

@@ -1,16 +1,11 @@
 //! Stops a thread at each step of a call, and checks that all other calls still return.
 
-use crate::sync::{AtomicU64, Ordering::Relaxed, STEP};
+use crate::sync::{AtomicU64, Ordering::Relaxed, BUILT_PAGES, STEP, SWAPS};
 use crate::{Config, Decision, Engine, Key, KeyLimiter, LayeredBloomFilter, PrincipalId, Quota};
-use std::cell::Cell;
 use std::sync::{mpsc, Arc};
 use std::{thread, time::Duration};
 
 const HOUR: u64 = 3_600_000;
-
-thread_local! {
-    pub(crate) static BUILT_PAGES: Cell<u64> = const { Cell::new(0) };
-}
 
 fn quota(per_hour: f64) -> Option<Quota> {
     Some(Quota::per_hour(per_hour, 1.0).unwrap())
@@ -47,7 +42,7 @@ fn track_all_among_many(engine: &Engine) -> [u8; 3] {
 fn call(engine: &Engine, name: &str) -> [u8; 3] {
     match name {
         "track" => return track_all(engine, 0),
-        "tally" => {
+        "without a source" => {
             return ["alice", "bob", "carol"]
                 .map(|name| (engine.track(engine.intern(name, 0), 1000, 0) == Decision::Admitted).into())
         }
@@ -98,7 +93,7 @@ fn a_thread_that_is_stopped_anywhere_under_a_key_limit_holds_up_nobody() {
 fn stop_at_each_step(key_limit: Option<u64>) {
     for name in [
         "track",
-        "tally",
+        "without a source",
         "renewal",
         "many",
         "next period",
@@ -207,7 +202,7 @@ fn nothing_is_evicted_for_a_layer_that_another_thread_has_added() {
         let engine = Arc::new(Engine::new(Config::builder().seed(7).build().unwrap()));
         let alice = engine.intern("alice", 0);
         (0..100).for_each(|key| _ = engine.track(alice, key, 0));
-        let room = engine.registry.peek(alice, |principal| principal.keys.ring.bytes()).unwrap();
+        let room = engine.copy_of(alice).unwrap().keys.ring.bytes();
         let _rest = engine.budget.reserve(engine.budget.limit - engine.budget.used() - room);
         let shared = Arc::clone(&engine);
         let others = move || {
@@ -277,6 +272,57 @@ fn a_stopped_logout_or_login_leaves_the_limit_exact() {
         };
         assert!((0..).take_while(stops_at).count() > 5);
     }
+}
+
+fn swaps_of(calls: impl FnOnce()) -> u64 {
+    let before = SWAPS.get();
+    calls();
+    SWAPS.get() - before
+}
+
+/// A tenant that has grown replaces a key in each period, and renews the others.
+#[test]
+fn no_new_key_renewal_or_end_takes_a_swap() {
+    for (keys, layers) in [(1, 4), (5, 4), (64, 3), (1_000, 4), (100, 64)] {
+        let config = Config::builder().seed(7).layers(layers).default_key_limit(Some(keys));
+        let engine = Engine::new(config.default_quota(quota(1_000.0)).monotonic_clock(true).build().unwrap());
+        let alice = engine.intern("alice", 0);
+        (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, 0), Decision::Admitted));
+        for period in 1..=12 {
+            let now = period * engine.config().layer_period_ms();
+            let calls = || {
+                assert!(engine.forget(alice, period - 1, now));
+                (period..period + keys - 1)
+                    .for_each(|key| assert_eq!(engine.track(alice, key, now), Decision::Known));
+                assert_eq!(engine.track(alice, period + keys - 1, now), Decision::Admitted);
+            };
+            assert_eq!(swaps_of(calls), 0, "{keys} keys, period {period}");
+        }
+    }
+}
+
+/// A page is copied when keys that have ended have used up its spare words.
+#[test]
+fn logins_at_the_limit_seldom_copy_a_page() {
+    for keys in [1, 5, 7, 8, 14, 64, 93, 1_000, 20_000] {
+        let limiter =
+            KeyLimiter::builder().max_tenants(1).key_limit(keys).clock(|| Duration::ZERO).build().unwrap();
+        (0..keys).for_each(|key| limiter.check("acme", key).unwrap());
+        let login = |key| assert!(limiter.forget("acme", key) && limiter.check("acme", keys + key).is_ok());
+        let swaps = swaps_of(|| (0..10_000).for_each(login));
+        println!("{keys} keys: {swaps} swaps for 10,000 logins");
+        assert!(swaps < 10_000 / 30, "{keys} keys: {swaps} swaps");
+    }
+}
+
+#[test]
+fn a_new_tenant_takes_one_swap_and_a_restore_none() {
+    let settings = KeyLimiter::builder().max_tenants(200).key_limit(1_000).clock(|| Duration::ZERO);
+    let limiter = settings.clone().build().unwrap();
+    assert_eq!(swaps_of(|| (0..500).for_each(|key| limiter.check(key / 5, key).unwrap())), 100);
+    (0..5_000).for_each(|key| limiter.check(key / 500, key).unwrap());
+    let snapshot = limiter.snapshot().unwrap();
+    assert_eq!(swaps_of(|| assert_eq!(settings.restore(&snapshot).unwrap().tenants(), 100)), 0);
 }
 
 /// To look at a slot is a step.

@@ -35,7 +35,7 @@ impl Engine {
     pub fn stats(&self, id: PrincipalId, now_ms: u64) -> Option<Stats> {
         let known = self.registry.slot(id)?.known();
         let window = self.window(self.time.at(now_ms));
-        self.registry.with(id, |principal| principal.stats(known, window))
+        Some(self.copy_of(id)?.stats(known, window))
     }
 
     /// Returns the statistics of all principals together, including dropped ones.
@@ -49,7 +49,7 @@ impl Engine {
             *count = dropped.load(Acquire);
         }
         let mut principals = 0;
-        for principal in self.registry.principals() {
+        for principal in self.principals() {
             add(&mut sum, &principal.stats(0, window));
             principals += u64::from(principal.has_name());
         }

@@ -13,11 +13,11 @@ pub use builder::KeyLimiterBuilder;
 pub use refused::{Reason, Refused};
 pub use usage::TenantUsage;
 
-use crate::engine::Checked;
+use crate::engine::Outcome;
 use crate::key::{Key, ToKey};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 use crate::time::source::Clock;
-use crate::{file, snapshot, Engine, Restored};
+use crate::{file, snapshot, Engine, Refusal, Restored};
 use std::path::Path;
 use std::{fmt, io};
 use sweeper::Sweeper;
@@ -105,12 +105,14 @@ impl KeyLimiter {
         loop {
             let refused = |reason, retry_after_ms| Err(Refused { reason, retry_after_ms });
             let reason = match self.engine.check(name, key, now_ms) {
-                Checked::Known => return Ok(false),
-                Checked::New => return Ok(true),
-                Checked::OverQuota { wait_ms } => return refused(Reason::Quota, wait_ms),
-                Checked::OverKeyLimit { wait_ms } => return refused(Reason::KeyLimit, wait_ms),
-                Checked::NoMemory => Reason::Memory,
-                Checked::NoSlot => Reason::TooManyTenants,
+                Some(Outcome::Admitted) => return Ok(true),
+                Some(Outcome::Refused(Refusal::Quota, by)) => return refused(Reason::Quota, by.wait_ms),
+                Some(Outcome::Refused(Refusal::KeyLimit, by)) => {
+                    return refused(Reason::KeyLimit, by.wait_ms)
+                }
+                Some(Outcome::Refused(..)) => Reason::Memory,
+                Some(_) => return Ok(false),
+                None => Reason::TooManyTenants,
             };
             if steps == MOST_STEPS_FOR_ROOM || !self.sweeper.step_if_due(&self.engine, now_ms) {
                 self.refused_for_room.fetch_add(1, Relaxed);
@@ -131,8 +133,7 @@ impl KeyLimiter {
         self.sweeper.step_if_due(&self.engine, now_ms);
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
-        let Some(tenant) = self.engine.find(name) else { return false };
-        self.engine.forget(tenant, key.number(self.engine.config().seed()), now_ms)
+        self.engine.forget_of(name, key.number(self.engine.config().seed()), now_ms)
     }
 
     /// Returns the active keys and what is left of each quota, for [`KeyLimiterBuilder::restore`].

@@ -5,7 +5,7 @@
 //! any cursor is safe, and a race at worst repeats a step or moves a round by one period.
 
 use crate::sync::{AtomicU64, Ordering::Relaxed};
-use crate::Engine;
+use crate::{Engine, Swept};
 
 /// Slots, or pages of a table. A call adds at most one tenant, so the sweep is far faster than
 /// tenants come, however seldom the host calls.
@@ -23,7 +23,8 @@ impl Sweeper {
     /// Returns whether it has taken a step.
     #[inline]
     pub(super) fn step_if_due(&self, engine: &Engine, now_ms: u64) -> bool {
-        let is_due = engine.time_at(now_ms) >= self.due_ms.load(Relaxed);
+        let now_ms = engine.advance_time(now_ms);
+        let is_due = now_ms >= self.due_ms.load(Relaxed);
         if is_due {
             self.step(engine, now_ms);
         }
@@ -34,9 +35,10 @@ impl Sweeper {
     fn step(&self, engine: &Engine, now_ms: u64) {
         let cursor = self.cursor.load(Relaxed);
         if cursor == 0 {
-            self.round_start_ms.store(engine.time_at(now_ms), Relaxed);
+            self.round_start_ms.store(now_ms, Relaxed);
         }
-        let next = (0..PARTS_PER_STEP).try_fold(cursor, |cursor, _| engine.sweep_step(cursor, now_ms));
+        let next = (0..PARTS_PER_STEP)
+            .try_fold(cursor, |cursor, _| engine.sweep_step(cursor, &mut Swept::default()));
         let is_first = self.cursor.compare_exchange(cursor, next.unwrap_or(0), Relaxed, Relaxed).is_ok();
         if is_first && next.is_none() {
             // From the round's start: if the host has paused since, the next round is due at once.

@@ -270,15 +270,17 @@ impl Gate {
         self.charged = self.charged.saturating_add(1);
     }
 
-    /// The ticks that are spent after a payment of a call without a source. `None` for a windowed
-    /// limiter, whose samples no number can hold.
+    /// What is spent after one more key without a source, for which there must be a token. Not for
+    /// a windowed limiter, whose samples no number can hold.
     #[inline(always)]
-    pub(crate) fn ticks_after(&self, payment: Payment) -> Option<u64> {
-        match (payment, &self.meter) {
-            (Payment::Free, _) => Some(0),
-            (Payment::Token(balance), Some(Meter::Bucket(bucket))) => Some(bucket.ticks_to(balance)),
-            _ => None,
-        }
+    pub(crate) fn one_more(&self, spent: Spent, now_ms: u64) -> Spent {
+        let ticks = match self.meter() {
+            Some(Meter::Bucket(bucket)) => {
+                bucket.ticks_to(bucket.after(spent).charge(None, now_ms).expect("the key was admitted"))
+            }
+            _ => 0,
+        };
+        Spent { tokens: spent.tokens + 1, ticks }
     }
 
     /// Makes all the payments that `spent` stands for.

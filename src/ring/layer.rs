@@ -20,8 +20,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 /// The false-positive rate is measured on at most 64 KiB. A model checker would explore each load.
 const SAMPLED_BLOCKS: usize = if cfg!(tollgate_loom) { 0 } else { 1024 };
-/// A layer's `Info`, its place in a list, the counts of its `Arc`s, and spare words. The 32 bytes
-/// of a principal's list and tally do not count: with more, an old snapshot might no longer fit.
+/// A layer's `Info`, its place in a list, the counts of its `Arc`s, and spare words. The 16 bytes
+/// of a principal's list do not count: with more, an old snapshot might no longer fit.
 pub(crate) const BYTES_BESIDE_BLOCKS: u64 = 256;
 
 /// The bits of a place that a block reads: six for each of eight words.
@@ -35,9 +35,6 @@ pub(crate) struct Place {
 }
 
 impl Place {
-    /// No layer has this block.
-    pub(crate) const NONE: Self = Self { block: usize::MAX, bits: 0 };
-
     #[inline]
     pub(crate) fn pack(self) -> u128 {
         (self.block as u128) << USED_BITS | u128::from(self.bits % (1 << USED_BITS))

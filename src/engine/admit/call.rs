@@ -1,57 +1,35 @@
-//! What a call asks, and what it can be answered.
+//! What all keys of a call share, what it can be answered, and what it counts.
 
-use crate::decision::{Decision, Touch};
-use crate::engine::principal::{Principal, PrincipalId};
-use crate::engine::registry::{Loaded, SlotRef};
-use crate::engine::upkeep::Growth;
-use crate::ring::Window;
+use crate::decision::{Refusal, Touch};
+use crate::engine::keys::Found;
+use crate::engine::principal::{Ask, Loaded, Plan, PrincipalId, Published, State};
+use crate::engine::registry::SlotRef;
+use crate::quota::gate::Refused;
+use crate::ring::{HashedKey, Window};
+use crate::sync::{AtomicU64, Ordering::Relaxed};
 
-/// What a call wants to do with a key that is not known.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Ask {
-    Charge {
-        source: Option<u64>,
-    },
-    /// A charge without a source, whose caller counts a refusal itself (check.rs).
-    Check,
-    Touch,
-    Record,
-}
-
-/// A [`Decision`] or a [`Touch`].
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy)]
 pub(crate) enum Outcome {
     Known,
     Admitted,
-    Throttled { retry_after_ms: u32 },
+    Refused(Refusal, Refused),
     Stale,
+    /// Only for a touch.
     New,
 }
 
 impl Outcome {
-    #[inline]
-    pub(crate) fn decision(self) -> Decision {
-        match self {
-            Self::Known => Decision::Known,
-            Self::Admitted => Decision::Admitted,
-            Self::Throttled { retry_after_ms } => Decision::Throttled { retry_after_ms },
-            Self::Stale => Decision::Stale,
-            Self::New => unreachable!("only a touch leaves a key new"),
-        }
-    }
-
     #[inline]
     pub(crate) fn touch(self) -> Touch {
         match self {
             Self::Known => Touch::Known,
             Self::New => Touch::New,
             Self::Stale => Touch::Stale,
-            Self::Admitted | Self::Throttled { .. } => unreachable!("a touch charges nothing"),
+            Self::Admitted | Self::Refused(..) => unreachable!("a touch charges nothing"),
         }
     }
 }
 
-/// What all keys of a call share.
 #[derive(Clone, Copy)]
 pub(crate) struct Call<'a> {
     pub(crate) id: PrincipalId,
@@ -61,28 +39,86 @@ pub(crate) struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// The call's principal in a loaded value. `None` if the handle is stale.
-    ///
-    /// It notes the time of the call, which must come before any swap: see `Slot::retire`.
+    /// The call's principal in a loaded value. `None` if the handle is stale. It notes the time of
+    /// the call, so that the principal is not idle.
     #[inline(always)]
-    pub(crate) fn enter<'v>(&self, loaded: &'v Loaded) -> Option<&'v Principal> {
-        let principal = loaded.as_deref().filter(|principal| principal.id == self.id)?;
+    pub(crate) fn enter<'v>(&self, loaded: &'v Loaded) -> Option<&'v Published> {
+        let principal = loaded.as_deref().filter(|principal| principal.id() == self.id)?;
         self.slot.note_call(self.window.now_ms);
         Some(principal)
     }
 
     #[inline(always)]
-    pub(crate) fn count_known(&self, known: usize) {
+    pub(super) fn count_known(&self, known: usize) {
         // `remember` decides nothing.
-        if self.ask != Ask::Record {
+        if known > 0 && self.ask != Ask::Record {
             self.slot.add_known(known as u64);
         }
     }
 }
 
-/// What a call has tried to get memory for one key.
+/// What the plans of a call add to the statistics, once they hold.
 #[derive(Default)]
-pub(crate) struct Attempt {
-    pub(crate) growth: Growth,
-    pub(crate) has_asked_for_source_counts: bool,
+pub(super) struct Counts {
+    known: u32,
+    admitted: u32,
+    throttled: u32,
+    re_recorded: u32,
+    ghost_hits: u32,
+}
+
+impl Counts {
+    /// Counts a plan, and returns its outcome.
+    #[inline(always)]
+    pub(super) fn add(&mut self, plan: &Plan, ask: Ask) -> Outcome {
+        match *plan {
+            Plan::New => Outcome::New,
+            Plan::Refuse(refusal, refused) => {
+                // A limiter sweeps and tries again, and has its own count for that.
+                self.throttled += u32::from(ask != Ask::Check || refusal != Refusal::Memory);
+                Outcome::Refused(refusal, refused)
+            }
+            Plan::Record(record) if record.payment.is_some() => {
+                self.admitted += 1;
+                self.ghost_hits += u32::from(record.is_ghost);
+                Outcome::Admitted
+            }
+            Plan::Known | Plan::SetBits(_) | Plan::Record(_) => {
+                self.known += 1;
+                self.re_recorded += u32::from(matches!(plan, Plan::Record(_)));
+                Outcome::Known
+            }
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn publish(self, call: &Call<'_>, state: &State<'_>) {
+        let add = |counter: &AtomicU64, count: u32| {
+            if count > 0 {
+                counter.fetch_add(count.into(), Relaxed);
+            }
+        };
+        let shared = state.shared();
+        add(&shared.throttled, self.throttled);
+        if call.ask == Ask::Check {
+            return;
+        }
+        add(&shared.re_recorded, self.re_recorded);
+        add(&shared.ghost_hits, self.ghost_hits);
+        if self.admitted > 0 {
+            shared.rate.record_many(self.admitted, state.window.now_ms, state.window.window_ms);
+        }
+        call.count_known(self.known as usize);
+    }
+}
+
+/// Carries out [`Plan::SetBits`]. No change of the head is needed to keep sweeps away: the call that
+/// added the layer noted its time, and the layer is live.
+#[inline(always)]
+pub(super) fn set_bits(state: &State<'_>, key: HashedKey, found: Found) {
+    let layers = state.layers();
+    if let (true, Found::OlderInLayer(index)) = (layers[0].insert(key.hash), found) {
+        layers[index].note_moved();
+    }
+    state.shared().re_recorded.fetch_add(1, Relaxed);
 }

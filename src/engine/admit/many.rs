@@ -1,19 +1,17 @@
 //! Decides about many keys in one call.
 //!
 //! The keys go in groups. A group loads its principal once, and its cache misses overlap. Its
-//! leading known keys take the quick test. From the first other key on, it shares one draft, and so
-//! one swap.
+//! leading known keys take the quick test. The others share one swap, unless they go to a table.
 
-use super::call::Call;
-use super::{Ask, Outcome, PREFETCHED_KEYS};
+use super::call::{set_bits, Call, Counts};
 use crate::decision::Decision;
-use crate::engine::keys::MOST_PENDING;
-use crate::engine::principal::PrincipalId;
-use crate::engine::registry::{Loaded, Slot};
+use crate::engine::principal::{Ask, Attempt, Plan, Principal, PrincipalId, Published, State, View, Write};
 use crate::engine::Engine;
-use crate::ring::HashedKey;
+use crate::ring::{HashedKey, GROUP};
 
-const GROUP: usize = MOST_PENDING;
+/// The cache lines of so many keys are on their way while one is decided. A processor has room for
+/// only a few dozen such requests.
+const PREFETCHED_KEYS: usize = 4;
 
 impl Engine {
     /// Decides about many keys of one principal, and writes a decision for each.
@@ -71,57 +69,101 @@ impl Engine {
         };
         let mut were_all_recent = true;
         for (keys, decisions) in keys.chunks(GROUP).zip(decisions.chunks_mut(GROUP)) {
-            let loaded = call.slot.load();
-            let Some(principal) = call.enter(&loaded) else {
-                decisions.fill(Decision::Stale);
-                continue;
-            };
-            let known = principal.keys.count_recent(keys, self.config.seed(), call.window);
-            if known > 1 && !call.slot.agrees_with_table(principal) {
-                // One of them may have ended before an earlier one came. Single calls cannot mix
-                // two values, and are wait-free for known keys, which a second try would not be.
-                drop(loaded);
-                for (&key, decision) in keys.iter().zip(decisions) {
-                    *decision = self.decide_one(call, call.slot.load(), self.hashed(key)).decision();
-                }
-                continue;
-            }
+            let known = self.count_recent(&call, keys);
             decisions[..known].fill(Decision::Known);
             call.count_known(known);
             if known < keys.len() {
-                for &key in keys[known..].iter().take(PREFETCHED_KEYS) {
-                    principal.keys.prefetch(self.hashed(key).hash);
-                }
-                self.decide_rest(call, loaded, &keys[known..], &mut decisions[known..]);
+                self.decide_rest(call, &keys[known..], &mut decisions[known..]);
                 were_all_recent = false;
             }
         }
-        // Recent keys change nothing, and their call must stay wait-free.
+        // The engine's memory counts no list of pending keys, so none may outlive its call. Recent
+        // keys make none, and their call must stay wait-free.
         if !were_all_recent {
-            free_pending_list(&call.slot);
+            self.retry(id, 0, |view| (!view.has_pending_keys() || view.replace(view.copy())).then_some(()));
+        }
+    }
+
+    #[inline(always)]
+    fn count_recent(&self, call: &Call<'_>, keys: &[u64]) -> usize {
+        let loaded = call.slot.load();
+        let Some(view) = self.view_of(&call.slot, &loaded, call.id, call.window) else { return 0 };
+        call.slot.note_call(view.window.now_ms);
+        let known = view.count_recent(keys, self.config.seed());
+        // One of them may have ended before an earlier one came. Then they go one by one, which is
+        // wait-free for known keys, as a second try would not be.
+        if view.is_consistent() {
+            known
+        } else {
+            0
         }
     }
 
     #[inline(never)]
-    fn decide_rest(&self, mut call: Call<'_>, loaded: Loaded, keys: &[u64], decisions: &mut [Decision]) {
-        let outcomes = &mut [Outcome::Stale; GROUP][..keys.len()];
+    fn decide_rest(&self, call: Call<'_>, keys: &[u64], decisions: &mut [Decision]) {
         let hashed = &mut [HashedKey::default(); GROUP][..keys.len()];
         for (hashed, &key) in hashed.iter_mut().zip(keys) {
             *hashed = self.hashed(key);
         }
-        self.decide(&mut call, loaded, hashed, outcomes);
-        for (decision, outcome) in decisions.iter_mut().zip(outcomes) {
-            *decision = outcome.decision();
+        let mut decided = 0;
+        while decided < keys.len() {
+            let loaded = call.slot.load();
+            let view = self.view_of(&call.slot, &loaded, call.id, call.window);
+            let Some((view, principal)) = view.zip(loaded.as_deref()) else {
+                return decisions[decided..].fill(Decision::Stale);
+            };
+            hashed[decided..].iter().take(PREFETCHED_KEYS).for_each(|&key| principal.prefetch(key));
+            match self.decide_together(&call, &view, principal, &hashed[decided..], &mut decisions[decided..])
+            {
+                0 => {
+                    decisions[decided] =
+                        self.decision(self.decide(call, loaded, hashed[decided]), hashed[decided]);
+                    decided += 1;
+                }
+                count => decided += count,
+            }
         }
     }
-}
 
-/// The engine's memory counts no list of pending keys, so none may outlive its call.
-fn free_pending_list(slot: &Slot) {
-    slot.change(|old| {
-        if !old.keys.has_pending_list() {
-            return None;
+    /// Decides with one swap about the keys before the first that needs memory. Returns how many
+    /// those are, or 0 if another call was faster or the head is the better way.
+    #[inline(always)]
+    fn decide_together(
+        &self,
+        call: &Call<'_>,
+        view: &View<'_>,
+        principal: &Published,
+        keys: &[HashedKey],
+        decisions: &mut [Decision],
+    ) -> usize {
+        if keys.len() == 1 || view.table().is_some() {
+            return 0;
         }
-        Some(old.successor())
-    });
+        call.slot.note_call(view.window.now_ms);
+        let mut next: Option<Principal> = None;
+        let mut counts = Counts::default();
+        let mut decided = 0;
+        for (&key, decision) in keys.iter().zip(decisions) {
+            if let Some(&later) = keys.get(decided + PREFETCHED_KEYS) {
+                principal.prefetch(later);
+            }
+            let state = next.as_ref().map_or(**view, |next| State::of_unpublished(next, view.window));
+            let Ok(plan) = state.plan(key, call.ask, &Attempt::default()) else { break };
+            match &plan {
+                Plan::SetBits(found) => set_bits(view, key, *found),
+                Plan::Record(record) => {
+                    next.get_or_insert_with(|| view.copy()).apply(record, Write::Pending, view.window);
+                }
+                _ => {}
+            }
+            *decision = self.decision(counts.add(&plan, call.ask), key);
+            decided += 1;
+        }
+        if next.is_some_and(|next| !view.replace(next)) {
+            return 0;
+        }
+        counts.publish(call, view);
+        self.budget.releases().step();
+        decided
+    }
 }

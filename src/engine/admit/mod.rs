@@ -1,46 +1,26 @@
 //! The way of a call, from its handle to its outcome.
 //!
 //! A call loads its principal's value and looks for the key. If it was recorded within the last
-//! layer period, it is Known: that is the way of nearly all calls. Otherwise the call makes a draft
-//! of the next value (draft.rs) and publishes it. If another call was faster, it begins again.
-//! A single key that is over a limit changes nothing, so it is mostly refused without a draft.
-//!
-//! To admit a key and to charge it are one atomic step. A thread that is stopped in between
-//! holds up nobody: either that step has not come, and nothing is charged; or it has, and the value
-//! holds all that others need. What takes memory comes before, with a swap of its own (growth.rs).
+//! layer period, it is Known: that is the way of nearly all calls. Otherwise the call takes a view,
+//! plans on it, and publishes the plan (principal/view.rs). What takes memory comes before, with a
+//! swap of its own (upkeep/).
 
 mod call;
-mod check;
-mod draft;
 mod many;
 mod pinned;
 mod retry;
 
-pub(crate) use call::{Ask, Outcome};
-pub(crate) use check::Checked;
+pub(crate) use call::{Call, Outcome};
 pub use pinned::Pinned;
 
-use super::keys::Found;
-use super::principal::{Principal, PrincipalId, Tallied};
-use super::registry::Loaded;
+use super::principal::{Ask, Attempt, End, Loaded, Missing, Plan, PrincipalId, State};
+use super::registry::SlotRef;
 use super::Engine;
-use crate::quota::gate::Refused;
+use crate::decision::{Decision, Refusal};
 use crate::ring::HashedKey;
 use crate::sync::Ordering::Relaxed;
-use call::{Attempt, Call};
-use draft::{Draft, Lack};
+use call::{set_bits, Counts};
 use retry::retry_after;
-
-/// The cache lines of so many keys are on their way while one is decided. A processor has room for
-/// only a few dozen such requests.
-pub(crate) const PREFETCHED_KEYS: usize = 4;
-
-/// How far a draft has come.
-struct Filled {
-    decided: usize,
-    /// What the next key needs. `None` if all keys are decided.
-    lack: Option<Lack>,
-}
 
 impl Engine {
     /// Moves the engine's time, and finds the handle's slot. `None` if the number is no handle.
@@ -55,143 +35,139 @@ impl Engine {
         HashedKey::new(key, self.config.seed())
     }
 
+    #[inline(always)]
+    pub(super) fn decision(&self, outcome: Outcome, key: HashedKey) -> Decision {
+        match outcome {
+            Outcome::Known => Decision::Known,
+            Outcome::Admitted => Decision::Admitted,
+            Outcome::Refused(_, refused) => Decision::Throttled {
+                retry_after_ms: retry_after(refused, key.hash.spread(), self.config.max_throttle_ms()),
+            },
+            Outcome::Stale => Decision::Stale,
+            Outcome::New => unreachable!("only a touch leaves a key new"),
+        }
+    }
+
     /// A whole call about one key. Each `return` calls `answer` by itself, so that the answer for a
     /// known key is a constant.
     #[inline(always)]
-    pub(crate) fn ask<T>(
+    pub(super) fn ask<T>(
         &self,
         id: PrincipalId,
         key: u64,
         ask: Ask,
         now_ms: u64,
-        answer: impl Fn(Outcome) -> T,
+        answer: impl Fn(Outcome, HashedKey) -> T,
     ) -> T {
-        let Some(call) = self.begin(id, ask, now_ms) else { return answer(Outcome::Stale) };
         let key = self.hashed(key);
+        let Some(call) = self.begin(id, ask, now_ms) else { return answer(Outcome::Stale, key) };
         let loaded = call.slot.load();
-        let Some(principal) = call.enter(&loaded) else { return answer(Outcome::Stale) };
-        if principal.keys.is_recent(key, call.window) {
+        let Some(principal) = call.enter(&loaded) else { return answer(Outcome::Stale, key) };
+        if principal.is_recent(key, call.window) {
             call.count_known(1);
-            return answer(Outcome::Known);
+            return answer(Outcome::Known, key);
         }
-        principal.keys.ring.prefetch(key.hash);
-        answer(self.decide_one(call, loaded, key))
+        principal.prefetch(key);
+        answer(self.decide(call, loaded, key), key)
     }
 
     #[inline(never)]
-    pub(crate) fn decide_one(&self, mut call: Call<'_>, loaded: Loaded, key: HashedKey) -> Outcome {
-        let mut outcome = [Outcome::Stale];
-        self.decide(&mut call, loaded, std::slice::from_ref(&key), &mut outcome);
-        outcome[0]
-    }
-
-    /// Decides about keys in their order. They take one swap, unless one of them needs memory.
-    #[inline(always)]
-    pub(crate) fn decide(
-        &self,
-        call: &mut Call<'_>,
-        mut loaded: Loaded,
-        keys: &[HashedKey],
-        outcomes: &mut [Outcome],
-    ) {
-        let mut decided = 0;
-        // It belongs to the first key that is not decided, and begins again with each such key.
+    fn decide(&self, call: Call<'_>, mut loaded: Loaded, key: HashedKey) -> Outcome {
         let mut attempt = Attempt::default();
         loop {
-            // Before the time, so that no key of the tally is later than this call.
-            let tallied = loaded.as_deref().map_or(Tallied::NONE, Principal::tallied);
-            self.move_to_latest_time(call);
-            let Some(principal) = call.enter(&loaded) else {
-                outcomes[decided..].fill(Outcome::Stale);
-                break;
-            };
-            principal.catch_up(tallied);
-            if let (&[key], Ask::Charge { source: None }) = (keys, call.ask) {
-                if let Some(refused) = Self::refuse_without_draft(call, principal, tallied, key) {
-                    principal.shared.throttled.fetch_add(1, Relaxed);
-                    let retry_after_ms =
-                        retry_after(refused, key.hash.spread(), self.config.max_throttle_ms());
-                    outcomes[0] = Outcome::Throttled { retry_after_ms };
-                    return;
-                }
-            }
-            let (filled, is_published) = {
-                let next = &mut None;
-                let mut draft = Draft::new(self, call, principal, tallied, keys.len() - decided, next);
-                let filled = Self::fill(&mut draft, &keys[decided..], &mut outcomes[decided..], &attempt);
-                (filled, draft.publish(&loaded))
-            };
-            // A draft or a loaded value would keep evicted layers in memory.
-            drop(loaded);
-            if is_published {
-                decided += filled.decided;
-                if filled.decided > 0 {
-                    attempt = Attempt::default();
-                }
-                let Some(lack) = filled.lack else { break };
-                self.supply(call, lack, &mut attempt);
+            if let Some(outcome) = self.try_to_decide(&call, loaded, key, &mut attempt) {
+                self.budget.releases().step();
+                return outcome;
             }
             loaded = call.slot.load();
         }
-        self.budget.releases().step();
-        let known = outcomes.iter().filter(|&&outcome| outcome == Outcome::Known).count();
-        if known > 0 {
-            call.count_known(known);
-        }
     }
 
-    /// Refuses a single new key that is over a limit, as a draft would. Most calls of a flood end
-    /// here. A call with a source needs a draft, because its refusal may change the principal.
+    /// `None` if the call must load its principal again.
     #[inline(always)]
-    pub(crate) fn refuse_without_draft(
+    pub(super) fn try_to_decide(
+        &self,
         call: &Call<'_>,
-        principal: &Principal,
-        tallied: Tallied,
+        loaded: Loaded,
         key: HashedKey,
-    ) -> Option<Refused> {
-        // The limits come first, so that a key within them is not searched for twice.
-        let refused = principal.payment(None, tallied, call.window).err()?;
-        let is_new = principal.keys.find(key, call.window) == Found::Absent;
-        (is_new && call.slot.agrees_with_table(principal)).then_some(refused)
-    }
-
-    /// A call can be long, or pinned. At its own time it would revive keys that have expired for
-    /// other calls, and whose places under a key limit are taken by now.
-    #[inline(always)]
-    pub(crate) fn move_to_latest_time(&self, call: &mut Call<'_>) {
-        call.window.now_ms = self.time.latest_ms();
-    }
-
-    /// Decides about keys until one needs memory.
-    #[inline(always)]
-    fn fill(
-        draft: &mut Draft<'_>,
-        keys: &[HashedKey],
-        outcomes: &mut [Outcome],
-        first_attempt: &Attempt,
-    ) -> Filled {
-        let later_attempt = Attempt::default();
-        for (index, &key) in keys.iter().enumerate() {
-            let attempt = if index == 0 { first_attempt } else { &later_attempt };
-            if let Some(later) = keys.get(index + PREFETCHED_KEYS) {
-                draft.prefetch(*later);
+        attempt: &mut Attempt,
+    ) -> Option<Outcome> {
+        let Some(view) = self.view_of(&call.slot, &loaded, call.id, call.window) else {
+            return Some(Outcome::Stale);
+        };
+        let window = view.window;
+        // Before any change: see `drop_if_idle`.
+        call.slot.note_call(window.now_ms);
+        let plan = match view.plan(key, call.ask, attempt) {
+            Ok(plan) => plan,
+            Err(missing) => {
+                // A loaded value would keep evicted layers in memory.
+                drop(loaded);
+                self.supply(Call { window, ..*call }, missing, key, attempt);
+                return None;
             }
-            match draft.decide(key, attempt) {
-                Ok(outcome) => outcomes[index] = outcome,
-                Err(lack) => return Filled { decided: index, lack: Some(lack) },
-            }
+        };
+        match &plan {
+            Plan::Record(record) if !view.record(record) => return None,
+            Plan::Refuse(..) if !view.is_consistent() => return None,
+            Plan::Refuse(Refusal::Memory, _) => _ = self.refused_for_memory.fetch_add(1, Relaxed),
+            Plan::SetBits(found) => set_bits(&view, key, *found),
+            _ => {}
         }
-        Filled { decided: keys.len(), lack: None }
+        let mut counts = Counts::default();
+        let outcome = counts.add(&plan, call.ask);
+        counts.publish(call, &view);
+        Some(outcome)
     }
 
     #[cold]
-    fn supply(&self, call: &Call<'_>, lack: Lack, attempt: &mut Attempt) {
-        match lack {
-            Lack::Layer => self.grow(&call.slot, call.id, call.window, &mut attempt.growth),
-            Lack::Page(key) => self.make_room(call.id, key, call.window, &mut attempt.growth),
-            Lack::SourceCounts => {
+    fn supply(&self, call: Call<'_>, missing: Missing, key: HashedKey, attempt: &mut Attempt) {
+        match missing {
+            Missing::Layer => self.grow(&call.slot, call.id, call.window, attempt),
+            Missing::Page => {
+                let is_missing =
+                    |state: &State<'_>| matches!(state.plan(key, call.ask, attempt), Err(Missing::Page));
+                attempt.has_no_page = !self.make_room(call.id, key, is_missing);
+            }
+            Missing::SourceCounts => {
                 self.add_sources(call.id, call.window.now_ms);
                 attempt.has_asked_for_source_counts = true;
+            }
+            Missing::SecondSource(source) => {
+                _ = self.change(call.id, |next, _| next.note_second_source(source));
+            }
+        }
+    }
+
+    /// Ends a key of the principal that `load` finds. `false` if it did nothing.
+    #[inline(always)]
+    pub(super) fn end<'a>(
+        &self,
+        load: impl Fn() -> Option<(PrincipalId, SlotRef<'a>, Loaded)>,
+        key: u64,
+        now_ms: u64,
+    ) -> bool {
+        let window = self.window(self.time.advance(now_ms));
+        let key = self.hashed(key);
+        loop {
+            let Some((id, slot, loaded)) = load() else { return false };
+            let Some(view) = self.view_of(&slot, &loaded, id, window) else { return false };
+            let has_ended = match view.plan_end(key) {
+                Ok(End::Impossible) => return false,
+                Ok(End::InTable(write)) => view.write(write),
+                Ok(End::InSet) => {
+                    let mut next = view.copy();
+                    next.keys.remove_from_set(key.key);
+                    view.replace(next)
+                }
+                Err(_) => {
+                    drop(loaded);
+                    self.make_room(id, key, |state| state.plan_end(key).is_err());
+                    false
+                }
+            };
+            if has_ended {
+                return true;
             }
         }
     }

@@ -1,10 +1,8 @@
 //! Keeps a principal loaded for the keys of one request.
 
-use super::call::Call;
-use super::Ask;
+use super::Call;
 use crate::decision::Decision;
-use crate::engine::principal::PrincipalId;
-use crate::engine::registry::Loaded;
+use crate::engine::principal::{Ask, Loaded, PrincipalId};
 use crate::engine::Engine;
 use crate::sync::Ordering::Relaxed;
 
@@ -78,8 +76,8 @@ impl<'a> Pinned<'a> {
             return Decision::Stale;
         };
         // A sweep moves the time by a window, so no key of a dropped principal is recent then.
-        self.engine.move_to_latest_time(call);
-        if principal.keys.is_recent(self.engine.hashed(key), call.window) {
+        call.window.now_ms = self.engine.time.latest_ms();
+        if principal.is_recent(self.engine.hashed(key), call.window) {
             self.known += 1;
             return Decision::Known;
         }
@@ -92,11 +90,12 @@ impl<'a> Pinned<'a> {
     fn decide_on_newest_value(&mut self, mut call: Call<'a>, key: u64) -> Decision {
         // Otherwise the call could wait for memory that this handle holds.
         self.loaded = None;
-        let outcome = self.engine.decide_one(call, call.slot.load(), self.engine.hashed(key));
-        self.engine.move_to_latest_time(&mut call);
+        let key = self.engine.hashed(key);
+        let outcome = self.engine.decide(call, call.slot.load(), key);
+        call.window.now_ms = self.engine.time.latest_ms();
         self.loaded = load_unless_stale(&call);
         self.call = Some(call);
-        outcome.decision()
+        self.engine.decision(outcome, key)
     }
 }
 

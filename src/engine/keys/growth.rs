@@ -70,7 +70,9 @@ impl SharedGrowth {
         let planned = if was_burst && !is_plentiful() { lasting } else { demand.busiest };
 
         // An exact set that has overflowed has its keys to record again, and more will come.
-        let uses_set = keys.small.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms));
+        let uses_set = keys
+            .set()
+            .is_none_or(|set| set.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms)));
         let needed = planned.max(if uses_set { 2 * SMALL_CAPACITY as u64 } else { 0 });
         let is_guess = least < needed && keys.ring.live(window).is_empty();
         if is_guess {

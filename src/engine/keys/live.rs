@@ -5,7 +5,7 @@
 //! layer is read first, so a key that moves between the layers of this value may count twice, but
 //! is not missed. If it moves to the layer of a newer value, no swap can follow on this one.
 
-use super::{Added, Keys, SMALL_CAPACITY};
+use super::{Keys, Table, SMALL_CAPACITY};
 use crate::ring::{Cohort, Window};
 use crate::stats::Stats;
 
@@ -13,17 +13,17 @@ impl Keys {
     /// Visits one cohort for each key of the exact set, for each period of the table, and for each
     /// layer.
     #[inline(always)]
-    fn for_each_cohort(&self, tallied: Added, window: Window, mut visit: impl FnMut(Cohort)) {
+    fn for_each_cohort(&self, window: Window, mut visit: impl FnMut(Cohort)) {
         let mut visit = |recorded_ms, count| {
             if count > 0 && window.is_live(recorded_ms) {
                 visit(Cohort { recorded_ms, count });
             }
         };
-        if !self.small.is_empty() {
-            self.small.entries().for_each(|(_, recorded_ms)| visit(recorded_ms, 1));
+        if let Some(set) = self.set() {
+            set.entries().for_each(|(_, recorded_ms)| visit(recorded_ms, 1));
         }
-        if let Some(table) = &self.table {
-            table.periods_with(tallied).for_each(|period| visit(period.recorded_ms, period.count));
+        if let Some(table) = self.table() {
+            table.cohorts(window).for_each(|period| visit(period.recorded_ms, period.count));
         }
         for (layer, counts) in self.ring.counts() {
             visit(layer.start_ms, counts.held());
@@ -33,9 +33,9 @@ impl Keys {
     /// The live keys that were recorded at `since_ms` or later, and when the oldest of them was.
     /// The sum saturates, because a restored count may be any number.
     #[inline(always)]
-    fn live_since(&self, since_ms: u64, tallied: Added, window: Window) -> Cohort {
+    fn live_since(&self, since_ms: u64, window: Window) -> Cohort {
         let mut all = Cohort { recorded_ms: u64::MAX, count: 0 };
-        self.for_each_cohort(tallied, window, |cohort| {
+        self.for_each_cohort(window, |cohort| {
             if cohort.recorded_ms >= since_ms {
                 all.recorded_ms = all.recorded_ms.min(cohort.recorded_ms);
                 all.count = all.count.saturating_add(cohort.count);
@@ -44,17 +44,17 @@ impl Keys {
         all
     }
 
+    pub(crate) fn live_count(&self, window: Window) -> u64 {
+        self.live_since(0, window).count
+    }
+
     /// Milliseconds until at most `most` keys are live, if none comes again. 0 if that is so now.
     #[inline(always)]
-    pub(crate) fn wait_for_at_most(&self, most: u64, tallied: Added, window: Window) -> u64 {
-        // If the exact set holds all keys, and few enough, their ages do not matter.
-        if self.table.is_none() && self.ring.is_empty() && self.small.len() as u64 <= most {
-            return 0;
-        }
+    pub(crate) fn wait_for_at_most(&self, most: u64, window: Window) -> u64 {
         let mut wait_ms = 0;
         let mut since_ms = 0;
         loop {
-            let left = self.live_since(since_ms, tallied, window);
+            let left = self.live_since(since_ms, window);
             if left.count <= most {
                 return wait_ms;
             }
@@ -70,17 +70,18 @@ impl Keys {
 
     /// The part of the statistics that follows from what is remembered.
     pub(crate) fn stats(&self, window: Window) -> Stats {
-        let live_pids = self.live_since(0, Added::default(), window).count;
+        let live_pids = self.live_count(window);
         let layers = self.ring.live(window);
-        let exact_capacity = SMALL_CAPACITY as u64 + self.table.as_ref().map_or(0, |table| table.capacity());
+        let exact_capacity = self.table().map_or(SMALL_CAPACITY as u64, Table::capacity);
         let fill = match layers.first() {
             Some(newest) => self.ring.recorded_in(0) as f64 / newest.info.shape.capacity as f64,
-            None => live_pids as f64 / exact_capacity as f64,
+            None => live_pids as f64 / exact_capacity.max(live_pids) as f64,
         };
         let passes_all: f64 = layers.iter().map(|layer| 1.0 - layer.false_positive_rate()).product();
         Stats {
             live_pids,
             layers: layers.len() as u64,
+            bytes: self.ring.bytes() + self.table().map_or(0, |table| table.bytes(window)),
             fill,
             false_positive_rate: 1.0 - passes_all,
             ..Stats::default()

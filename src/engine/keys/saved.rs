@@ -1,19 +1,19 @@
 //! Writes what a principal remembers into a snapshot, and reads it.
 //!
 //! What is saved has *parts*: the slices of the table's periods, and then the layers, each the
-//! newest first. A restore that is short of memory keeps only the first ones.
+//! newest first. A restore that is short of memory keeps only the first ones. An exact set or a
+//! small table is no part, because its principal has paid for it.
 
-use super::table::SavedTable;
-use super::{Keys, SmallSet, Table, SLICES};
+use super::small::SmallSet;
+use super::table::{SavedTable, Table, SLICES};
+use super::{Exact, Keys};
 use crate::memory::Budget;
 use crate::ring::{KeyHash, Layer, Ring, SavedLayer, Window};
-use crate::snapshot::{Reader, Writer};
-use crate::sync::Arc;
+use crate::snapshot::{Head, Reader, Writer};
 
 /// A principal's keys in a snapshot, before they take memory.
 pub(crate) struct SavedKeys<'a> {
-    /// Each key of the exact set, and when it was recorded.
-    entries: Vec<[u64; 2]>,
+    set: SmallSet,
     /// The newest first.
     layers: Vec<SavedLayer<'a>>,
     table: SavedTable<'a>,
@@ -25,25 +25,19 @@ pub(crate) struct SavedKeys<'a> {
 
 impl Keys {
     pub(crate) fn write(&self, writer: &mut Writer, window: Window) {
-        self.settle();
         // Keys move on while the bits are copied, so all counts are read first.
         let counts: Vec<_> = self.ring.counts().collect();
         writer.byte(self.ring.live(window).is_empty().into());
-        writer.list(self.small.entries().map(<[_; 2]>::from), Writer::numbers);
+        writer.list(self.set().into_iter().flat_map(SmallSet::entries).map(<[_; 2]>::from), Writer::numbers);
         writer.list(counts.into_iter(), |writer, (layer, counts)| {
             layer.write(writer, counts.moved, || counts.recorded);
         });
-        Table::write(self.table.as_deref(), writer, window);
+        Table::write(self.table(), writer, window);
     }
 }
 
 impl<'a> SavedKeys<'a> {
-    /// `converted` turns the time of a record into the one that it gets under the new settings.
-    pub(crate) fn read(
-        reader: &mut Reader<'a>,
-        window: Window,
-        converted: impl Fn(u64) -> u64,
-    ) -> Option<Self> {
+    pub(crate) fn read(reader: &mut Reader<'a>, head: Head, window: Window) -> Option<Self> {
         let _has_no_live_layer = reader.flag()?;
         let mut entries: Vec<[u64; 2]> = reader.list(Reader::numbers)?;
         let mut layers = reader.list(SavedLayer::read)?;
@@ -52,18 +46,34 @@ impl<'a> SavedKeys<'a> {
         let of_set = entries.iter_mut().map(|[_, recorded_ms]| recorded_ms);
         let of_layers = layers.iter_mut().map(|layer| &mut layer.start_ms);
         for time_ms in of_set.chain(of_layers).chain(&mut table.starts_ms) {
-            *time_ms = converted(*time_ms);
+            *time_ms = head.converted(*time_ms, window.period_ms);
         }
-        let mut costs = table.costs(window);
+        let mut set = SmallSet::new();
+        for [key, recorded_ms] in entries {
+            // A forged snapshot may hold more entries than a set, and loses them.
+            if window.is_retained(recorded_ms) && set.has_room_for(key, window.at(recorded_ms)) {
+                set.record(key, window.at(recorded_ms));
+            }
+        }
+        let mut costs = if table.is_small() { Vec::new() } else { table.costs(window) };
         let live_slices = costs.len();
         let retained = layers.iter().take_while(|layer| window.is_retained(layer.start_ms));
         costs.extend(retained.map(|layer| Layer::bytes_for(layer.shape)));
-        Some(Self { entries, layers, table, costs, live_slices })
+        Some(Self { set, layers, table, costs, live_slices })
     }
 
-    /// All layers, expired ones too. A period of the table counts as one.
+    /// For how many keys the principal should pay. An exact set takes the memory of a full one.
+    pub(crate) fn exact_keys(&self, window: Window) -> u64 {
+        if self.table.is_small() && !self.set.has_live_key(window) {
+            self.table.len() as u64
+        } else {
+            u64::MAX
+        }
+    }
+
+    /// All layers, expired ones too. A period of a large table counts as one.
     pub(crate) fn layers(&self) -> usize {
-        self.table.starts_ms.len() + self.layers.len()
+        self.layers.len() + if self.table.is_small() { 0 } else { self.table.starts_ms.len() }
     }
 
     /// How many of those the first `parts` hold whole.
@@ -77,35 +87,39 @@ impl<'a> SavedKeys<'a> {
         self.costs.get(part).copied()
     }
 
-    /// The exact set and the first `parts`, for which the budget must have room.
-    pub(crate) fn restore(&self, parts: usize, window: Window, seed: u64, budget: &Budget) -> Option<Keys> {
+    /// The keys with the first `parts`. The layers reserve their memory here, and the table later.
+    /// `first_keys` is what the principal has paid for.
+    pub(crate) fn restore(
+        &self,
+        parts: usize,
+        first_keys: u64,
+        head: Head,
+        window: Window,
+        budget: &Budget,
+    ) -> Option<Keys> {
         let slices = parts.min(self.live_slices);
-        let table = self.table.restore(slices, window, budget);
         let empty = |start_ms, shape| {
             Some(Layer::reserved(start_ms, shape, budget.reserve(Layer::bytes_for(shape))?))
         };
         let layers: Vec<_> =
             self.layers[..parts - slices].iter().map(|saved| saved.restore(empty)).collect::<Option<_>>()?;
-        let mut small = SmallSet::new();
-        for &[key, recorded_ms] in &self.entries {
-            let hash = KeyHash::new(key, seed);
+        let slices = if self.table.is_small() { self.table.live_slices(window) } else { slices };
+        let table = self.table.restore(slices, first_keys, head.taken_ms.min(window.now_ms), window);
+        let mut set = self.set.clone();
+        for (key, recorded_ms) in self.set.entries() {
+            let hash = KeyHash::new(key, head.seed);
             // Older releases left a key in the set when they recorded it again in a layer.
             let mut newer = layers.iter().take_while(|layer| layer.start_ms > recorded_ms);
-            let is_in_layer = newer.any(|layer| layer.contains(hash));
             // And a key may have moved to the table while the snapshot was written.
-            let is_in_table = table.as_ref().is_some_and(|table| table.recorded_ms(hash).is_some());
-            let then = Window { now_ms: recorded_ms, ..window };
-            // A forged snapshot may hold more entries than a set, and loses them.
-            if window.is_retained(recorded_ms)
-                && !is_in_layer
-                && !is_in_table
-                && small.has_room_for(key, then)
-            {
-                small.record(key, then);
+            let is_in_table = table.as_ref().is_some_and(|table| table.find(hash, window).is_some());
+            if is_in_table || newer.any(|layer| layer.contains(hash)) {
+                set.remove(key);
             }
         }
-        let mut keys = Keys::holding(Ring::of(&layers), small);
-        keys.table = table.map(Arc::new);
+        let mut keys = Keys { ring: Ring::of(&layers), exact: Exact::Set(set), pending: None };
+        if let Some(table) = table {
+            keys.set_table(table, window);
+        }
         Some(keys)
     }
 }

@@ -1,5 +1,5 @@
-//! The exact set of a small principal: up to 64 keys, each with the time when it was last recorded.
-//! It has no false positives.
+//! The exact set of a principal without a key limit: up to 64 keys, each with the time when it was
+//! last recorded. It has no false positives.
 
 use crate::ring::Window;
 use crate::small_map::{SmallMap, INLINE};
@@ -13,22 +13,17 @@ type RecordedTimes = SmallMap<u64, { SMALL_CAPACITY - INLINE }>;
 pub(crate) struct SmallSet(RecordedTimes);
 
 impl SmallSet {
-    /// The bytes that a set holds outside its principal's value.
-    pub(crate) const BYTES: u64 = RecordedTimes::BYTES;
-
     pub(crate) fn new() -> Self {
         Self(RecordedTimes::new())
     }
 
     #[inline]
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    pub(crate) fn is_recent(&self, key: u64, window: Window) -> bool {
+        self.recorded_ms(key).is_some_and(|recorded_ms| window.is_recent(recorded_ms))
     }
 
-    /// The keys, live or not.
-    #[inline]
-    pub(crate) fn len(&self) -> usize {
-        self.0.len()
+    pub(crate) fn has_live_key(&self, window: Window) -> bool {
+        self.entries().any(|(_, recorded_ms)| window.is_live(recorded_ms))
     }
 
     /// When a key was last recorded, however long ago.

@@ -10,6 +10,7 @@ mod names;
 use super::principal::{Principal, PrincipalId, NO_KEY_LIMIT};
 use super::Engine;
 use crate::memory::{Budget, NameMemory, Reservation};
+use crate::ring::Window;
 use crate::sync::Ordering::{AcqRel, Acquire};
 use crate::sync::{Arc, AtomicU64, Swap};
 use crate::{config::Config, error::ConfigError, quota::Quota};
@@ -24,6 +25,15 @@ struct OwnLimits {
     /// `Some(None)` exempts the name from the default.
     quota: Option<Option<Quota>>,
     key_limit: Option<u64>,
+}
+
+/// The limits of one name, its own or the defaults.
+#[derive(Clone, Copy)]
+pub(super) struct InForce {
+    pub(super) quota: Option<Quota>,
+    pub(super) key_limit: u64,
+    is_own_quota: bool,
+    pub(super) is_own_key_limit: bool,
 }
 
 #[derive(Clone)]
@@ -57,6 +67,24 @@ impl Limits {
             own: Names::new(config.max_principals(), config.seed()),
             places: Budget::new(config.max_principals().into()),
             changes: AtomicU64::new(0),
+        }
+    }
+
+    pub(super) fn of(&self, name: &str) -> InForce {
+        self.or_defaults(self.own.get(name, |entry| entry.limits).unwrap_or_default())
+    }
+
+    pub(super) fn defaults(&self) -> InForce {
+        self.or_defaults(OwnLimits::default())
+    }
+
+    fn or_defaults(&self, own: OwnLimits) -> InForce {
+        let key_limit = own.key_limit.or_else(|| self.default_key_limit.load().as_deref().copied());
+        InForce {
+            quota: own.quota.unwrap_or_else(|| self.default.load().as_deref().copied()),
+            key_limit: key_limit.unwrap_or(NO_KEY_LIMIT),
+            is_own_quota: own.quota.is_some(),
+            is_own_key_limit: own.key_limit.is_some(),
         }
     }
 
@@ -159,23 +187,7 @@ impl Engine {
     /// Returns the key limit in force. `None` if there is none, or the handle is stale.
     #[must_use]
     pub fn key_limit(&self, id: PrincipalId) -> Option<u64> {
-        let limit = self.registry.peek(id, |principal| principal.key_limit)?;
-        (limit != NO_KEY_LIMIT).then_some(limit)
-    }
-
-    /// The quota and the key limit that a new principal of this name would get.
-    pub(super) fn limits_of(&self, name: &str) -> (Option<Quota>, u64) {
-        self.or_defaults(self.limits.own.get(name, |entry| entry.limits).unwrap_or_default())
-    }
-
-    fn or_defaults(&self, own: OwnLimits) -> (Option<Quota>, u64) {
-        let quota = own.quota.unwrap_or_else(|| self.limits.default.load().as_deref().copied());
-        let key_limit = own.key_limit.or_else(|| self.limits.default_key_limit.load().as_deref().copied());
-        (quota, key_limit.unwrap_or(NO_KEY_LIMIT))
-    }
-
-    pub(super) fn has_own_key_limit(&self, name: &str) -> bool {
-        self.limits.own.get(name, |entry| entry.limits.key_limit.is_some()) == Some(true)
+        self.view(id, |view| view.key_limit())?
     }
 
     /// A name has an entry while something is set for it.
@@ -210,9 +222,7 @@ impl Engine {
 
     fn apply_defaults(&self) {
         self.limits.add_changes(1);
-        for slot in self.registry.slots() {
-            slot.change(|old| Some(self.with_limits(old.successor())));
-        }
+        self.registry.handles().for_each(|id| self.apply_limits(id));
     }
 
     fn reserve_place(&self, name: &str) -> Option<Place> {
@@ -248,21 +258,24 @@ impl Engine {
     /// The limits and the time are read after the value, and the value is replaced even if it has
     /// those limits. So a thread that has read older ones fails with its swap.
     fn apply_limits(&self, id: PrincipalId) {
-        self.registry.change(id, |old| Some(self.with_limits(old.successor())));
+        self.change(id, |next, window| {
+            let limits = if next.has_name() { self.limits.of(&next.name) } else { self.limits.defaults() };
+            self.set_limits(next, limits, window);
+            Some(())
+        });
     }
 
-    pub(super) fn with_limits(&self, mut next: Principal) -> Principal {
-        let own = self.limits.own.get(&next.name, |entry| entry.limits);
-        let own = own.filter(|_| next.has_name()).unwrap_or_default();
-        let (quota, key_limit) = self.or_defaults(own);
+    pub(super) fn set_limits(&self, next: &mut Principal, limits: InForce, window: Window) {
+        next.key_limit = limits.key_limit;
+        if let Some(table) = next.keys.table_mut() {
+            table.follow_limit(limits.key_limit, &self.budget, window);
+        }
         let config = self.config.limiter_config();
-        let now_ms = self.time.latest_ms();
+        let now_ms = window.now_ms;
         let period_ms = next.gate.period_ms(config.window_ms);
-        next.key_limit = key_limit;
-        next.gate = next.gate.changed(quota, own.quota.is_some(), config, now_ms);
+        next.gate = next.gate.changed(limits.quota, limits.is_own_quota, config, now_ms);
         if let Some(sources) = &mut next.sources {
             Arc::make_mut(sources).counts.stretch(next.gate.period_ms(config.window_ms) / period_ms, now_ms);
         }
-        next
     }
 }

@@ -1,20 +1,34 @@
 //! One owner of keys at one moment: what it remembers, its quota, and its counts of new keys.
 //!
-//! All that decides about a new key stands in this value. Only its tally changes, and
-//! src/engine/registry/slot.rs replaces the rest as a whole. What changes with nearly every call stands
-//! beside it, in [`Shared`].
+//! A [`Principal`] is a plain value, and view.rs shares it between threads. The statistics that
+//! decide nothing stand beside it, in [`Shared`].
 
-mod tally;
+mod head;
+mod plan;
+mod state;
+mod view;
 
-pub(crate) use tally::{Tallied, Tally};
+pub(crate) use head::Write;
+pub(crate) use plan::{Ask, Attempt, End, Missing, Plan};
+pub(crate) use state::State;
+pub(crate) use view::{Loaded, Published, View};
 
-use super::keys::{Added, Keys, SmallSet};
-use crate::decision::Refusal;
-use crate::quota::gate::{Gate, Payment, Refused};
-use crate::quota::{sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
+use super::keys::{table, Keys, SMALL_CAPACITY};
+use crate::config::Config;
+use crate::quota::{gate::Gate, sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::ring::Window;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
 use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
+
+/// Its published value, its `Shared`, and the counts of three `Arc`s. Neither this number nor the
+/// next may grow, or a snapshot would not fit into the memory that held it.
+const BYTES_OF_A_PRINCIPAL: u64 = 472;
+/// An exact set, or a table of as many keys with the counts of up to eight periods.
+const BYTES_OF_FIRST_KEYS: u64 = if cfg!(tollgate_loom) { 32 } else { 976 };
+
+#[cfg(not(tollgate_loom))]
+const _: () =
+    assert!((size_of::<Published>() + size_of::<Shared>()) as u64 + 3 * ARC_BYTES <= BYTES_OF_A_PRINCIPAL);
 
 /// The handle of a principal, as a number that a host can keep.
 ///
@@ -59,6 +73,7 @@ pub(crate) struct Shared {
     known_before: u64,
     pub(crate) throttled: AtomicU64,
     pub(crate) re_recorded: AtomicU64,
+    pub(crate) ghost_hits: AtomicU64,
     pub(crate) rate: Sliding,
 }
 
@@ -79,13 +94,14 @@ impl CountedSources {
     }
 }
 
-/// Not `Clone`: [`successor`](Self::successor) makes the next value.
 #[repr(C)] // what a known key reads comes first
 pub(crate) struct Principal {
     /// The same in all values. It is not in `shared`, because `intern` compares it, and would have
     /// one more cache miss there.
     pub(crate) name: Arc<str>,
     pub(crate) id: PrincipalId,
+    /// So many keys need no memory beyond its own.
+    pub(crate) first_keys: u8,
     pub(crate) keys: Keys,
     pub(crate) gate: Gate,
     /// A new key is refused while so many are live. [`NO_KEY_LIMIT`] if there is no limit.
@@ -93,120 +109,53 @@ pub(crate) struct Principal {
     /// Made for the first new key whose call names a source.
     pub(crate) sources: Option<Arc<CountedSources>>,
     pub(crate) admitted: u64,
-    pub(crate) ghost_hits: u64,
     pub(crate) shared: Arc<Shared>,
-    /// Keys that came after this value was published. A value gets a tally only if the key for
-    /// which it was made could have gone into one. So other swaps allocate none.
-    pub(crate) tally: Option<Box<Tally>>,
 }
 
 impl Principal {
-    /// The bytes of a principal besides its layers.
-    pub(crate) fn bytes_for(name: &str, limiter: Limiter) -> u64 {
-        /// Its bucket counts with the slots.
-        const PLACE_IN_MAP_BYTES: u64 = size_of::<(Arc<str>, PrincipalId)>() as u64;
-        let value = size_of::<Self>() as u64 + ARC_BYTES;
-        let shared = size_of::<Shared>() as u64 + ARC_BYTES;
-        let name = name.len() as u64 + ARC_BYTES + PLACE_IN_MAP_BYTES;
-        let samples = if limiter == Limiter::Windowed { SAMPLES_BYTES } else { 0 };
-        value + shared + name + samples + SmallSet::BYTES
+    /// A limiter's tenant always has a key limit, so it pays for no more keys than it may have. It
+    /// pays at least for the configured limit, which it gets after a restore.
+    pub(crate) fn first_keys_for(key_limit: u64, config: &Config) -> u8 {
+        let configured = config.default_key_limit().filter(|_| config.is_for_key_limiter());
+        key_limit.max(configured.unwrap_or(NO_KEY_LIMIT)).clamp(1, SMALL_CAPACITY as u64) as u8
     }
 
-    pub(crate) fn new(id: PrincipalId, name: Arc<str>, memory: NameMemory, known_before: u64) -> Self {
+    /// The bytes of a principal with its first keys.
+    pub(crate) fn bytes_for(name: &str, first_keys: u8, config: &Config) -> u64 {
+        let samples = if config.limiter() == Limiter::Windowed { SAMPLES_BYTES } else { 0 };
+        let keys = if config.is_for_key_limiter() {
+            table::first_bytes(first_keys.into(), config.window())
+        } else {
+            BYTES_OF_FIRST_KEYS
+        };
+        BYTES_OF_A_PRINCIPAL + name.len() as u64 + samples + keys
+    }
+
+    pub(crate) fn new(
+        id: PrincipalId,
+        name: Arc<str>,
+        first_keys: u8,
+        memory: NameMemory,
+        known_before: u64,
+    ) -> Self {
         let shared = Shared {
             memory,
             known_before,
             throttled: AtomicU64::new(0),
             re_recorded: AtomicU64::new(0),
+            ghost_hits: AtomicU64::new(0),
             rate: Sliding::new(),
         };
         Self {
             name,
             id,
+            first_keys,
             keys: Keys::new(),
             gate: Gate::default(),
             key_limit: NO_KEY_LIMIT,
             sources: None,
             admitted: 0,
-            ghost_hits: 0,
             shared: Arc::new(shared),
-            tally: None,
-        }
-    }
-
-    /// A copy to change, and then to publish in place of this value. It closes the tally.
-    #[inline(always)]
-    pub(crate) fn successor(&self) -> Self {
-        self.with(self.close_tally())
-    }
-
-    /// A copy that includes the tally. `None` if that holds no key.
-    pub(crate) fn with_tally(&self) -> Option<Self> {
-        let tallied = self.tallied();
-        (!tallied.is_empty()).then(|| self.with(tallied))
-    }
-
-    #[inline(always)]
-    pub(crate) fn tallied(&self) -> Tallied {
-        self.tally.as_deref().map_or(Tallied::NONE, |tally| tally.read(self.has_key_limit()))
-    }
-
-    #[inline(always)]
-    pub(crate) fn close_tally(&self) -> Tallied {
-        self.tally.as_deref().map_or(Tallied::NONE, |tally| tally.close(self.has_key_limit()))
-    }
-
-    /// Writes what a slow call may have left unwritten. Do that before you answer from this value.
-    ///
-    /// The limits count the tally's last key, so a search must find it. A search of the table stops
-    /// at an empty word, so no key may be tallied beyond one. And the quick test reads only the
-    /// words, so it must see a key's end once another call has seen it.
-    #[inline(always)]
-    pub(crate) fn catch_up(&self, tallied: Tallied) {
-        self.keys.settle_table();
-        self.settle(tallied);
-    }
-
-    /// Writes the last key of the tally.
-    #[inline(always)]
-    pub(crate) fn settle(&self, tallied: Tallied) {
-        if let Some(place) = tallied.last_place() {
-            self.keys.write_tallied(place, self.has_key_limit());
-        }
-    }
-
-    /// A copy that includes these keys, and has no tally.
-    #[inline(always)]
-    pub(crate) fn with(&self, tallied: Tallied) -> Self {
-        if tallied.is_empty() {
-            return self.copy();
-        }
-        self.copy_and_add(tallied)
-    }
-
-    #[inline(never)]
-    fn copy_and_add(&self, tallied: Tallied) -> Self {
-        self.settle(tallied);
-        let mut next = self.copy();
-        next.keys.count_tallied(tallied.added(), self.has_key_limit());
-        next.gate.spend(tallied.spent());
-        next.admitted = next.admitted.wrapping_add(tallied.keys());
-        next
-    }
-
-    #[inline(always)]
-    fn copy(&self) -> Self {
-        Self {
-            name: Arc::clone(&self.name),
-            id: self.id,
-            keys: self.keys.successor(),
-            gate: self.gate.clone(),
-            key_limit: self.key_limit,
-            sources: self.sources.clone(),
-            admitted: self.admitted,
-            ghost_hits: self.ghost_hits,
-            shared: Arc::clone(&self.shared),
-            tally: None,
         }
     }
 
@@ -219,56 +168,6 @@ impl Principal {
     fn count_of(&self, source: u64, window: Window) -> f64 {
         let Some(sources) = &self.sources else { return 0.0 };
         sources.counts.count(source, self.gate.period_ms(window.window_ms), window.now_ms)
-    }
-
-    /// What a new key takes from the gate, if both the quota and the key limit let one pass.
-    #[inline(always)]
-    pub(crate) fn payment(
-        &self,
-        source: Option<u64>,
-        tallied: Tallied,
-        window: Window,
-    ) -> Result<Payment, Refused> {
-        /// Room comes for many keys at once, so those who wait for it may come back close together.
-        const SPREAD_MS: u64 = 1000;
-        let brought = source.map(|source| self.count_of(source, window));
-        let payment = self.gate.payment(brought, tallied.spent(), window.now_ms);
-        let wait_ms = self.wait_for_room_ms(brought, 0, tallied.added(), window);
-        match payment {
-            Ok(payment) if wait_ms == 0 => Ok(payment),
-            Err(refused) if refused.wait_ms >= wait_ms => Err(refused),
-            _ => Err(Refused { wait_ms, interval_ms: SPREAD_MS }),
-        }
-    }
-
-    /// How long a new key waits after `ahead` others: for a token, and for room under the key limit.
-    ///
-    /// Both count the keys of the tally. This does not use `with_tally` for that, because its copy
-    /// may allocate, and `Engine::wait_ms` must be wait-free.
-    fn waits_for_token_and_room_ms(&self, source: Option<u64>, ahead: u32, window: Window) -> (u64, u64) {
-        let tallied = self.tallied();
-        let mut gate = self.gate.clone();
-        gate.spend(tallied.spent());
-        let brought = source.map(|source| self.count_of(source, window));
-        let for_token_ms = gate.wait_ms(brought, ahead, window.now_ms);
-        (for_token_ms, self.wait_for_room_ms(brought, ahead, tallied.added(), window))
-    }
-
-    /// Milliseconds until a new key would pass, after `ahead` others. 0 means at once.
-    pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32, window: Window) -> u64 {
-        let (for_token_ms, for_room_ms) = self.waits_for_token_and_room_ms(source, ahead, window);
-        for_token_ms.max(for_room_ms)
-    }
-
-    /// Which limit keeps a new key waiting longer. `None` if neither does.
-    pub(crate) fn refusal(&self, source: Option<u64>, window: Window) -> Option<Refusal> {
-        let (for_token_ms, for_room_ms) = self.waits_for_token_and_room_ms(source, 0, window);
-        match (for_token_ms, for_room_ms) {
-            (0, 0) => None,
-            _ if self.id == PrincipalId::OVERFLOW => Some(Refusal::Overflow),
-            _ if for_token_ms >= for_room_ms => Some(Refusal::Quota),
-            _ => Some(Refusal::KeyLimit),
-        }
     }
 
     /// The places under the key limit that a source must leave to others: as many as it brings in a
@@ -285,32 +184,23 @@ impl Principal {
     }
 
     /// Whether a refused source would be the first to show that another one is not alone.
-    pub(crate) fn is_second_source(&self, source: u64) -> bool {
+    fn is_second_source(&self, source: u64) -> bool {
         let is_second =
             |sources: &Arc<CountedSources>| sources.counts.seen() == 1 && !sources.counts.has_seen(source);
         self.has_key_limit() && self.sources.as_ref().is_some_and(is_second)
     }
 
-    pub(crate) fn note_source(&mut self, source: u64) {
-        if let Some(sources) = &mut self.sources {
-            Arc::make_mut(sources).counts.note(source);
+    /// `None` if another call was faster.
+    pub(crate) fn note_second_source(&mut self, source: u64) -> Option<()> {
+        if !self.is_second_source(source) {
+            return None;
         }
-    }
-
-    #[inline(always)]
-    fn wait_for_room_ms(&self, brought: Option<f64>, ahead: u32, tallied: Added, window: Window) -> u64 {
-        if !self.has_key_limit() {
-            return 0;
-        }
-        match self.key_limit.checked_sub(self.places_to_leave(brought, window) + u64::from(ahead) + 1) {
-            Some(most_live) => self.keys.wait_for_at_most(most_live, tallied, window),
-            // The others fill the limit by themselves, or it is 0.
-            None => window.window_ms,
-        }
+        Arc::make_mut(self.sources.as_mut()?).counts.note(source);
+        Some(())
     }
 
     /// Counts one more key of a source, if the principal has memory for the counts.
-    pub(crate) fn count_source(&mut self, source: u64, window: Window) {
+    fn count_source(&mut self, source: u64, window: Window) {
         if let Some(sources) = &mut self.sources {
             let period_ms = self.gate.period_ms(window.window_ms);
             Arc::make_mut(sources).counts.add(source, period_ms, window.now_ms);
@@ -325,20 +215,18 @@ impl Principal {
     /// `known` is the slot's Known count.
     pub(crate) fn stats(&self, known: u64, window: Window) -> Stats {
         let sources_bytes = if self.sources.is_some() { CountedSources::BYTES } else { 0 };
+        let of_keys = self.keys.stats(window);
         Stats {
             known: self.known(known),
             admitted: self.admitted,
             throttled: self.shared.throttled.load(Relaxed),
             re_recorded: self.shared.re_recorded.load(Relaxed),
-            ghost_hits: self.ghost_hits,
-            bytes: self.keys.ring.bytes()
-                + self.keys.table_bytes()
-                + self.shared.memory.bytes()
-                + sources_bytes,
+            ghost_hits: self.shared.ghost_hits.load(Relaxed),
+            bytes: of_keys.bytes + self.shared.memory.bytes() + sources_bytes,
             rate_per_hour: self.shared.rate.per_hour(window.now_ms, window.window_ms),
             tokens: self.gate.tokens(window.now_ms).unwrap_or(f64::NAN),
             quota_per_hour: self.gate.quota().map_or(f64::NAN, |quota| quota.rate_per_hour()),
-            ..self.keys.stats(window)
+            ..of_keys
         }
     }
 

@@ -17,12 +17,12 @@ mod index;
 mod known;
 mod slot;
 
-pub(crate) use slot::{Loaded, Slot};
+pub(crate) use slot::Slot;
 
-use super::principal::{Principal, PrincipalId};
+use super::principal::{Loaded, Principal, PrincipalId, Published};
 use crate::config::{Config, BYTES_PER_PRINCIPAL_SLOT};
 use crate::memory::NameMemory;
-use crate::sync::{Arc, AtomicU32, OnceLock, Ordering::Relaxed};
+use crate::sync::{AtomicU32, OnceLock, Ordering::Relaxed};
 use crossbeam_utils::CachePadded;
 use free::FreeSlots;
 use index::{Index, Search};
@@ -124,11 +124,6 @@ impl Registry {
         [&self.main].into_iter().chain(self.spare.get().map(|spare| &spare.0))
     }
 
-    /// All slots, in the order of their numbers.
-    pub(crate) fn slots(&self) -> impl Iterator<Item = &Slot> {
-        self.rows().flat_map(|row| &row.slots)
-    }
-
     pub(crate) fn slot_count(&self) -> usize {
         self.rows().map(|row| row.slots.len()).sum()
     }
@@ -174,31 +169,13 @@ impl Registry {
         }
     }
 
-    /// Runs `read` on the handle's principal. `None` if the handle is stale. Wait-free.
-    pub(crate) fn with<T>(&self, id: PrincipalId, read: impl FnOnce(&Principal) -> T) -> Option<T> {
-        self.peek(id, |principal| read(principal.with_tally().as_ref().unwrap_or(principal)))
+    /// The handles of all principals and of the overflow gate, listed or not.
+    pub(crate) fn handles(&self) -> impl Iterator<Item = PrincipalId> + '_ {
+        self.rows().flat_map(|row| &row.slots).filter_map(Slot::handle)
     }
 
-    /// Like [`with`](Self::with), but counts and tokens lack the keys of the tally.
-    pub(crate) fn peek<T>(&self, id: PrincipalId, read: impl FnOnce(&Principal) -> T) -> Option<T> {
-        let loaded = self.slot(id)?.load();
-        let principal = loaded.as_deref().filter(|principal| principal.id == id)?;
-        principal.catch_up(principal.tallied());
-        Some(read(principal))
-    }
-
-    /// [`Slot::change`], for a handle that was given out. `false` if nothing has changed.
-    pub(crate) fn change(&self, id: PrincipalId, next: impl Fn(&Principal) -> Option<Principal>) -> bool {
-        let Some(slot) = self.slot(id) else { return false };
-        let before = slot.change(|old| if old.id == id { next(old) } else { None });
-        before.is_some()
-    }
-
-    /// All listed principals, and the overflow gate.
-    pub(crate) fn principals(&self) -> impl Iterator<Item = Arc<Principal>> + '_ {
-        let loaded =
-            self.slots().filter_map(|slot| slot.load().clone().filter(|held| slot.is_listed(held.id)));
-        loaded.map(|principal| principal.with_tally().map_or(principal, Arc::new))
+    pub(crate) fn is_listed(&self, id: PrincipalId) -> bool {
+        self.slot(id).is_some_and(|slot| slot.is_listed(id))
     }
 
     #[inline(always)]
@@ -211,7 +188,7 @@ impl Registry {
     fn load_at(&self, number: usize, name: &str) -> Option<(PrincipalId, SlotRef<'_>, Loaded)> {
         let slot = self.slot_at(number)?;
         let loaded = slot.load();
-        let id = loaded.as_deref().filter(|principal| *principal.name == *name)?.id;
+        let id = loaded.as_deref().filter(|principal| **principal.name() == *name)?.id();
         Some((id, slot, loaded))
     }
 
@@ -260,24 +237,25 @@ impl Registry {
         Some(count + 1 + self.spare.get()?.0.free.pop()?)
     }
 
-    /// Makes a principal of `bytes` for a free slot. `None` if there is no slot, or no memory.
+    /// Makes a principal for a free slot. `None` if there is no slot, or no memory.
     pub(crate) fn create(
         &self,
         name: &str,
         rows: Rows,
-        bytes: u64,
+        first_keys: u8,
+        config: &Config,
         reserve: impl Fn(u64) -> Option<NameMemory>,
     ) -> Option<Principal> {
         // The slot comes first. Without one, the reservation might evict layers for nothing.
         let number = self.take_slot(rows, &reserve)?;
         let slot = self.slot_at(number as usize)?;
         self.taken_slots.fetch_add(1, Relaxed);
-        let Some(memory) = reserve(bytes) else {
+        let Some(memory) = reserve(Principal::bytes_for(name, first_keys, config)) else {
             self.free_slot(slot);
             return None;
         };
         let id = slot.next_handle(number, self.slot_bits);
-        Some(Principal::new(id, name.into(), memory, slot.known()))
+        Some(Principal::new(id, name.into(), first_keys, memory, slot.known()))
     }
 
     /// Publishes a created principal, but does not list it. Returns the handle of its name, which
@@ -285,7 +263,7 @@ impl Registry {
     pub(crate) fn add(&self, name: &str, principal: Principal, now_ms: u64) -> Option<PrincipalId> {
         let id = principal.id;
         let slot = self.slot(id)?;
-        slot.store(Some(principal), now_ms);
+        slot.store(Some(Published::new(principal, now_ms)), now_ms);
         let winner = loop {
             match self.find_or_search(name) {
                 Ok(winner) => break Some(winner),
@@ -310,7 +288,7 @@ impl Registry {
             None => &mut self.main.slots[number],
             Some(index) => &mut self.spare.get_mut()?.0.slots[index],
         };
-        *slot = Slot::holding(principal, last_call_ms);
+        *slot = Slot::holding(Published::new(principal, last_call_ms), last_call_ms);
         Some(())
     }
 

@@ -1,7 +1,8 @@
 //! Sizes layers for keys that a host has announced without a quota.
 
 use crate::decision::Decision;
-use crate::engine::principal::{Principal, PrincipalId};
+use crate::engine::keys::SMALL_CAPACITY;
+use crate::engine::principal::{PrincipalId, View};
 use crate::engine::Engine;
 use crate::ring::Layer;
 
@@ -22,13 +23,17 @@ impl Engine {
             return decision;
         }
         let window = self.window(self.time.at(now_ms));
-        let first_layer = |principal: &Principal| {
-            if principal.has_key_limit() || !principal.keys.needs_first_layer(window) {
+        let first_layer = |view: &View<'_>| {
+            if view.key_limit().is_some()
+                || view.layers().first().is_some_and(|newest| window.is_live(newest.start_ms))
+            {
                 return None;
             }
-            Some(self.growth.announced_layer(&principal.keys, keys_per_window, window))
+            let keys = view.copy().keys;
+            let is_set_full = keys.live_count(window) >= SMALL_CAPACITY as u64;
+            is_set_full.then(|| self.growth.announced_layer(&keys, keys_per_window, window))
         };
-        if let Some(shape) = self.registry.peek(id, first_layer).flatten() {
+        if let Some(shape) = self.view(id, first_layer).flatten() {
             if let Some(memory) = self.budget.reserve(Layer::bytes_for(shape)) {
                 self.publish_layer(id, &Layer::reserved(window.now_ms, shape, memory), window);
             }

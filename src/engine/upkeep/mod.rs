@@ -14,14 +14,13 @@ mod sweep;
 pub(crate) use shortage::Shortage;
 
 use super::keys::Overfill;
-use super::principal::{CountedSources, Principal, PrincipalId};
+use super::principal::{Attempt, CountedSources, Principal, PrincipalId, State};
 use super::registry::Slot;
 use super::Engine;
 use crate::memory::{NameMemory, Reservation};
 use crate::ring::{Layer, Window};
 use crate::sync::{pause, Arc, Ordering::Relaxed};
 use std::collections::BinaryHeap;
-use sweep::drop_expired;
 
 /// They take some microseconds.
 const FEW_PAUSES: u32 = 8;
@@ -29,15 +28,6 @@ const FEW_PAUSES: u32 = 8;
 const MANY_PAUSES: u32 = 110;
 /// An eviction also frees a sixteenth of the memory, so that the next one is not due at once.
 const EVICTION_HEADROOM_DIVISOR: u64 = 16;
-
-/// How far a call has come that needs another layer or page.
-#[derive(Default)]
-pub(crate) struct Growth {
-    pub(crate) overfill: Overfill,
-    /// Apart from `overfill`, because a key limit may come after the call has added a layer.
-    pub(crate) lacks_page: bool,
-    pauses: u32,
-}
 
 /// Whether a call still needs the memory for which it evicts.
 type IsNeeded<'a> = &'a dyn Fn() -> bool;
@@ -68,36 +58,36 @@ pub(crate) enum LayerTry {
 impl Engine {
     /// Takes one step towards a layer with room.
     #[cold]
-    pub(crate) fn grow(&self, slot: &Slot, id: PrincipalId, window: Window, growth: &mut Growth) {
+    pub(crate) fn grow(&self, slot: &Slot, id: PrincipalId, window: Window, attempt: &mut Attempt) {
         // If each thread made a layer, they would evict for memory that nobody needs. But the
         // thread that makes it may be gone, so nobody waits for long.
         let is_another_growing = slot.growing.swap(1, Relaxed) != 0;
-        if is_another_growing && growth.pauses < MANY_PAUSES {
-            pause(growth.pauses);
-            growth.pauses += 1;
-            growth.overfill = Overfill::Double;
+        if is_another_growing && attempt.pauses < MANY_PAUSES {
+            pause(attempt.pauses);
+            attempt.pauses += 1;
+            attempt.overfill = Overfill::Double;
             return;
         }
         match self.try_to_add_layer(id, window) {
-            LayerTry::Added | LayerTry::NoMemory => growth.overfill = Overfill::Any,
+            LayerTry::Added | LayerTry::NoMemory => attempt.overfill = Overfill::Any,
             LayerTry::NotNeeded => {}
         }
         slot.growing.store(0, Relaxed);
     }
 
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
-        let next_layer = |principal: &Principal| {
+        let next_layer = |principal: Principal| {
             let per_hour = principal.gate.quota().map(|quota| quota.rate_per_hour());
             self.growth.next_layer(&principal.keys, per_hour, self.budget.used(), window)
         };
-        let Some((start_ms, shape)) = self.registry.with(id, next_layer).flatten() else {
+        let Some((start_ms, shape)) = self.copy_of(id).and_then(next_layer) else {
             return LayerTry::NotNeeded;
         };
         // A full layer of this period will do for a while, so only the first one is waited for.
         let patience = if shape.growth == 0 { Patience::Long } else { Patience::Brief };
         // Another thread may add it meanwhile.
-        let is_missing = |principal: &Principal| principal.keys.ring.room(window) == 0;
-        let is_needed = || self.registry.with(id, is_missing).unwrap_or(false);
+        let is_missing = |principal: Principal| principal.keys.ring.room(window) == 0;
+        let is_needed = || self.copy_of(id).is_some_and(is_missing);
         let Some(memory) = self.reserve_while(Layer::bytes_for(shape), patience, &is_needed) else {
             return if is_needed() { LayerTry::NoMemory } else { LayerTry::NotNeeded };
         };
@@ -105,15 +95,14 @@ impl Engine {
     }
 
     pub(crate) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> LayerTry {
-        let is_added = self.registry.change(id, |old| {
-            if !old.keys.ring.is_next(layer, window) {
+        let added = self.change(id, |next, _| {
+            if !next.keys.ring.is_next(layer, window) {
                 return None;
             }
-            let mut next = old.successor();
             next.keys.add_layer(layer, window);
-            Some(next)
+            Some(())
         });
-        if is_added {
+        if added.is_some() {
             self.shortage.end();
             LayerTry::Added
         } else {
@@ -129,11 +118,9 @@ impl Engine {
             return;
         };
         let sources = Arc::new(CountedSources::new(memory, now_ms));
-        self.registry.change(id, |old| {
-            if old.sources.is_some() {
-                return None;
-            }
-            Some(Principal { sources: Some(Arc::clone(&sources)), ..old.successor() })
+        self.change(id, |next, _| {
+            next.sources.get_or_insert_with(|| Arc::clone(&sources));
+            Some(())
         });
     }
 
@@ -205,24 +192,22 @@ impl Engine {
         if self.budget.will_fit(wanted) {
             return eviction;
         }
-        let window = self.window(self.time.latest_ms());
         if self.config.is_for_key_limiter() {
             // It has no layer to evict, and a search of all tenants would take long.
-            self.sweep_for_room(window);
+            self.sweep_for_room();
             return Eviction::HasSpared;
         }
         let mut by_size = BinaryHeap::new();
-        for (number, slot) in self.registry.slots().enumerate() {
-            let loaded = slot.load();
-            let Some(principal) = loaded.as_deref() else { continue };
-            if principal.has_key_limit() {
+        let victim_of = |id: PrincipalId| Some((self.view(id, |view| victim(view))??, id.raw()));
+        for id in self.registry.handles() {
+            if self.key_limit(id).is_some() {
                 eviction = Eviction::HasSpared;
             }
             // The host may not sweep.
-            if principal.keys.has_expired_table(window) {
-                drop_expired(slot, window);
+            if self.read_table(id, |table, window| Some(table.has_expired(window))) == Some(true) {
+                self.drop_expired_parts(id);
             }
-            by_size.extend(victim(principal, window).map(|victim| (victim, number)));
+            by_size.extend(victim_of(id));
         }
         let mut needs_live_layers = false;
         // Other threads may evict, too.
@@ -234,25 +219,20 @@ impl Engine {
                 }
                 needs_live_layers = true;
             }
-            let Some(slot) = self.registry.slot_at(largest) else { break };
-            self.evict_oldest_layer(&slot, window, is_needed);
-            let left = slot.load().as_deref().and_then(|principal| victim(principal, window));
-            by_size.extend(left.map(|victim| (victim, largest)));
+            self.evict_oldest_layer(PrincipalId(largest), is_needed);
+            by_size.extend(victim_of(PrincipalId(largest)));
         }
         eviction
     }
 
-    fn evict_oldest_layer(&self, slot: &Slot, window: Window, is_needed: IsNeeded<'_>) {
-        let without_oldest = |old: &Principal| {
-            if victim(old, window).is_none() || !is_needed() {
-                return None;
-            }
-            let mut next = old.successor();
-            next.keys.ring.keep_newest(old.keys.ring.len() - 1, window);
-            Some(next)
-        };
-        let Some(before) = slot.change(without_oldest) else { return };
-        if let Some(memory) = before.keys.ring.last().and_then(|oldest| oldest.info.memory.as_ref()) {
+    fn evict_oldest_layer(&self, id: PrincipalId, is_needed: IsNeeded<'_>) {
+        let evicted = self.change(id, |next, window| {
+            victim(&State::of_unpublished(next, window)).filter(|_| is_needed())?;
+            let oldest = next.keys.ring.last().cloned();
+            next.keys.ring.keep_newest(next.keys.ring.len() - 1, window);
+            oldest
+        });
+        if let Some(memory) = evicted.as_ref().and_then(|oldest| oldest.info.memory.as_ref()) {
             memory.leave();
             self.evicted_layers.fetch_add(1, Relaxed);
         }
@@ -267,9 +247,12 @@ struct Victim {
 }
 
 /// `None` if the principal has no layer, or the oldest one must stay.
-fn victim(principal: &Principal, window: Window) -> Option<Victim> {
-    let oldest = principal.keys.ring.last()?;
-    let is_expired = !window.is_live(oldest.start_ms);
-    let may_go = is_expired || !principal.has_key_limit();
-    may_go.then(|| Victim { is_expired, bytes_of_all_layers: principal.keys.ring.bytes() })
+fn victim(principal: &State<'_>) -> Option<Victim> {
+    let oldest = principal.layers().last()?;
+    let is_expired = !principal.window.is_live(oldest.start_ms);
+    let may_go = is_expired || principal.key_limit().is_none();
+    may_go.then(|| Victim {
+        is_expired,
+        bytes_of_all_layers: principal.layers().iter().map(Layer::bytes).sum(),
+    })
 }

@@ -1,129 +1,119 @@
 //! Finds memory for tables, and publishes their pages. src/engine/keys/table builds them.
 //!
-//! A page is *sealed* before it is copied, and takes no write from then on. So other swaps cannot
+//! A page is *sealed* before it is copied, and takes no write from then on. So other calls cannot
 //! spoil the copy. A call that must write to a sealed page does not wait: it makes the copy, too,
 //! and the first one counts.
 
-use super::{Growth, Patience};
-use crate::engine::keys::{Need, Page, Resize, Room, Table};
-use crate::engine::principal::{Principal, PrincipalId};
+use super::Patience;
+use crate::engine::keys::table::{Need, Page, Resize, Table};
+use crate::engine::principal::{PrincipalId, State, Write};
 use crate::engine::Engine;
 use crate::memory::Reservation;
 use crate::ring::{HashedKey, Window};
 use crate::sync::Arc;
-use std::cell::Cell;
 
 impl Engine {
-    /// Takes one step towards a page with room for a key.
+    /// Takes one step towards a page that takes a key. `false` if there is no memory for it.
     #[cold]
-    pub(crate) fn make_room(&self, id: PrincipalId, key: HashedKey, window: Window, growth: &mut Growth) {
-        let need = |principal: &Principal| principal.keys.need_for(key.hash, principal.key_limit, window);
-        match self.registry.with(id, need).flatten() {
-            None => {}
-            Some(Need::Copy(page)) => self.rebuild(id, &page),
-            Some(Need::Table(room)) => match self.reserve(room.bytes, Patience::Long) {
-                Some(memory) => self.begin_table(id, room, &Arc::new(memory)),
-                None => growth.lacks_page = true,
-            },
-            Some(Need::Memory { large, small }) => {
-                if let Some(memory) = self.budget.reserve(large.wanted_bytes()) {
-                    self.resize(id, large, Some(memory));
-                } else if let Some(memory) = self.reserve(small.wanted_bytes(), Patience::Long) {
-                    self.resize(id, small, Some(memory));
-                } else {
-                    growth.lacks_page = true;
-                }
-            }
+    pub(crate) fn make_room(
+        &self,
+        id: PrincipalId,
+        key: HashedKey,
+        is_missing: impl Fn(&State<'_>) -> bool,
+    ) -> bool {
+        let Some(principal) = self.copy_of(id) else { return true };
+        let window = self.window(self.time.latest_ms());
+        // Another call may have reached the key limit since, and no table should grow beyond that.
+        if !is_missing(&State::of_unpublished(&principal, window)) {
+            return true;
         }
+        let Some(table) = principal.keys.table().filter(|table| !table.has_expired(window)) else {
+            self.begin_table(id);
+            return true;
+        };
+        let Some(Need { page, large, small }) = table.need_for(key.hash, principal.key_limit, window) else {
+            return true;
+        };
+        drop(principal);
+        if let Some(memory) = self.budget.reserve(large.wanted_bytes) {
+            self.rebuild(id, Some(&page), large, Some(memory));
+        } else if let Some(memory) = self.reserve(small.wanted_bytes, Patience::Long) {
+            self.rebuild(id, Some(&page), small, Some(memory));
+        } else {
+            return false;
+        }
+        true
+    }
+
+    fn begin_table(&self, id: PrincipalId) {
+        self.change(id, |next, window| {
+            if !next.keys.table().map_or(next.has_key_limit(), |table| table.has_expired(window)) {
+                return None;
+            }
+            let mut table = Table::empty(next.first_keys.into(), window);
+            table.follow_limit(next.key_limit, &self.budget, window);
+            next.keys.set_table(table, window);
+            Some(())
+        });
     }
 
     /// Shrinks the page of a fingerprint, if the table is half empty. A pass begins with 0. Returns
     /// the first fingerprint of the next page, or `None` at the end.
-    pub(crate) fn shrink_page(&self, id: PrincipalId, fingerprint: u64) -> Option<u64> {
-        if fingerprint == 0 {
-            if let Some(resize) = self.read_table(id, Table::lower) {
-                self.resize(id, resize, None);
-            }
+    pub(super) fn shrink_page(&self, id: PrincipalId, fingerprint: u64) -> Option<u64> {
+        if let Some(resize) = self.read_table(id, Table::lower).filter(|_| fingerprint == 0) {
+            self.rebuild(id, None, resize, None);
         }
-        let page = self.read_table(id, |table, window| table.page_to_shrink(fingerprint, window))?;
-        self.rebuild(id, &page);
+        let (page, resize) = self.read_table(id, |table, window| {
+            Some((table.page_to_shrink(fingerprint)?, table.same_size(window)))
+        })?;
+        self.rebuild(id, Some(&page), resize, None);
         if page.next().is_none() {
-            self.resize(id, self.read_table(id, Table::trim)?, None);
+            self.rebuild(id, None, self.read_table(id, Table::trim)?, None);
         }
         page.next()
     }
 
-    /// Gives all restored tables their spare bytes, or none: if they took the last of a short
-    /// memory, the host could not set its limits again.
-    pub(crate) fn top_up_tables(&self) {
-        let top_ups = || {
-            let ids = self.registry.principals().map(|principal| principal.id);
-            ids.filter_map(|id| Some((id, self.read_table(id, Table::top_up)?)))
+    /// Resizes a table and replaces a page by a copy of its live keys, with one swap. `more` has the
+    /// bytes that the resize wants. `None` if another call was faster.
+    fn rebuild(
+        &self,
+        id: PrincipalId,
+        page: Option<&Arc<Page>>,
+        resize: Resize,
+        more: Option<Reservation>,
+    ) -> Option<()> {
+        let mut copy = Vec::new();
+        if let Some(page) = page {
+            page.seal();
+            // An empty change publishes the seal. A call that has missed it has read an older head,
+            // and can publish nothing.
+            self.retry(id, 0, |view| view.write(Write::Pending).then_some(()))?;
+            copy = self.read_table(id, |table, window| Some(table.copy_page(page, resize, window)))?;
+        }
+        let memory = loop {
+            // Only the rebuild of another page spoils an update.
+            let update = self.read_table(id, |table, _| table.prepare(resize, page, &copy))?;
+            let published = self.change(id, |next, _| {
+                let table = next.keys.table_mut()?;
+                table.apply(&update).then(|| table.memory(resize, &self.budget))
+            });
+            if let Some(memory) = published {
+                break memory;
+            }
         };
-        if !self.budget.has_free(top_ups().map(|(_, resize)| resize.wanted_bytes()).sum()) {
-            return;
+        match (memory, more) {
+            (Some(memory), Some(more)) => memory.absorb(more),
+            (Some(memory), None) => memory.give_back(resize.freed_bytes),
+            (None, _) => {}
         }
-        for (id, resize) in top_ups() {
-            let Some(memory) = self.budget.reserve(resize.wanted_bytes()) else { return };
-            self.resize(id, resize, Some(memory));
-        }
+        Some(())
     }
 
-    /// Replaces a page by a copy of its live keys, unless another call is faster.
-    #[cold]
-    pub(crate) fn rebuild(&self, id: PrincipalId, page: &Page) {
-        page.seal();
-        // This swap publishes the seal, and carries out the last writes. A call that has missed the
-        // seal holds an older value, and can publish nothing.
-        self.registry.change(id, |old| Some(old.successor()));
-        let Some(copy) = self.read_table(id, |table, window| table.copy(page, window)) else { return };
-        // Only the rebuild of another page spoils a graft. So the swap is as short as any other.
-        while let Some(graft) = self.read_table(id, |table, window| table.graft(page, &copy, window)) {
-            if self.change_table(id, |table, window| table.grafted(&graft, window)) {
-                return;
-            }
-        }
-    }
-
-    fn begin_table(&self, id: PrincipalId, room: Room, memory: &Arc<Reservation>) {
-        self.registry.change(id, |old| {
-            if old.keys.has_table() {
-                return None;
-            }
-            let mut next = old.successor();
-            next.keys.begin_table(room, Arc::clone(memory), self.config.seed(), self.latest_window());
-            Some(next)
-        });
-    }
-
-    /// `more` has the bytes that the plan wants.
-    fn resize(&self, id: PrincipalId, resize: Resize, more: Option<Reservation>) {
-        let memory = Cell::new(None);
-        let is_published = self.change_table(id, |table, window| {
-            memory.set(Some(table.memory()));
-            table.resized(resize, window)
-        });
-        let Some(memory) = memory.take().filter(|_| is_published) else { return };
-        match more {
-            Some(more) => memory.absorb(more),
-            None => memory.give_back(resize.freed_bytes()),
-        }
-    }
-
-    fn read_table<T>(&self, id: PrincipalId, read: impl FnOnce(&Table, Window) -> Option<T>) -> Option<T> {
-        self.registry.with(id, |principal| read(principal.keys.table()?, self.latest_window())).flatten()
-    }
-
-    fn change_table(&self, id: PrincipalId, change: impl Fn(&Table, Window) -> Option<Table>) -> bool {
-        self.registry.change(id, |old| {
-            let mut next = old.successor();
-            next.keys.set_table(change(next.keys.table()?, self.latest_window())?);
-            Some(next)
-        })
-    }
-
-    /// Read it after a value, so that none of that value's periods begins later.
-    fn latest_window(&self) -> Window {
-        self.window(self.time.latest_ms())
+    pub(super) fn read_table<T>(
+        &self,
+        id: PrincipalId,
+        read: impl Fn(&Table, Window) -> Option<T>,
+    ) -> Option<T> {
+        self.view(id, |view| read(view.table()?, view.window))?
     }
 }

@@ -1,52 +1,51 @@
-//! The keys of a principal that has a key limit and has outgrown its exact set.
+//! The keys of a principal that has a key limit.
 //!
 //! Each key has one word: its fingerprint, and the layer period in which it was last recorded. So a
 //! key that keeps coming needs no new memory, and nothing has to be evicted for it. The words stand
 //! in pages (page.rs), which all values of the principal share.
 //!
-//! Only a swap or a tally changes a word. Each names the change (writes.rs), and counts the key in
-//! its period. So the counts are exact. A call with an old value may read newer words. Then its
-//! swap fails, or the check before its refusal does, and it begins again.
+//! To record or end a key changes one word and at most two counts (periods.rs). This file chooses
+//! that word, and writes it once the principal's head has published it.
 
 mod page;
+mod periods;
 mod rebuild;
 mod room;
 mod saved;
 mod tree;
-mod writes;
 
-pub(crate) use page::{Page, FINGERPRINT_BITS};
+pub(crate) use page::{Page, Word, FINGERPRINT_BITS};
 pub(crate) use rebuild::Need;
-pub(crate) use room::{most_bytes, Resize, Room};
+pub(crate) use room::{first_bytes, most_bytes, Resize};
 pub(super) use saved::SavedTable;
 pub(crate) use saved::SLICES;
 
-use super::pending::MOST_PENDING;
-use super::tallied::Added;
-use crate::ring::{Cohort, KeyHash, Window, WORDS};
+use crate::memory::Reservation;
+use crate::ring::{Cohort, KeyHash, Window, GROUP};
 use crate::sync::Arc;
-use page::{Entry, EMPTY, FINGERPRINTS};
-use tree::{PageNumber, Pages};
-use writes::{Write, Writes};
+use page::{Entry, FINGERPRINTS};
+use periods::{Counts, Grid};
+use room::Room;
+use tree::Pages;
 
-#[derive(Clone)]
+#[repr(C)] // what a known key reads comes first
 pub(crate) struct Table {
+    counts: Counts,
+    grid: Grid,
     pages: Pages,
-    /// The number of the newest period. A period begins with the first write after the last one.
-    newest: u64,
-    /// The keys that were last recorded in each period, the newest first. Never empty.
-    periods: Box<[Cohort]>,
     room: Room,
-    writes: Writes,
+    /// What the principal's own memory pays of the room.
+    prepaid_bytes: u64,
+    /// The rest of the room. All values of the principal share it.
+    memory: Option<Arc<Reservation>>,
 }
 
-/// The word for a key.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) struct Spot {
-    page: PageNumber,
-    place: usize,
-    /// The period of the key if the word holds it already, live or not.
-    own_period: Option<u64>,
+/// A key in a table, live or not.
+#[derive(Clone, Copy)]
+pub(crate) struct Held {
+    word: Word,
+    /// The start of the period in which it was last recorded.
+    pub(crate) recorded_ms: u64,
 }
 
 /// The high bits of a hash. A snapshot holds them, so they must never change.
@@ -66,132 +65,85 @@ fn ones(mut bits: u64) -> impl Iterator<Item = usize> {
 }
 
 impl Table {
-    fn new(pages: Pages, newest: u64, periods: Box<[Cohort]>, room: Room) -> Self {
-        Self { pages, newest, periods, room, writes: Writes::default() }
+    /// A table whose first period begins now. Its principal has paid for `first_keys`.
+    pub(crate) fn empty(first_keys: u64, window: Window) -> Self {
+        let grid = Grid::through(window.now_ms, window);
+        let page = Page::new(0..FINGERPRINTS, 1, grid.ring(window), [].into_iter());
+        let counts = Counts::new(grid.ring(window), [(grid.current(window), 0)].into_iter());
+        Self::new(Pages::new(&[Arc::new(page)]), grid, counts, first_keys)
     }
 
-    /// The table for the next value. It names no writes, so settle this one first.
-    #[inline]
-    pub(super) fn successor(self: &Arc<Self>) -> Arc<Self> {
-        if self.writes.is_empty() {
-            return Arc::clone(self);
-        }
-        Arc::new(self.with_pages(self.pages.clone()))
+    fn new(pages: Pages, grid: Grid, counts: Counts, first_keys: u64) -> Self {
+        let room = Room::new(first_keys, 1);
+        Self { counts, grid, pages, room, prepaid_bytes: room.bytes, memory: None }
     }
 
-    fn with_pages(&self, pages: Pages) -> Self {
-        Self { pages, periods: self.periods.clone(), writes: Writes::default(), ..*self }
+    /// The table for the next value, with the same pages and with counts of its own.
+    pub(super) fn copy(&self, window: Window) -> Self {
+        let counts = Counts::new(self.grid.ring(window), self.counts.iter());
+        Self { counts, pages: self.pages.clone(), memory: self.memory.clone(), ..*self }
     }
 
-    /// Carries out the writes that this value names.
-    #[inline]
-    pub(super) fn settle(&self) {
-        for write in self.writes.iter() {
-            self.pages[write.page].write(write.place(), write.word());
-        }
-    }
-
-    pub(super) fn has_list_of_writes(&self) -> bool {
-        self.writes.is_allocated()
-    }
-
-    /// The periods, the newest first, with the keys of a tally.
-    #[inline(always)]
-    pub(super) fn periods_with(&self, tallied: Added) -> impl Iterator<Item = Cohort> + '_ {
-        let gained = tallied.keys + tallied.renewed.iter().sum::<u64>();
-        self.periods.iter().enumerate().map(move |(age, &period)| {
-            let count = match age.checked_sub(1) {
-                None => period.count + gained,
-                Some(index) => period.count.saturating_sub(tallied.renewed.get(index).copied().unwrap_or(0)),
-            };
-            Cohort { count, ..period }
-        })
-    }
-
-    pub(super) fn newest_start_ms(&self) -> u64 {
-        self.periods[0].recorded_ms
-    }
-
-    pub(super) fn bytes(&self) -> u64 {
-        self.room.bytes
-    }
-
-    /// Keys for which the pages have room.
+    /// Keys for which it has paid.
     pub(super) fn capacity(&self) -> u64 {
-        page::capacity(self.pages.buckets)
+        self.room.keys
     }
 
-    fn live_periods(&self, window: Window) -> &[Cohort] {
-        let live = self.periods.iter().take_while(|period| window.is_live(period.recorded_ms)).count();
-        &self.periods[..live]
+    #[inline(always)]
+    pub(super) fn cohorts(&self, window: Window) -> impl Iterator<Item = Cohort> + '_ {
+        self.counts.live(self.grid, window)
     }
 
+    #[inline(always)]
+    pub(super) fn live_count(&self, window: Window) -> u64 {
+        self.cohorts(window).map(|cohort| cohort.count).sum()
+    }
+
+    /// Whether no live period has recorded a key.
     #[inline]
-    fn live_count(&self, window: Window) -> u64 {
-        self.live_periods(window).iter().map(|period| period.count).sum()
+    pub(crate) fn has_expired(&self, window: Window) -> bool {
+        self.cohorts(window).next().is_none()
     }
 
-    #[inline]
-    fn is_full(&self, tallied: Added, window: Window) -> bool {
-        let live = self.periods_with(tallied).take_while(|period| window.is_live(period.recorded_ms));
-        live.map(|period| period.count).sum::<u64>() >= self.room.keys
-    }
-
-    /// The live keys of a page. The table must be settled.
-    fn live_entries<'a>(&self, page: &'a Page, window: Window) -> impl Iterator<Item = Entry> + 'a {
-        page.entries_since(self.oldest_live(window))
-    }
-
-    /// Keys of earlier periods have expired.
-    #[inline]
-    fn oldest_live(&self, window: Window) -> u64 {
-        self.newest + 1 - self.live_periods(window).len() as u64
-    }
-
-    /// The period in which a key is recorded now.
-    #[inline]
-    fn current(&self, window: Window) -> u64 {
-        self.newest + u64::from(!window.is_recent(self.newest_start_ms()))
-    }
-
-    /// The quick test. It misses keys whose word is not written yet, or far from its first bucket.
-    #[inline]
+    /// The quick test. It misses keys whose word is not written yet, or not in its first bucket.
+    #[inline(always)]
     pub(super) fn is_recent(&self, hash: KeyHash, window: Window) -> bool {
         let fingerprint = fingerprint_of(hash);
         let page = self.pages.of(fingerprint);
-        window.is_recent(self.newest_start_ms())
-            && page.is_near_home(Entry { fingerprint, period: self.newest })
+        if page.is_at_home(Entry { fingerprint, period: self.grid.current(window) }) {
+            return true;
+        }
+        // The whole search follows, and would wait for one bucket after the other.
+        page.prefetch(fingerprint, 1..4);
+        false
     }
 
     /// How many of the first keys are written, and were recorded in this period.
     #[inline(never)]
     pub(super) fn count_recent(&self, keys: &[u64], seed: u64, window: Window) -> usize {
-        if !window.is_recent(self.newest_start_ms()) {
-            return 0;
-        }
         // All buckets are on their way before the first one is tested.
-        let mut wanted = [(self.pages.of(0), 0); MOST_PENDING];
+        let mut wanted = [(&**self.pages.of(0), 0); GROUP];
         for (wanted, &key) in wanted.iter_mut().zip(keys) {
             let fingerprint = fingerprint_of(KeyHash::new(key, seed));
             let page = self.pages.of(fingerprint);
-            page.prefetch(fingerprint);
+            page.prefetch(fingerprint, 0..1);
             *wanted = (page, fingerprint);
         }
-        let period = self.newest;
+        let period = self.grid.current(window);
         let wanted = &wanted[..keys.len()];
         // Nobody can predict which keys are not in their first bucket. So they are noted without a
         // branch, and their second buckets are fetched together.
-        const { assert!(MOST_PENDING <= u64::BITS as usize) };
+        const { assert!(GROUP <= u64::BITS as usize) };
         let mut away = 0_u64;
         for (index, &(page, fingerprint)) in wanted.iter().enumerate() {
             away |= u64::from(!page.is_at_home(Entry { fingerprint, period })) << index;
         }
         for (page, fingerprint) in ones(away).map(|index| wanted[index]) {
-            page.prefetch_second(fingerprint);
+            page.prefetch(fingerprint, 1..2);
         }
         let is_missing = |&index: &usize| {
             let (page, fingerprint) = wanted[index];
-            !page.contains(Entry { fingerprint, period })
+            page.find(fingerprint).is_none_or(|(_, recorded)| recorded < period)
         };
         ones(away).find(is_missing).unwrap_or(keys.len())
     }
@@ -199,151 +151,49 @@ impl Table {
     #[inline]
     pub(super) fn prefetch(&self, hash: KeyHash) {
         let fingerprint = fingerprint_of(hash);
-        self.pages.of(fingerprint).prefetch(fingerprint);
+        self.pages.of(fingerprint).prefetch(fingerprint, 0..1);
     }
 
-    /// Shows `visit` the place and the word of each step of a key's search, until it has a result.
-    /// The last word is the first empty one.
     #[inline(always)]
-    fn search<T>(
-        &self,
-        (number, page): (PageNumber, &Page),
-        fingerprint: u64,
-        mut visit: impl FnMut(usize, u64) -> Option<T>,
-    ) -> Option<T> {
-        for bucket in page.path_of(fingerprint) {
-            let mut words = page.read(bucket);
-            self.writes.apply_to(number, bucket, &mut words);
-            for (index, word) in words.into_iter().enumerate() {
-                let result = visit(bucket * WORDS + index, word);
-                if result.is_some() || word == EMPTY {
-                    return result;
-                }
+    pub(super) fn find(&self, hash: KeyHash, window: Window) -> Option<Held> {
+        let fingerprint = fingerprint_of(hash);
+        let (word, period) = self.pages.of(fingerprint).find(fingerprint)?;
+        Some(Held { word, recorded_ms: self.grid.start_ms(period, window) })
+    }
+
+    /// The word that records a key now. `None` if the table must grow first, or copy a page.
+    #[inline(always)]
+    pub(super) fn word_to_record(&self, hash: KeyHash, held: Option<Held>, window: Window) -> Option<Word> {
+        let entry = Entry { fingerprint: fingerprint_of(hash), period: self.grid.current(window) };
+        let page = self.pages.of(entry.fingerprint);
+        let is_live = held.is_some_and(|held| window.is_live(held.recorded_ms));
+        if page.is_sealed() || (!is_live && self.live_count(window) >= self.room.keys) {
+            return None;
+        }
+        match held {
+            Some(held) => Some(Word { bits: page.bits_of(entry)?, ..held.word }),
+            None => page.free_word(entry, self.grid.oldest_live(window)),
+        }
+    }
+
+    /// The word that ends a key. `None` if its page must be copied first.
+    #[inline(always)]
+    pub(crate) fn word_to_end(&self, held: Held) -> Option<Word> {
+        (!self.pages.of(held.word.fingerprint()).is_sealed()).then_some(held.word.ended())
+    }
+
+    /// Carries out the change with this number. Doing that twice, or late, does no harm.
+    #[inline(always)]
+    pub(crate) fn write_word(&self, word: Word, number: u16) {
+        let page = self.pages.of(word.fingerprint());
+        page.write(word, |old| {
+            // This comes first, because the new period may take the word of the old one's count.
+            if let Some(period) = page.period_of(word.bits) {
+                self.counts.add(period, 1, number);
             }
-        }
-        None
-    }
-
-    /// The word that holds a key, however long ago it was recorded.
-    #[inline(always)]
-    fn own_spot(&self, fingerprint: u64) -> Option<Spot> {
-        let (number, page) = self.pages.find(fingerprint);
-        if !self.writes.may_hold(fingerprint) && !page.has_word_for(fingerprint) {
-            return None;
-        }
-        self.search_own_spot(number, page, fingerprint)
-    }
-
-    fn search_own_spot(&self, number: PageNumber, page: &Page, fingerprint: u64) -> Option<Spot> {
-        self.search((number, page), fingerprint, |place, word| {
-            let is_own = word != EMPTY && Page::holds(word, fingerprint);
-            is_own.then(|| Spot { page: number, place, own_period: Some(page.period_of(word)) })
-        })
-    }
-
-    /// The start of the period in which a key was last recorded, if that is not long past.
-    #[inline(always)]
-    pub(super) fn recorded_ms(&self, hash: KeyHash) -> Option<u64> {
-        let period = self.own_spot(fingerprint_of(hash))?.own_period?;
-        let age = self.newest.saturating_sub(period);
-        self.periods.get(age as usize).map(|period| period.recorded_ms)
-    }
-
-    /// Where a key can be recorded now. `None` if the table must grow first, or rebuild a page.
-    pub(super) fn spot_for(&self, hash: KeyHash, tallied: Added, window: Window) -> Option<Spot> {
-        let fingerprint = fingerprint_of(hash);
-        let (number, page) = self.pages.find(fingerprint);
-        if page.is_sealed() {
-            return None;
-        }
-        let current = self.current(window);
-        page.word_of(Entry { fingerprint, period: current })?;
-        let oldest_live = self.oldest_live(window);
-        match self.own_spot(fingerprint) {
-            Some(own) if own.own_period >= Some(oldest_live) => return Some(own),
-            _ if self.is_full(tallied, window) => return None,
-            Some(own) => return Some(own),
-            None => {}
-        }
-        let (place, word) = self.search((number, page), fingerprint, |place, word| {
-            let free_before = if Page::has_ended(word) { current } else { oldest_live };
-            (word == EMPTY || page.period_of(word) < free_before).then_some((place, word))
-        })?;
-        if word == EMPTY && self.is_page_full(number, page) {
-            return None;
-        }
-        Some(Spot { page: number, place, own_period: None })
-    }
-
-    /// Whether a page may use no further word, once the writes of this value are carried out.
-    fn is_page_full(&self, number: PageNumber, page: &Page) -> bool {
-        let room = page.capacity().saturating_sub(page.used());
-        if room > MOST_PENDING as u64 {
-            return false;
-        }
-        let filling =
-            self.writes.iter().filter(|write| write.page == number && page.is_empty_at(write.place()));
-        filling.count() as u64 >= room
-    }
-
-    /// Records a key in this value alone. The spot must be of this value and this time.
-    pub(super) fn record(&mut self, hash: KeyHash, spot: Spot, window: Window) {
-        if let Some(period) = spot.own_period {
-            self.count_one_less(period);
-        }
-        if self.current(window) > self.newest {
-            self.begin_period(window);
-        }
-        self.periods[0].count += 1;
-        let entry = Entry { fingerprint: fingerprint_of(hash), period: self.newest };
-        let word = self.pages[spot.page].word_of(entry).expect("a spot has a stamp");
-        self.writes.push(Write::new(spot.page, spot.place, word));
-    }
-
-    /// `None` if it would begin a period.
-    #[inline]
-    pub(super) fn place_to_tally(&self, hash: KeyHash, spot: Spot, window: Window) -> Option<u128> {
-        let place = (spot.place as u128) << FINGERPRINT_BITS | u128::from(fingerprint_of(hash));
-        (self.current(window) == self.newest).then_some(place)
-    }
-
-    #[inline(always)]
-    pub(super) fn write_tallied(&self, place: u128) {
-        let fingerprint = place as u64 % FINGERPRINTS;
-        let page = self.pages.of(fingerprint);
-        let word = page.word_of(Entry { fingerprint, period: self.newest }).expect("a spot has a stamp");
-        page.write((place >> FINGERPRINT_BITS) as usize, word);
-    }
-
-    #[inline]
-    pub(super) fn age_of(&self, spot: Spot) -> Option<u64> {
-        self.newest.checked_sub(spot.own_period?)
-    }
-
-    pub(super) fn count_tallied(&mut self, tallied: Added) {
-        self.periods = self.periods_with(tallied).collect();
-    }
-
-    /// Ends a key in this value alone. The caller must have found its page unsealed.
-    pub(super) fn end(&mut self, hash: KeyHash) {
-        let fingerprint = fingerprint_of(hash);
-        let Some(Spot { page, place, own_period: Some(period) }) = self.own_spot(fingerprint) else { return };
-        let word = self.pages[page].word_of(Entry { fingerprint, period }).expect("it was read there");
-        self.count_one_less(period);
-        self.writes.push(Write::new(page, place, Page::ended(word)));
-    }
-
-    /// It saturates, because a call with an old value may have read a newer word.
-    fn count_one_less(&mut self, period: u64) {
-        if let Some(cohort) = self.periods.get_mut(self.newest.saturating_sub(period) as usize) {
-            cohort.count = cohort.count.saturating_sub(1);
-        }
-    }
-
-    fn begin_period(&mut self, window: Window) {
-        let retained = self.periods.iter().take_while(|period| window.is_retained(period.recorded_ms));
-        let begun = Cohort { recorded_ms: window.now_ms, count: 0 };
-        self.periods = [begun].into_iter().chain(retained.copied()).collect();
-        self.newest += 1;
+            if let Some(period) = page.period_of(old) {
+                self.counts.add(period, -1, number);
+            }
+        });
     }
 }

@@ -3,81 +3,91 @@
 //! A bucket is one cache line of eight words. A word is empty, or holds a key:
 //!
 //! ```text
-//! | stamp: 10 bits | ended: 1 bit | fingerprint: 53 bits |
+//! | stamp and turn: 10 bits | ended: 1 bit | fingerprint: 53 bits |
 //! ```
 //!
-//! The stamp is the period in which the key was last recorded, counted from the page's `base`. Keys
-//! never move, and no word becomes empty again. So a search may stop at the first bucket with an
-//! empty word. The word of a key that has expired is used again.
+//! The stamp is the period in which the key was last recorded, counted from the page's `base`. The
+//! turn counts the keys that have had the word in that period. Keys never move, and no word becomes
+//! empty again. So a search may stop at the first bucket with an empty word. The word of a key that
+//! has expired or ended is used again.
 //!
-//! **A word only grows.** Each write has a later stamp, or sets `ended`. So a write is a
+//! **A word only grows.** Each write has a later stamp or turn, or sets `ended`. So a write is a
 //! `fetch_max`, which any thread may repeat however late it is.
-//!
-//! Words are read relaxed, for the same reason as the bits of a layer (block.rs). They are written
-//! with release, so that a reader can tell if its value is older (`Slot::agrees_with_table`).
 
-use crate::memory::Reservation;
 use crate::ring::{vector, Block, WORDS};
-use crate::sync::Ordering::{Relaxed, Release};
-use crate::sync::{Arc, AtomicU32, AtomicU64};
+use crate::sync::Ordering::{Acquire, Relaxed, Release};
+use crate::sync::{AtomicU32, AtomicU64};
 use std::ops::Range;
 
 pub(crate) const FINGERPRINT_BITS: u32 = 53;
 /// All fingerprints are below it.
 pub(super) const FINGERPRINTS: u64 = 1 << FINGERPRINT_BITS;
+/// The index of a word must fit into a principal's head.
+pub(super) const MOST_BUCKETS: u64 = (1 << 14) / WORDS as u64;
 const ENDED: u64 = FINGERPRINTS;
-const STAMP_SHIFT: u32 = FINGERPRINT_BITS + 1;
-const LAST_STAMP: u64 = u64::MAX >> STAMP_SHIFT;
+const NEXT_TURN: u64 = 2 * ENDED;
 /// No key has the stamp 0.
-pub(super) const EMPTY: u64 = 0;
-/// A page's `Info`, its place in a list, and the counts of their `Arc`s. The rest pays for the
-/// table's reservation, and for the branches of its tree.
-const BYTES_BESIDE_BUCKETS: u64 = 176;
+const EMPTY: u64 = 0;
+/// Words for keys that come and go. Without them, a small page would be copied every few calls.
+const SPARE_WORDS: u64 = if cfg!(tollgate_loom) { 0 } else { 16 };
 
 /// One cache line.
 #[repr(C, align(64))]
 #[derive(Default)]
 pub(super) struct Bucket([AtomicU64; WORDS]);
 
-impl Bucket {
-    fn words(&self) -> &[AtomicU64; WORDS] {
-        &self.0
-    }
+enum Buckets {
+    /// Most tenants need no more, and save a cache miss.
+    One([AtomicU64; WORDS]),
+    /// Their number is prime, so that a search with any step comes to all of them.
+    Many(Box<[Bucket]>),
 }
 
-/// What a word says about a key. Entries are ordered by their fingerprints.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+/// What a word says about a key.
+#[derive(Clone, Copy)]
 pub(super) struct Entry {
     pub(super) fingerprint: u64,
     pub(super) period: u64,
 }
 
-/// Clones share their words and their `info`.
-#[derive(Clone)]
+/// A word that was read or is to be written, and its index in its page.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Word {
+    pub(crate) index: usize,
+    pub(crate) bits: u64,
+}
+
+impl Word {
+    #[inline(always)]
+    pub(super) fn fingerprint(self) -> u64 {
+        self.bits % FINGERPRINTS
+    }
+
+    #[inline(always)]
+    pub(super) fn ended(self) -> Self {
+        Self { bits: self.bits | ENDED, ..self }
+    }
+}
+
+#[repr(C)] // what a known key reads stands together
 pub(crate) struct Page {
-    /// Its lowest fingerprint.
-    pub(super) first: u64,
+    pub(super) fingerprints: Range<u64>,
+    /// Words that are not empty. It may lag behind them, which only delays a copy.
+    used: AtomicU32,
+    /// 1 once a copy has begun. It is relaxed, because the head publishes it (`Engine::rebuild`).
+    sealed: AtomicU32,
     /// The period before that of its oldest key, when it was built.
     base: u64,
-    /// Their number is prime, so that a search with any step comes to all of them.
-    buckets: Arc<[Bucket]>,
-    pub(super) info: Arc<Info>,
+    stamp_shift: u32,
+    buckets: Buckets,
 }
 
-pub(super) struct Info {
-    /// Words that are not empty. It may lag behind them, which only delays a rebuild.
-    used: AtomicU32,
-    /// 1 once a copy has begun. It is relaxed, because a swap publishes it (`Engine::rebuild`).
-    sealed: AtomicU32,
-    /// Where the next page begins.
-    pub(super) end: u64,
-    /// That of the whole table. It stands here, so that a swap need not clone it.
-    pub(super) memory: Arc<Reservation>,
-}
-
-/// Buckets that are nine tenths full with these keys.
+/// Buckets that are at most nine tenths full with these keys.
 pub(super) fn roomy_buckets(keys: u64) -> u64 {
-    prime_from((keys * 10).div_ceil(9 * WORDS as u64))
+    match prime_from((keys * 10).div_ceil(9 * WORDS as u64)) {
+        1 => 1,
+        buckets => buckets.max(tight_buckets(keys + SPARE_WORDS)),
+    }
 }
 
 /// The fewest buckets that have [`capacity`] for these keys.
@@ -92,114 +102,112 @@ pub(super) fn capacity(buckets: u64) -> u64 {
 }
 
 pub(super) fn bytes_for(pages: u64, buckets: u64) -> u64 {
-    buckets * size_of::<Bucket>() as u64 + pages * BYTES_BESIDE_BUCKETS
+    /// With the counts of its `Arc`, and with its bucket if it has only one.
+    const PAGE_BYTES: u64 = 128;
+    const BYTES_IN_TREE: u64 = 32;
+    match buckets {
+        1 => PAGE_BYTES,
+        _ => buckets * size_of::<Bucket>() as u64 + pages * (PAGE_BYTES + BYTES_IN_TREE),
+    }
 }
 
+/// 1 will do, too.
 fn prime_from(least: u64) -> u64 {
     let is_prime = |number: u64| (2..=number.isqrt()).all(|divisor| !number.is_multiple_of(divisor));
-    let mut number = least.max(2);
+    let mut number = least.max(1);
     while !is_prime(number) {
         number += 1;
     }
     number
 }
 
-/// Without a branch for each word, because nobody can predict which one it is.
-#[inline(always)]
-fn is_among(words: [u64; WORDS], wanted: u64) -> bool {
-    words.into_iter().map(|word| u8::from(word == wanted)).sum::<u8>() > 0
-}
-
 impl Page {
-    /// Builds a page. The entries must fit, and none may be older than `oldest_period`. Of two with
-    /// one fingerprint, the later one stays.
+    /// Builds a page. The entries must fit, and be of these periods, which must cover a window. Of
+    /// two entries with one fingerprint, the later one stays.
     pub(super) fn new(
-        Range { start: first, end }: Range<u64>,
+        fingerprints: Range<u64>,
         buckets: u64,
-        oldest_period: u64,
+        periods: Range<u64>,
         entries: impl Iterator<Item = Entry>,
-        memory: Arc<Reservation>,
     ) -> Self {
         #[cfg(all(test, not(tollgate_loom)))]
-        crate::engine::tests::BUILT_PAGES.with(|count| count.set(count.get() + 1));
-        let page = Self {
-            first,
-            base: oldest_period - 1,
-            buckets: (0..buckets as usize).map(|_| Bucket::default()).collect(),
-            info: Arc::new(Info { used: AtomicU32::new(0), sealed: AtomicU32::new(0), end, memory }),
+        crate::sync::BUILT_PAGES.with(|count| count.set(count.get() + 1));
+        let mut page = Self {
+            fingerprints,
+            used: AtomicU32::new(0),
+            sealed: AtomicU32::new(0),
+            base: periods.start - 1,
+            // The stamps last for eight windows, and the turns get the other bits.
+            stamp_shift: u64::BITS - (8 * (periods.end - periods.start)).ilog2(),
+            buckets: match buckets {
+                1 => Buckets::One(Default::default()),
+                _ => Buckets::Many((0..buckets as usize).map(|_| Bucket::default()).collect()),
+            },
         };
-        let used = entries.filter(|&entry| page.place(entry)).count();
-        page.info.used.store(used as u32, Relaxed);
+        page.used = AtomicU32::new(entries.filter(|&entry| page.insert(entry)).count() as u32);
         page
     }
 
     /// For a page that nobody else has yet. Returns whether the entry has taken an empty word.
-    fn place(&self, entry: Entry) -> bool {
-        let word = self.word_of(entry).expect("fewer periods are live than there are stamps");
-        for bucket in self.path_of(entry.fingerprint) {
-            for held in self.buckets[bucket].words() {
-                let before = held.load(Relaxed);
-                if before == EMPTY || Self::holds(before, entry.fingerprint) {
-                    held.store(word.max(before), Relaxed);
-                    return before == EMPTY;
-                }
-            }
-        }
-        unreachable!("the entries fit");
+    fn insert(&self, entry: Entry) -> bool {
+        let bits = self.bits_of(entry).expect("fewer periods are live than there are stamps");
+        let fits = |held| held == EMPTY || held % NEXT_TURN == entry.fingerprint;
+        let old = self.search(entry.fingerprint, fits).expect("the entries fit");
+        self.cell(old.index).store(bits.max(old.bits), Relaxed);
+        old.bits == EMPTY
     }
 
+    #[inline(always)]
     pub(super) fn bucket_count(&self) -> u64 {
-        self.buckets.len() as u64
+        match &self.buckets {
+            Buckets::One(_) => 1,
+            Buckets::Many(buckets) => buckets.len() as u64,
+        }
     }
 
-    pub(super) fn capacity(&self) -> u64 {
-        capacity(self.bucket_count())
+    #[inline(always)]
+    fn bucket(&self, number: usize) -> &[AtomicU64; WORDS] {
+        match &self.buckets {
+            Buckets::One(words) => words,
+            Buckets::Many(buckets) => &buckets[number].0,
+        }
     }
 
-    pub(super) fn used(&self) -> u64 {
-        self.info.used.load(Relaxed).into()
+    #[inline(always)]
+    fn cell(&self, index: usize) -> &AtomicU64 {
+        &self.bucket(index / WORDS)[index % WORDS]
     }
 
     /// The lowest fingerprint of the next page. `None` if this is the last one.
     pub(crate) fn next(&self) -> Option<u64> {
-        (self.info.end < FINGERPRINTS).then_some(self.info.end)
+        Some(self.fingerprints.end).filter(|&end| end < FINGERPRINTS)
     }
 
     pub(crate) fn seal(&self) {
-        self.info.sealed.store(1, Relaxed);
+        self.sealed.store(1, Relaxed);
     }
 
     #[inline]
     pub(super) fn is_sealed(&self) -> bool {
-        self.info.sealed.load(Relaxed) != 0
+        self.sealed.load(Relaxed) != 0
     }
 
-    /// `None` if the page has no stamp for so late a period, and must be rebuilt.
+    /// The word in the first turn. `None` if the page has no stamp for the period.
     #[inline(always)]
-    pub(super) fn word_of(&self, entry: Entry) -> Option<u64> {
-        let stamp = entry.period - self.base;
-        (stamp <= LAST_STAMP).then_some(stamp << STAMP_SHIFT | entry.fingerprint)
-    }
-
-    /// The word after its key has ended. It is free from the next period on.
-    pub(super) fn ended(word: u64) -> u64 {
-        word | ENDED
+    pub(super) fn bits_of(&self, entry: Entry) -> Option<u64> {
+        let stamp = entry.period.wrapping_sub(self.base);
+        (stamp <= u64::MAX >> self.stamp_shift).then_some(stamp << self.stamp_shift | entry.fingerprint)
     }
 
     #[inline(always)]
-    pub(super) fn has_ended(word: u64) -> bool {
-        word & ENDED != 0
+    fn turn_mask(&self) -> u64 {
+        (1 << self.stamp_shift) - NEXT_TURN
     }
 
-    /// For a word that is not empty. `false` if the key has ended.
+    /// `None` if the word is empty, or its key has ended.
     #[inline(always)]
-    pub(super) fn holds(word: u64, fingerprint: u64) -> bool {
-        word % (1 << STAMP_SHIFT) == fingerprint
-    }
-
-    #[inline(always)]
-    pub(super) fn period_of(&self, word: u64) -> u64 {
-        self.base + (word >> STAMP_SHIFT)
+    pub(super) fn period_of(&self, bits: u64) -> Option<u64> {
+        (bits != EMPTY && bits & ENDED == 0).then(|| self.base + (bits >> self.stamp_shift))
     }
 
     /// The high bits of a fingerprint have chosen the page, so the low ones choose the bucket.
@@ -210,10 +218,10 @@ impl Page {
 
     /// All buckets, in the order in which a key is looked for.
     #[inline(always)]
-    pub(super) fn path_of(&self, fingerprint: u64) -> impl Iterator<Item = usize> {
+    fn path_of(&self, fingerprint: u64) -> impl Iterator<Item = usize> {
         /// 2^64 over the golden ratio. It makes the step independent of the first bucket.
         const MIXER: u64 = 0x9e37_79b9_7f4a_7c15;
-        let count = self.buckets.len();
+        let count = self.bucket_count() as usize;
         let step = 1 + (((fingerprint.wrapping_mul(MIXER) >> 32) * (count as u64 - 1)) >> 32) as usize;
         let mut next = self.home_of(fingerprint);
         (0..count).map(move |_| {
@@ -226,102 +234,87 @@ impl Page {
         })
     }
 
+    /// Lets the processor fetch these steps of a key's path.
     #[inline(always)]
-    pub(super) fn prefetch(&self, fingerprint: u64) {
-        vector::prefetch(Block(self.buckets[self.home_of(fingerprint)].words()));
-    }
-
-    #[inline(always)]
-    pub(super) fn prefetch_second(&self, fingerprint: u64) {
-        if let Some(second) = self.path_of(fingerprint).nth(1) {
-            vector::prefetch(Block(self.buckets[second].words()));
+    pub(super) fn prefetch(&self, fingerprint: u64, steps: Range<usize>) {
+        for number in self.path_of(fingerprint).take(steps.end).skip(steps.start) {
+            vector::prefetch(Block(self.bucket(number)));
         }
     }
 
+    /// Relaxed, because the head orders the words (src/engine/principal/view.rs).
     #[inline(always)]
-    pub(super) fn read(&self, bucket: usize) -> [u64; WORDS] {
-        self.buckets[bucket].words().each_ref().map(|held| held.load(Relaxed))
+    fn read(&self, number: usize) -> [u64; WORDS] {
+        self.bucket(number).each_ref().map(|held| held.load(Relaxed))
     }
 
-    /// Like [`contains`](Self::contains), but reads only the key's first bucket.
+    /// Whether the key is in the first bucket of its path, and was last recorded in just this period.
     #[inline(always)]
     pub(super) fn is_at_home(&self, entry: Entry) -> bool {
-        let Some(wanted) = self.word_of(entry) else { return false };
-        is_among(self.read(self.home_of(entry.fingerprint)), wanted)
+        let Some(wanted) = self.bits_of(entry) else { return false };
+        // Without a branch for each word, because nobody can predict which one it is.
+        let words = self.read(self.home_of(entry.fingerprint));
+        words.into_iter().map(|bits| u8::from(bits & !self.turn_mask() == wanted)).sum::<u8>() > 0
     }
 
-    /// Like [`contains`](Self::contains), but reads two buckets at most. A whole search for an
-    /// absent key is slow, and its call makes one anyway after this test has failed.
+    /// The first word on a key's path that fits. Wait-free.
     #[inline(always)]
-    pub(super) fn is_near_home(&self, entry: Entry) -> bool {
-        let Some(wanted) = self.word_of(entry) else { return false };
-        if self.is_at_home(entry) {
-            return true;
+    fn search(&self, fingerprint: u64, fits: impl Fn(u64) -> bool) -> Option<Word> {
+        for number in self.path_of(fingerprint) {
+            let words = self.read(number);
+            let fitting = words.iter().rev().fold(0, |found, &bits| 2 * found + u32::from(fits(bits)));
+            if fitting != 0 || words[WORDS - 1] == EMPTY {
+                let index = fitting.trailing_zeros() as usize;
+                return words.get(index).map(|&bits| Word { index: number * WORDS + index, bits });
+            }
         }
-        // That search would wait for one bucket after the other.
-        for later in self.path_of(entry.fingerprint).skip(2).take(2) {
-            vector::prefetch(Block(self.buckets[later].words()));
-        }
-        self.path_of(entry.fingerprint).nth(1).is_some_and(|second| is_among(self.read(second), wanted))
+        None
     }
 
-    /// Whether the key was last recorded in just this period. Wait-free.
+    /// The word of a key that has not ended, and its period, however long ago that was.
     #[inline(always)]
-    pub(super) fn contains(&self, entry: Entry) -> bool {
-        let Some(wanted) = self.word_of(entry) else { return false };
-        for bucket in self.path_of(entry.fingerprint) {
-            let words = self.read(bucket);
-            if is_among(words, wanted) {
-                return true;
-            }
-            if words[WORDS - 1] == EMPTY {
-                return false;
-            }
-        }
-        false
+    pub(super) fn find(&self, fingerprint: u64) -> Option<(Word, u64)> {
+        let word = self.search(fingerprint, |bits| bits % NEXT_TURN == fingerprint)?;
+        Some((word, self.period_of(word.bits)?))
     }
 
-    /// Whether a word holds the key, of any period. For absent keys it is quicker than `contains`.
+    /// The word to write for a key that has none. `None` if the page must be copied first.
     #[inline(always)]
-    pub(super) fn has_word_for(&self, fingerprint: u64) -> bool {
-        for bucket in self.path_of(fingerprint) {
-            let words = self.read(bucket);
-            if words.iter().any(|&word| Self::holds(word, fingerprint)) {
-                return true;
-            }
-            if words[WORDS - 1] == EMPTY {
-                return false;
-            }
+    pub(super) fn free_word(&self, entry: Entry, oldest_live: u64) -> Option<Word> {
+        let start_of = |period| self.bits_of(Entry { fingerprint: 0, period });
+        let expired_below = start_of(oldest_live)?;
+        let first_turn = start_of(entry.period)?;
+        let last_turn = first_turn | self.turn_mask();
+        let is_free = |bits| bits < if bits & ENDED == 0 { expired_below } else { last_turn };
+        let old = self.search(entry.fingerprint, is_free)?;
+        if old.bits == EMPTY && u64::from(self.used.load(Relaxed)) >= capacity(self.bucket_count()) {
+            return None;
         }
-        false
+        let turn = first_turn.max((old.bits / NEXT_TURN + 1) * NEXT_TURN);
+        Some(Word { index: old.index, bits: turn | entry.fingerprint })
     }
 
-    #[inline]
-    fn cell(&self, place: usize) -> &AtomicU64 {
-        &self.buckets[place / WORDS].words()[place % WORDS]
-    }
-
-    pub(super) fn is_empty_at(&self, place: usize) -> bool {
-        self.cell(place).load(Relaxed) == EMPTY
-    }
-
-    /// Doing that twice, or after later writes, does no harm. Wait-free.
-    #[inline]
-    pub(super) fn write(&self, place: usize, word: u64) {
-        let cell = self.cell(place);
-        // Reads first: a word that is written already needs no exclusive cache line.
-        if cell.load(Relaxed) < word && cell.fetch_max(word, Release) == EMPTY {
-            self.info.used.fetch_add(1, Relaxed);
+    /// Writes a word, unless that is done. First it calls `count` with the bits that it replaces.
+    #[inline(always)]
+    pub(super) fn write(&self, word: Word, count: impl FnOnce(u64)) {
+        let cell = self.cell(word.index);
+        // Whoever finds the word written must see it counted.
+        let old = cell.load(Acquire);
+        if old < word.bits {
+            count(old);
+            if cell.fetch_max(word.bits, Release) == EMPTY {
+                self.used.fetch_add(1, Relaxed);
+            }
         }
     }
 
-    /// The keys that were last recorded in `period` or later, and have not ended.
-    pub(super) fn entries_since(&self, period: u64) -> impl Iterator<Item = Entry> + '_ {
-        let words = self.buckets.iter().flat_map(Bucket::words).map(|held| held.load(Relaxed));
-        let of_keys = words.filter(|&word| word != EMPTY && !Self::has_ended(word));
-        let entries =
-            of_keys.map(|word| Entry { fingerprint: word % FINGERPRINTS, period: self.period_of(word) });
-        entries.filter(move |entry| entry.period >= period)
+    /// The keys that were last recorded in `oldest` or later, and have not ended.
+    pub(super) fn entries_since(&self, oldest: u64) -> impl Iterator<Item = Entry> + '_ {
+        let words = (0..self.bucket_count() as usize).flat_map(|number| self.read(number));
+        words.filter_map(move |bits| {
+            let period = self.period_of(bits).filter(|&period| period >= oldest)?;
+            Some(Entry { fingerprint: bits % FINGERPRINTS, period })
+        })
     }
 }
 

@@ -2,18 +2,22 @@
 //!
 //! A snapshot has the live keys, but no counts. A restore counts the keys that it finds. So calls
 //! that go on while a snapshot is written can't make the two disagree.
+//!
+//! The periods of older releases lie on no grid, nor do those of another window. Each of their keys
+//! gets the period of the last moment at which it may have come. So it never expires too soon, and
+//! at most one period too late.
 
-use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS};
-use super::room::{bytes_beside_pages, Room};
+use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS, MOST_BUCKETS};
+use super::periods::{Counts, Grid};
+use super::room::{unpaid_bytes, Room};
 use super::tree::Pages;
 use super::Table;
-use crate::memory::Budget;
-use crate::ring::{Cohort, Window};
+use crate::engine::keys::small::SMALL_CAPACITY;
+use crate::ring::Window;
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
 
-/// A window has at most 64 periods, but a restore may bring those of a shorter one. The stamps of a
-/// page must suffice for both.
+/// A window has at most 64 periods, but a restore may bring those of a shorter one.
 const MOST_PERIODS: usize = 512;
 
 /// The keys of a period are equally new. A restore can keep them in so many slices.
@@ -48,19 +52,30 @@ impl SavedPage<'_> {
 }
 
 impl Table {
-    /// The table must be settled.
     pub(crate) fn write(table: Option<&Self>, writer: &mut Writer, window: Window) {
-        let Some(table) = table.filter(|table| window.is_live(table.newest_start_ms())) else {
+        let Some(table) = table.filter(|table| !table.has_expired(window)) else {
             // Two empty lists.
             writer.numbers([0, 0]);
             return;
         };
-        writer.list(table.live_periods(window).iter().map(|period| [period.recorded_ms]), Writer::numbers);
+        let live = || {
+            table
+                .counts
+                .iter()
+                .map(|(period, _)| period)
+                .filter(|&period| period >= table.grid.oldest_live(window))
+        };
+        let oldest = live().min().unwrap_or(1);
+        let newest = live().max().unwrap_or(1);
+        writer.list(
+            (oldest..=newest).rev().map(|period| [table.grid.start_ms(period, window)]),
+            Writer::numbers,
+        );
         writer.list(table.pages.iter(), |writer, page| {
-            writer.numbers([page.first]);
-            writer.list(page.entries_since(table.oldest_live(window)), |writer, entry| {
-                // A newer value may have recorded the key in a period that this one does not know.
-                let age = table.newest.saturating_sub(entry.period);
+            writer.numbers([page.fingerprints.start]);
+            writer.list(page.entries_since(oldest), |writer, entry| {
+                // A call may have recorded the key since, in a period that the counts do not know.
+                let age = newest.saturating_sub(entry.period);
                 writer.numbers([age << FINGERPRINT_BITS | entry.fingerprint]);
             });
         });
@@ -79,58 +94,89 @@ impl<'a> SavedTable<'a> {
         }
         let covers_all = pages.first().map_or(starts_ms.is_empty(), |page| page.first == 0);
         let is_sorted = pages.iter().all(|page| page.first < page.end) && starts_ms.iter().rev().is_sorted();
-        (covers_all && is_sorted).then_some(Self { starts_ms, pages })
+        let fits = pages.iter().all(|page| page::tight_buckets(page.words.len() as u64) < MOST_BUCKETS);
+        (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages })
+    }
+
+    /// Its keys, live or not.
+    pub(crate) fn len(&self) -> usize {
+        self.pages.iter().map(|page| page.words.len()).sum()
+    }
+
+    /// Whether its principal's own memory pays for all of it.
+    pub(crate) fn is_small(&self) -> bool {
+        self.pages.len() <= 1 && self.len() <= SMALL_CAPACITY
+    }
+
+    pub(crate) fn live_slices(&self, window: Window) -> usize {
+        self.starts_ms.iter().take_while(|&&start_ms| window.is_live(start_ms)).take(MOST_PERIODS).count()
+            * SLICES
     }
 
     /// For each slice of the live periods, the bytes that it takes beyond those of the newer ones.
     pub(crate) fn costs(&self, window: Window) -> Vec<u64> {
-        let live = self.starts_ms.iter().take_while(|&&start_ms| window.is_live(start_ms));
-        let mut costs = vec![0; live.take(MOST_PERIODS).count() * SLICES];
+        let mut buckets = vec![0; self.live_slices(window)];
         for page in &self.pages {
-            let mut counts = vec![0; costs.len()];
-            page.keys(costs.len()).for_each(|(_, slice)| counts[slice] += 1);
+            let mut counts = vec![0; buckets.len()];
+            page.keys(buckets.len()).for_each(|(_, slice)| counts[slice] += 1);
             let mut keys = 0;
-            let mut bytes_before = 0;
-            for (cost, count) in costs.iter_mut().zip(counts) {
+            for (buckets, count) in buckets.iter_mut().zip(counts) {
                 keys += count;
-                let bytes = page::bytes_for(1, page::tight_buckets(keys));
-                *cost += bytes - bytes_before;
-                bytes_before = bytes;
+                *buckets += page::tight_buckets(keys);
             }
         }
-        if let Some(first) = costs.first_mut() {
-            *first += bytes_beside_pages(window);
-        }
-        costs
+        let prepaid_bytes = Room::new(SMALL_CAPACITY as u64, 1).bytes;
+        let mut bytes_before = 0;
+        let cost = |buckets| {
+            let bytes =
+                unpaid_bytes(page::bytes_for(self.pages.len() as u64, buckets), prepaid_bytes, window);
+            bytes - std::mem::replace(&mut bytes_before, bytes)
+        };
+        buckets.into_iter().map(cost).collect()
     }
 
-    /// The table with so many of the newest slices. `None` if there are none, or they do not fit.
-    pub(in crate::engine::keys) fn restore(
+    /// The table with so many of the newest slices. No key has come after `taken_ms`. `None` if
+    /// there is no slice. The table has not reserved its memory yet.
+    pub(crate) fn restore(
         &self,
         slices: usize,
+        first_keys: u64,
+        taken_ms: u64,
         window: Window,
-        budget: &Budget,
     ) -> Option<Table> {
-        let periods = slices.div_ceil(SLICES);
-        if periods == 0 {
-            return None;
-        }
-        let newest = periods as u64;
-        let empty = |&recorded_ms: &u64| Cohort { recorded_ms, count: 0 };
-        let mut cohorts: Box<[_]> = self.starts_ms[..periods].iter().map(empty).collect();
-        let memory = Arc::new(budget.reserve(bytes_beside_pages(window))?);
-        let mut pages = Vec::new();
-        for saved in &self.pages {
+        let starts_ms = &self.starts_ms[..slices.div_ceil(SLICES)];
+        let times_ms = || starts_ms.iter().copied();
+        let period_on = |grid: Grid, recorded_ms: u64| {
+            grid.current(window.at(recorded_ms.saturating_add(window.period_ms - 1).min(taken_ms)))
+        };
+        // Of the grids through the saved starts, take the one that keeps no key for long.
+        let longest_delay_ms = |&grid: &Grid| {
+            times_ms()
+                .map(|time_ms| grid.start_ms(period_on(grid, time_ms), window).saturating_sub(time_ms))
+                .max()
+        };
+        let grid = times_ms()
+            .map(|time_ms| Grid::through(time_ms.min(taken_ms), window))
+            .min_by_key(longest_delay_ms)?;
+
+        let ring = grid.ring(window);
+        let build = |saved: &SavedPage<'_>| {
+            let keys =
+                saved.keys(slices).map(|(fingerprint, slice)| (fingerprint, starts_ms[slice / SLICES]));
+            let entry =
+                |(fingerprint, recorded_ms)| Entry { fingerprint, period: period_on(grid, recorded_ms) };
+            let live = keys.map(entry).filter(|entry| entry.period >= ring.start);
             let buckets = page::tight_buckets(saved.keys(slices).count() as u64);
-            memory.absorb(budget.reserve(page::bytes_for(1, buckets))?);
-            let entries = saved
-                .keys(slices)
-                .map(|(fingerprint, slice)| Entry { fingerprint, period: newest - (slice / SLICES) as u64 });
-            let page = Page::new(saved.first..saved.end, buckets, 1, entries, Arc::clone(&memory));
-            page.entries_since(1).for_each(|entry| cohorts[(newest - entry.period) as usize].count += 1);
-            pages.push(page);
-        }
-        let keys = cohorts.iter().map(|period| period.count).sum();
-        Some(Table::new(Pages::new(&pages), newest, cohorts, Room { keys, bytes: memory.bytes() }))
+            Arc::new(Page::new(saved.first..saved.end, buckets, ring.clone(), live))
+        };
+        let pages: Vec<_> = self.pages.iter().map(build).collect();
+
+        let periods = times_ms().map(|time_ms| (period_on(grid, time_ms), 0));
+        let keys = pages.iter().flat_map(|page| page.entries_since(0)).map(|entry| (entry.period, 1));
+        let mut table =
+            Table::new(Pages::new(&pages), grid, Counts::new(ring, periods.chain(keys)), first_keys);
+        table.room.keys = table.room.keys.max(table.live_count(window));
+        table.room.bytes = table.room.bytes.max(table.pages.bytes());
+        Some(table)
     }
 }

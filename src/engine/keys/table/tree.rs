@@ -5,7 +5,6 @@
 
 use super::page::{self, Page};
 use crate::sync::Arc;
-use std::ops::Index;
 
 /// The most entries of a list.
 const FAN_OUT: usize = 64;
@@ -20,72 +19,52 @@ pub(crate) struct Pages {
 
 #[derive(Clone)]
 enum Node {
-    Leaf(Arc<[Page]>),
-    /// Each child, after its lowest fingerprint.
-    Branch(Arc<[(u64, Node)]>),
+    Leaf(Arc<Page>),
+    Branch(Arc<[Child]>),
 }
 
-/// The way to a page in one tree: a digit for each level, the lowest for the root.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) struct PageNumber(u32);
+/// A node, after its lowest fingerprint.
+type Child = (u64, Node);
 
-/// As few lists as can hold the entries, all about equally long.
-fn lists<T: Clone>(entries: &[T]) -> impl Iterator<Item = Arc<[T]>> + '_ {
-    entries.chunks(entries.len().div_ceil(entries.len().div_ceil(FAN_OUT))).map(Arc::from)
+fn leaves(pages: &[Arc<Page>]) -> Vec<Child> {
+    pages.iter().map(|page| (page.fingerprints.start, Node::Leaf(Arc::clone(page)))).collect()
 }
 
-fn leaves(pages: &[Page]) -> Vec<(u64, Node)> {
-    lists(pages).map(|list| (list[0].first, Node::Leaf(list))).collect()
+/// As few branches as can hold the children, all about equally long.
+fn branches(children: &[Child]) -> Vec<Child> {
+    let length = children.len().div_ceil(children.len().div_ceil(FAN_OUT));
+    children.chunks(length).map(|list| (list[0].0, Node::Branch(list.into()))).collect()
 }
 
-fn branches(children: &[(u64, Node)]) -> Vec<(u64, Node)> {
-    lists(children).map(|list| (list[0].0, Node::Branch(list))).collect()
-}
-
-fn root_over(mut nodes: Vec<(u64, Node)>) -> Node {
+fn root_over(mut nodes: Vec<Child>) -> Node {
     while nodes.len() > 1 {
         nodes = branches(&nodes);
     }
     nodes.swap_remove(0).1
 }
 
+/// Most tables have one page, so this is not inlined.
+#[inline(never)]
+fn index_of(children: &[Child], fingerprint: u64) -> usize {
+    children[1..].partition_point(|(first, _)| *first <= fingerprint)
+}
+
 impl Node {
-    /// Most tables have only a leaf, so only that case is inlined.
-    #[inline(always)]
-    fn find(&self, fingerprint: u64) -> (usize, &Page) {
-        match self {
-            Self::Leaf(pages) => {
-                let index = pages[1..].partition_point(|page| page.first <= fingerprint);
-                (index, &pages[index])
-            }
-            Self::Branch(children) => Self::find_below(children, fingerprint),
-        }
-    }
-
-    #[inline(never)]
-    fn find_below(children: &[(u64, Self)], fingerprint: u64) -> (usize, &Page) {
-        let index = children[1..].partition_point(|(first, _)| *first <= fingerprint);
-        let (digits, page) = children[index].1.find(fingerprint);
-        (digits * FAN_OUT + index, page)
-    }
-
     /// This node with new pages in place of one. It becomes two if it is too long then.
-    fn replacing(&self, digits: usize, new: &[Page]) -> Vec<(u64, Self)> {
-        let index = digits % FAN_OUT;
-        match self {
-            Self::Leaf(pages) => leaves(&[&pages[..index], new, &pages[index + 1..]].concat()),
-            Self::Branch(children) => {
-                let changed = children[index].1.replacing(digits / FAN_OUT, new);
-                branches(&[&children[..index], &changed, &children[index + 1..]].concat())
-            }
-        }
+    fn replacing(&self, new: &[Arc<Page>]) -> Vec<Child> {
+        let Self::Branch(children) = self else { return leaves(new) };
+        let index = index_of(children, new[0].fingerprints.start);
+        branches(&[&children[..index], &children[index].1.replacing(new), &children[index + 1..]].concat())
     }
 }
 
+fn buckets_of(pages: &[Arc<Page>]) -> u64 {
+    pages.iter().map(|page| page.bucket_count()).sum()
+}
+
 impl Pages {
-    pub(super) fn new(pages: &[Page]) -> Self {
-        let buckets = pages.iter().map(Page::bucket_count).sum();
-        Self { root: root_over(leaves(pages)), count: pages.len() as u64, buckets }
+    pub(super) fn new(pages: &[Arc<Page>]) -> Self {
+        Self { root: root_over(leaves(pages)), count: pages.len() as u64, buckets: buckets_of(pages) }
     }
 
     pub(super) fn bytes(&self) -> u64 {
@@ -94,32 +73,31 @@ impl Pages {
 
     /// The page of a fingerprint.
     #[inline(always)]
-    pub(super) fn find(&self, fingerprint: u64) -> (PageNumber, &Page) {
-        let (digits, page) = self.root.find(fingerprint);
-        (PageNumber(digits as u32), page)
+    pub(super) fn of(&self, fingerprint: u64) -> &Arc<Page> {
+        let mut node = &self.root;
+        loop {
+            match node {
+                Node::Leaf(page) => return page,
+                Node::Branch(children) => node = &children[index_of(children, fingerprint)].1,
+            }
+        }
     }
 
-    #[inline(always)]
-    pub(super) fn of(&self, fingerprint: u64) -> &Page {
-        self.find(fingerprint).1
-    }
-
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Page> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Arc<Page>> {
         std::iter::successors(Some(self.of(0)), |page| Some(self.of(page.next()?)))
     }
 
-    /// `None` if the page has been replaced.
-    pub(super) fn number_of(&self, page: &Page) -> Option<PageNumber> {
-        let (number, held) = self.find(page.first);
-        Arc::ptr_eq(&held.info, &page.info).then_some(number)
+    /// `false` if the page has been replaced.
+    pub(super) fn has(&self, page: &Arc<Page>) -> bool {
+        Arc::ptr_eq(self.of(page.fingerprints.start), page)
     }
 
     /// The tree with new pages in place of the old one. `None` if that has been replaced.
-    pub(super) fn replacing(&self, old: &Page, new: &[Page]) -> Option<Self> {
-        Some(Self {
-            root: root_over(self.root.replacing(self.number_of(old)?.0 as usize, new)),
+    pub(super) fn replacing(&self, old: &Arc<Page>, new: &[Arc<Page>]) -> Option<Self> {
+        self.has(old).then(|| Self {
+            root: root_over(self.root.replacing(new)),
             count: self.count - 1 + new.len() as u64,
-            buckets: self.buckets - old.bucket_count() + new.iter().map(Page::bucket_count).sum::<u64>(),
+            buckets: self.buckets - old.bucket_count() + buckets_of(new),
         })
     }
 
@@ -133,43 +111,26 @@ impl Pages {
     }
 }
 
-impl Index<PageNumber> for Pages {
-    type Output = Page;
-
-    #[inline(always)]
-    fn index(&self, number: PageNumber) -> &Page {
-        let mut node = &self.root;
-        let mut digits = number.0 as usize;
-        loop {
-            match node {
-                Node::Leaf(pages) => return &pages[digits],
-                Node::Branch(children) => node = &children[digits % FAN_OUT].1,
-            }
-            digits /= FAN_OUT;
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::page::FINGERPRINTS;
     use super::*;
-    use crate::memory::Budget;
     use std::collections::BTreeSet;
     use xxhash_rust::xxh3::xxh3_64;
 
     /// Through an engine, a third level would take over ten million keys.
     #[test]
     fn each_fingerprint_finds_its_page_through_three_levels() {
-        let memory = Arc::new(Budget::new(0).reserve(0).unwrap());
-        let page = |range| Page::new(range, 2, 1, [].into_iter(), Arc::clone(&memory));
+        let page = |range| Arc::new(Page::new(range, 2, 1..5, [].into_iter()));
         let mut grown = Pages::new(&[page(0..FINGERPRINTS)]);
         let mut borders = BTreeSet::from([0, FINGERPRINTS]);
         for number in 0..2 * FAN_OUT * FAN_OUT {
             let border = xxh3_64(&number.to_le_bytes()) % FINGERPRINTS;
             let old = grown.of(border).clone();
-            grown = grown.replacing(&old, &[page(old.first..border), page(border..old.info.end)]).unwrap();
-            assert!(grown.number_of(&old).is_none());
+            grown = grown
+                .replacing(&old, &[page(old.fingerprints.start..border), page(border..old.fingerprints.end)])
+                .unwrap();
+            assert!(!grown.has(&old));
             borders.insert(border);
         }
         let built = Pages::new(&grown.iter().cloned().collect::<Vec<_>>());
@@ -178,8 +139,7 @@ mod tests {
             for (pages, fingerprint) in
                 [(&grown, first), (&grown, end - 1), (&built, first), (&built, end - 1)]
             {
-                let (number, found) = pages.find(fingerprint);
-                assert_eq!((found.first, pages[number].first), (first, first));
+                assert_eq!(pages.of(fingerprint).fingerprints, first..end);
             }
         }
     }

@@ -1,0 +1,129 @@
+//! The two words of 128 bits through which a principal changes. view.rs has the protocol.
+//!
+//! ```text
+//! head       | closed: 1 | number: 15 | milliseconds: 31 | charged: 1 | kind: 2 | what to write: 78 |
+//! finished   | number: 16 | keys in the newest layer: 16 | admitted keys: 16 | spent ticks: 64 |
+//! ```
+//!
+//! The number, the time and the sums all count from when the value was published.
+
+use crate::engine::keys::table::Word;
+use crate::quota::Spent;
+use crate::ring::Place;
+
+pub(super) const CLOSED: u128 = 1 << 127;
+const NUMBER_SHIFT: u32 = 112;
+const LAST_NUMBER: u16 = (1 << 15) - 1;
+const TIME_SHIFT: u32 = 81;
+const LAST_MS: u64 = (1 << 31) - 1;
+const CHARGED: u128 = 1 << 80;
+const TO_TABLE: u128 = 1 << 79;
+const TO_LAYER: u128 = 1 << 78;
+
+/// What a change writes into the memory that all values of the principal share.
+#[derive(Clone, Copy)]
+pub(crate) enum Write {
+    /// The bits of the value's pending keys. Mostly there are none.
+    Pending,
+    /// The bits of one key in the newest layer.
+    Layer(Place),
+    Table(Word),
+}
+
+impl Write {
+    /// `None` for a place beyond the first 64 GiB of a layer, which the head cannot hold.
+    #[inline(always)]
+    pub(super) fn to_layer(place: Place) -> Option<Self> {
+        (place.pack() < TO_LAYER).then_some(Self::Layer(place))
+    }
+}
+
+/// The last change.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) struct Head(pub(super) u128);
+
+impl Head {
+    /// The head after one more change. `charged_ms` is the time of a change that admits a key.
+    /// `None` if this head is closed, or has run out of numbers or of time.
+    #[inline(always)]
+    pub(super) fn next(self, write: Write, charged_ms: Option<u64>) -> Option<Self> {
+        if self.is_closed() || self.number() == LAST_NUMBER || charged_ms > Some(LAST_MS) {
+            return None;
+        }
+        let write = match write {
+            Write::Pending => 0,
+            Write::Layer(place) => TO_LAYER | place.pack(),
+            Write::Table(word) => TO_TABLE | (word.index as u128) << 64 | u128::from(word.bits),
+        };
+        let charge = charged_ms.map_or(0, |ms| u128::from(ms) << TIME_SHIFT | CHARGED);
+        Some(Self(u128::from(self.number() + 1) << NUMBER_SHIFT | charge | write))
+    }
+
+    #[inline(always)]
+    pub(super) fn is_closed(self) -> bool {
+        self.0 & CLOSED != 0
+    }
+
+    #[inline(always)]
+    pub(super) fn number(self) -> u16 {
+        (self.0 >> NUMBER_SHIFT) as u16 & LAST_NUMBER
+    }
+
+    pub(super) fn charged_ms(self) -> Option<u64> {
+        (self.0 & CHARGED != 0).then_some((self.0 >> TIME_SHIFT) as u64 & LAST_MS)
+    }
+
+    pub(super) fn write(self) -> Write {
+        let what = self.0 % TO_LAYER;
+        match self.0 & (TO_LAYER | TO_TABLE) {
+            TO_LAYER => Write::Layer(Place::unpack(what)),
+            TO_TABLE => Write::Table(Word { index: (what >> 64) as usize, bits: what as u64 }),
+            _ => Write::Pending,
+        }
+    }
+}
+
+/// What the finished changes add to their value.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Finished {
+    /// That of the last one.
+    pub(super) number: u16,
+    pub(super) keys_in_layer: u16,
+    /// Its tokens are the admitted keys, also without a quota.
+    pub(super) spent: Spent,
+}
+
+impl Finished {
+    #[inline(always)]
+    pub(super) fn pack(self) -> u128 {
+        let counts = u64::from(self.number) << 32 | u64::from(self.keys_in_layer) << 16 | self.spent.tokens;
+        u128::from(counts) << 64 | u128::from(self.spent.ticks)
+    }
+
+    #[inline(always)]
+    pub(super) fn unpack(word: u128) -> Self {
+        let spent = Spent { tokens: u64::from((word >> 64) as u16), ticks: word as u64 };
+        Self { number: (word >> 96) as u16, keys_in_layer: (word >> 80) as u16, spent }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_head_holds_its_largest_numbers_and_refuses_larger_ones() {
+        let word = Word { index: 16_383, bits: u64::MAX };
+        let next = |head: &Head| head.next(Write::Table(word), Some(LAST_MS));
+        let last = std::iter::successors(Some(Head::default()), next).last().unwrap();
+        assert_eq!((last.number(), last.charged_ms(), last.is_closed()), (32_767, Some(LAST_MS), false));
+        assert!(matches!(last.write(), Write::Table(read) if read == word));
+        assert!(Head::default().next(Write::Pending, Some(LAST_MS + 1)).is_none());
+        assert!(Head(CLOSED).next(Write::Pending, None).is_none());
+
+        let write = Write::to_layer(Place::unpack((1 << 78) - 1)).unwrap();
+        let head = Head::default().next(write, None).unwrap();
+        assert!(matches!(head.write(), Write::Layer(read) if read.pack() == (1 << 78) - 1));
+        assert!(head.charged_ms().is_none() && Write::to_layer(Place::unpack(1 << 78)).is_none());
+    }
+}

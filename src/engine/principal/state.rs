@@ -1,0 +1,126 @@
+//! What can be read of a principal: its value together with the changes of its head.
+
+use super::head::Finished;
+use super::{Principal, Shared};
+use crate::decision::Refusal;
+use crate::engine::keys::{table::Table, Found};
+use crate::quota::gate::{Gate, Payment, Refused};
+use crate::ring::{HashedKey, Layer, Window};
+use crate::sync::Arc;
+
+/// A view has one, and so has a value that is not published yet.
+#[derive(Clone, Copy)]
+pub(crate) struct State<'a> {
+    pub(super) principal: &'a Principal,
+    pub(super) finished: Finished,
+    pub(crate) window: Window,
+}
+
+impl<'a> State<'a> {
+    #[inline(always)]
+    pub(crate) fn of_unpublished(principal: &'a Principal, window: Window) -> Self {
+        Self { principal, finished: Finished::default(), window }
+    }
+
+    /// A plain value with all its counts, to read or to change. It may allocate.
+    #[inline(always)]
+    pub(crate) fn copy(&self) -> Principal {
+        let old = self.principal;
+        let mut keys = old.keys.copy(self.window);
+        keys.ring.count_recorded(self.finished.keys_in_layer.into());
+        Principal {
+            name: Arc::clone(&old.name),
+            keys,
+            gate: self.gate(),
+            sources: old.sources.clone(),
+            admitted: old.admitted.wrapping_add(self.finished.spent.tokens),
+            shared: Arc::clone(&old.shared),
+            ..*old
+        }
+    }
+
+    #[inline(always)]
+    pub(crate) fn gate(&self) -> Gate {
+        let mut gate = self.principal.gate.clone();
+        gate.spend(self.finished.spent);
+        gate
+    }
+
+    #[inline(always)]
+    pub(crate) fn shared(&self) -> &'a Shared {
+        &self.principal.shared
+    }
+
+    #[inline(always)]
+    pub(crate) fn key_limit(&self) -> Option<u64> {
+        self.principal.has_key_limit().then_some(self.principal.key_limit)
+    }
+
+    #[inline(always)]
+    pub(crate) fn table(&self) -> Option<&'a Table> {
+        self.principal.keys.table()
+    }
+
+    /// The newest first.
+    #[inline(always)]
+    pub(crate) fn layers(&self) -> &'a [Layer] {
+        &self.principal.keys.ring
+    }
+
+    pub(crate) fn has_expired_parts(&self) -> bool {
+        self.principal.keys.has_expired_parts(self.window)
+    }
+
+    pub(crate) fn has_pending_keys(&self) -> bool {
+        !self.principal.keys.pending().is_empty()
+    }
+
+    pub(crate) fn contains(&self, key: HashedKey) -> bool {
+        self.principal.keys.find(key, self.window).found != Found::Absent
+    }
+
+    /// How many of the first keys are recent for sure.
+    #[inline]
+    pub(crate) fn count_recent(&self, keys: &[u64], seed: u64) -> usize {
+        self.principal.keys.count_recent(keys, seed, self.window)
+    }
+
+    /// What a new key takes from the gate, if both the quota and the key limit let one pass. If
+    /// both refuse, the one with the longer wait counts.
+    #[inline(always)]
+    pub(super) fn payment(&self, source: Option<u64>) -> Result<Payment, (Refusal, Refused)> {
+        /// Room comes for many keys at once, so those who wait for it may come back close together.
+        const SPREAD_MS: u64 = 1000;
+        let brought = source.map(|source| self.principal.count_of(source, self.window));
+        let wait_ms = self.wait_for_room_ms(brought, 0);
+        match self.principal.gate.payment(brought, self.finished.spent, self.window.now_ms) {
+            Ok(payment) if wait_ms == 0 => Ok(payment),
+            Err(refused) if refused.wait_ms >= wait_ms => Err((Refusal::Quota, refused)),
+            _ => Err((Refusal::KeyLimit, Refused { wait_ms, interval_ms: SPREAD_MS })),
+        }
+    }
+
+    /// Which limit keeps a new key waiting. `None` if neither does.
+    pub(crate) fn refusal(&self, source: Option<u64>) -> Option<Refusal> {
+        let (refusal, _) = self.payment(source).err()?;
+        Some(if self.principal.has_name() { refusal } else { Refusal::Overflow })
+    }
+
+    /// Milliseconds until a new key would pass, after `ahead` others. 0 means at once.
+    pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32) -> u64 {
+        let brought = source.map(|source| self.principal.count_of(source, self.window));
+        self.gate().wait_ms(brought, ahead, self.window.now_ms).max(self.wait_for_room_ms(brought, ahead))
+    }
+
+    #[inline(always)]
+    fn wait_for_room_ms(&self, brought: Option<f64>, ahead: u32) -> u64 {
+        let Some(key_limit) = self.key_limit() else { return 0 };
+        match key_limit
+            .checked_sub(self.principal.places_to_leave(brought, self.window) + u64::from(ahead) + 1)
+        {
+            Some(most_live) => self.principal.keys.wait_for_at_most(most_live, self.window),
+            // The others fill the limit by themselves, or it is 0.
+            None => self.window.window_ms,
+        }
+    }
+}

@@ -1,0 +1,241 @@
+//! How threads change one principal: whoever reads it finishes the last change.
+//!
+//! A principal is an immutable value in an arc-swap cell. But a swap scans all threads, and most
+//! changes are small: one token, and one word of the table or the bits of one key. So each published
+//! value has a *head*, one atomic word that describes its last change (head.rs). A call goes like
+//! this:
+//!
+//! 1. It reads the head, and finishes that change if nobody has. Then it reads the time. The result
+//!    is a [`View`], which is the only way to the counts and tokens of a published value.
+//! 2. It plans a change on that view (plan.rs), and writes nothing.
+//! 3. It publishes the change with one compare-and-swap of the head. If another call was faster, it
+//!    begins again. So a key is admitted and charged once, and a limit is exact.
+//! 4. It finishes its change. It writes the key, and then adds the token and the change's number to
+//!    a second word, `finished`.
+//!
+//! A thread that stops before step 3 has changed nothing. If it stops afterwards, the next reader
+//! does step 4. Any number of threads may do that, however late: bits and words only grow, and each
+//! count carries the number of its last change.
+//!
+//! A larger change takes a swap. The call *closes* the head, which then never changes, and replaces
+//! the value by a copy that includes all its changes. The first head of that copy says what is left
+//! to write. A call that finds a closed head does not wait, but swaps for its own change.
+//!
+//! A table's words and counts may be newer than the view through which they are read. Then step 3
+//! fails. An answer that publishes nothing, such as a refusal, must ask [`View::is_consistent`].
+//!
+//! The quick test of a known key needs no view. It misses a key that is not written yet, and the
+//! call goes on with step 1. It finds a key whose end is not written yet, but then no call can have
+//! seen that end.
+
+use super::head::{Finished, Head, Write, CLOSED};
+use super::plan::Record;
+use super::state::State;
+use super::{Principal, PrincipalId};
+use crate::ring::{HashedKey, Window};
+use crate::sync::Ordering::{Acquire, Relaxed, Release};
+use crate::sync::{fence, step, Arc, AtomicU128, Guard, Swap};
+use crate::time::EngineTime;
+use std::ops::Deref;
+
+/// A value keeps its layers in memory while it is loaded. So drop it before you wait for memory.
+pub(crate) type Loaded = Guard<Published>;
+
+/// A value that other threads may read and change. It shows only what needs no view.
+#[repr(C)] // what a known key reads comes first
+pub(crate) struct Published {
+    principal: Principal,
+    since_ms: u64,
+    head: AtomicU128,
+    finished: AtomicU128,
+}
+
+impl Published {
+    pub(crate) fn new(principal: Principal, now_ms: u64) -> Self {
+        Self::with_head(principal, now_ms, Head::default())
+    }
+
+    #[inline(always)]
+    fn with_head(principal: Principal, since_ms: u64, head: Head) -> Self {
+        Self { principal, since_ms, head: AtomicU128::new(head.0), finished: AtomicU128::new(0) }
+    }
+
+    #[inline(always)]
+    pub(crate) fn id(&self) -> PrincipalId {
+        self.principal.id
+    }
+
+    #[inline(always)]
+    pub(crate) fn name(&self) -> &Arc<str> {
+        &self.principal.name
+    }
+
+    /// The quick test that nearly all known keys pass. Wait-free.
+    #[inline(always)]
+    pub(crate) fn is_recent(&self, key: HashedKey, window: Window) -> bool {
+        self.principal.keys.is_recent(key, window)
+    }
+
+    #[inline(always)]
+    pub(crate) fn prefetch(&self, key: HashedKey) {
+        self.principal.keys.prefetch(key.hash);
+    }
+
+    /// Carries out the change that follows `before`.
+    #[inline(always)]
+    fn finish(&self, before: Finished, write: Write, charged_ms: Option<u64>) -> Finished {
+        step();
+        let keys = &self.principal.keys;
+        let mut after = Finished { number: before.number + 1, ..before };
+        match write {
+            Write::Pending => keys.pending().iter().for_each(|&place| keys.ring[0].set(place)),
+            Write::Layer(place) => {
+                keys.ring[0].set(place);
+                after.keys_in_layer += 1;
+            }
+            Write::Table(word) => keys.table().expect("a word has a table").write_word(word, after.number),
+        }
+        if let Some(charged_ms) = charged_ms {
+            after.spent = self.principal.gate.one_more(before.spent, self.since_ms.wrapping_add(charged_ms));
+        }
+        step();
+        let _ = self.finished.compare_exchange(before.pack(), after.pack(), Release, Relaxed);
+        after
+    }
+
+    #[cold]
+    fn finish_for_another_call(&self, before: Finished, head: Head) -> Finished {
+        self.finish(before, head.write(), head.charged_ms())
+    }
+}
+
+/// A published principal whose last change is finished. It derefs to what can be read of it.
+pub(crate) struct View<'a> {
+    cell: &'a Swap<Published>,
+    loaded: &'a Loaded,
+    published: &'a Published,
+    head: Head,
+    state: State<'a>,
+}
+
+impl<'a> Deref for View<'a> {
+    type Target = State<'a>;
+
+    #[inline(always)]
+    fn deref(&self) -> &State<'a> {
+        &self.state
+    }
+}
+
+impl<'a> View<'a> {
+    /// `None` if the cell was empty. The window moves on to the engine's time. Wait-free.
+    #[inline(always)]
+    pub(crate) fn new(
+        cell: &'a Swap<Published>,
+        loaded: &'a Loaded,
+        window: Window,
+        time: &EngineTime,
+    ) -> Option<Self> {
+        let published = loaded.as_deref()?;
+        step();
+        // The head names only the last change. The view must see the earlier ones finished.
+        let head = Head(published.head.load(Acquire));
+        // Whoever finds a change finished must see what it has written.
+        let mut finished = Finished::unpack(published.finished.load(Acquire));
+        if finished.number < head.number() {
+            finished = published.finish_for_another_call(finished, head);
+        }
+        // The time comes last. At an earlier one, a slow call could renew a key that has expired
+        // for the last change, and whose place under the key limit is taken.
+        let window = window.at(window.now_ms.max(time.latest_ms()));
+        let state = State { principal: &published.principal, finished, window };
+        Some(Self { cell, loaded, published, head, state })
+    }
+
+    /// Whether all that was read through this view belongs to one moment. Otherwise a call could
+    /// take the count from before a key's end, and that key's word from after it.
+    #[inline(always)]
+    pub(crate) fn is_consistent(&self) -> bool {
+        if self.table().is_none() {
+            return true;
+        }
+        // Words and counts are written with release, after their head. So these loads see that.
+        fence(Acquire);
+        step();
+        let is_current =
+            || self.cell.load().as_deref().is_some_and(|held| std::ptr::eq(held, self.published));
+        self.published.head.load(Relaxed) == self.head.0 && (!self.head.is_closed() || is_current())
+    }
+
+    /// Records a key as planned. Like the methods below, it returns `false` and does nothing if
+    /// another call has changed the principal.
+    #[must_use]
+    #[inline(always)]
+    pub(crate) fn record(&self, record: &Record) -> bool {
+        let charged_ms = record.payment.map(|_| self.window.now_ms.wrapping_sub(self.published.since_ms));
+        if let Some(write) = record.write().filter(|_| record.fits_into_head()) {
+            if let Some(head) = self.head.next(write, charged_ms) {
+                return self.replace_head(head, write, charged_ms);
+            }
+        }
+        self.record_with_swap(*record)
+    }
+
+    #[inline(never)]
+    fn record_with_swap(&self, record: Record) -> bool {
+        let mut next = self.copy();
+        let write = record.write().unwrap_or(Write::Pending);
+        next.apply(&record, write, self.window);
+        self.swap(next, write)
+    }
+
+    /// Publishes a change that charges nothing.
+    #[must_use]
+    #[inline(always)]
+    pub(crate) fn write(&self, write: Write) -> bool {
+        match self.head.next(write, None) {
+            Some(head) => self.replace_head(head, write, None),
+            None => self.swap(self.copy(), write),
+        }
+    }
+
+    /// Publishes a changed copy of this view.
+    #[must_use]
+    pub(crate) fn replace(&self, next: Principal) -> bool {
+        self.swap(next, Write::Pending)
+    }
+
+    /// Empties the cell.
+    #[must_use]
+    pub(crate) fn remove(&self) -> bool {
+        self.close() && self.cell.replace(self.loaded, None)
+    }
+
+    #[inline(always)]
+    fn replace_head(&self, next: Head, write: Write, charged_ms: Option<u64>) -> bool {
+        step();
+        if self.published.head.compare_exchange(self.head.0, next.0, Release, Relaxed).is_err() {
+            return false;
+        }
+        self.published.finish(self.finished, write, charged_ms);
+        true
+    }
+
+    /// Closes the head even if it has changed, so that small changes cannot starve a large one.
+    /// Relaxed, because it succeeds only on the head that the view has acquired.
+    fn close(&self) -> bool {
+        step();
+        self.published.head.fetch_or(CLOSED, Relaxed) | CLOSED == self.head.0 | CLOSED
+    }
+
+    #[inline(always)]
+    fn swap(&self, next: Principal, write: Write) -> bool {
+        let head = Head::default().next(write, None).expect("a first change fits");
+        let next = Arc::new(Published::with_head(next, self.window.now_ms, head));
+        if !self.close() || !self.cell.replace(self.loaded, Some(Arc::clone(&next))) {
+            return false;
+        }
+        next.finish(Finished::default(), write, None);
+        true
+    }
+}

@@ -1,0 +1,104 @@
+//! The calls of a `KeyLimiter`, which name a tenant and keep no handle.
+
+use super::admit::{Call, Outcome};
+use super::limits::InForce;
+use super::principal::{Ask, Attempt, Principal, PrincipalId};
+use super::Engine;
+use crate::quota::Quota;
+use crate::sync::Ordering::Relaxed;
+
+/// Where a name stands against its limits.
+pub(crate) struct Usage {
+    pub(crate) key_limit: u64,
+    pub(crate) live_keys: u64,
+    pub(crate) quota: Option<Quota>,
+    /// `None` without a quota.
+    pub(crate) tokens: Option<u64>,
+    pub(crate) throttled: u64,
+}
+
+impl Engine {
+    /// Moves the engine's own time to where the host's clock is, and returns it.
+    #[inline]
+    pub(crate) fn advance_time(&self, now_ms: u64) -> u64 {
+        self.time.advance(now_ms)
+    }
+
+    /// Like [`intern`](Self::intern) and [`track`](Self::track), with one load of the principal.
+    /// `None` if there is no room for it.
+    #[inline]
+    pub(crate) fn check(&self, name: &str, key: u64, now_ms: u64) -> Option<Outcome> {
+        let key = self.hashed(key);
+        let window = self.window(self.time.advance(now_ms));
+        let mut attempt = Attempt::default();
+        loop {
+            let Some((id, slot, loaded)) = self.registry.load(name) else {
+                if self.intern_new(name, now_ms) == PrincipalId::OVERFLOW {
+                    return None;
+                }
+                continue;
+            };
+            // No answer may depend on when a sweep came by, which differs after a restart.
+            if slot.is_idle(window) && self.drop_if_idle(id).is_some() {
+                continue;
+            }
+            let call = Call { id, slot, window, ask: Ask::Check };
+            if call.enter(&loaded)?.is_recent(key, window) {
+                return Some(Outcome::Known);
+            }
+            if let Some(outcome) = self.try_to_decide(&call, loaded, key, &mut attempt) {
+                return Some(outcome);
+            }
+        }
+    }
+
+    /// Like [`forget`](Self::forget). Creates no principal.
+    pub(crate) fn forget_of(&self, name: &str, key: u64, now_ms: u64) -> bool {
+        self.end(|| self.registry.load(name), key, now_ms)
+    }
+
+    /// Drops the principal of a name if it is idle, without waiting for the next sweep.
+    pub(crate) fn sweep_name(&self, name: &str, now_ms: u64) {
+        self.time.advance(now_ms);
+        if let Some(id) = self.registry.find(name) {
+            self.drop_if_idle(id);
+        }
+    }
+
+    /// Creates no principal, and keeps none from going idle.
+    pub(crate) fn usage_of(&self, name: &str, now_ms: u64) -> Usage {
+        if let Some(principal) = self.registry.load(name).and_then(|(id, ..)| self.copy_of(id)) {
+            return self.usage(&principal, now_ms);
+        }
+        let InForce { quota, key_limit, .. } = self.limits.of(name);
+        let window_ms = self.config.limiter_config().window_ms;
+        let tokens = quota.map(|quota| quota.capacity(window_ms) as u64);
+        Usage { key_limit, live_keys: 0, quota, tokens, throttled: 0 }
+    }
+
+    /// Like [`usage_of`](Self::usage_of), for each principal that has a name.
+    pub(crate) fn for_each_usage(&self, now_ms: u64, mut visit: impl FnMut(&str, Usage)) {
+        for principal in self.principals().filter(Principal::has_name) {
+            visit(&principal.name, self.usage(&principal, now_ms));
+        }
+    }
+
+    fn usage(&self, principal: &Principal, now_ms: u64) -> Usage {
+        let window = self.window(self.time.at(now_ms));
+        Usage {
+            key_limit: principal.key_limit,
+            live_keys: principal.keys.live_count(window),
+            quota: principal.gate.quota(),
+            tokens: principal.gate.whole_tokens(window.now_ms),
+            throttled: principal.shared.throttled.load(Relaxed),
+        }
+    }
+
+    pub(crate) fn principal_count(&self) -> u32 {
+        self.registry.principal_count()
+    }
+
+    pub(crate) fn memory_bytes(&self) -> u64 {
+        self.budget.used()
+    }
+}
