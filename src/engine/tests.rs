@@ -325,6 +325,21 @@ fn a_new_tenant_takes_one_swap_and_a_restore_none() {
     assert_eq!(swaps_of(|| assert_eq!(settings.restore(&snapshot).unwrap().tenants(), 100)), 0);
 }
 
+#[test]
+fn an_active_key_takes_no_swap_while_other_tenants_expire() {
+    let minutes = Arc::new(AtomicU64::new(0));
+    let shown = Arc::clone(&minutes);
+    let settings = KeyLimiter::builder().clock(move || Duration::from_secs(60 * shown.load(Relaxed)));
+    let limiter = settings.max_tenants(500).key_limit(5).build().unwrap();
+    (0..100).for_each(|tenant| limiter.check(tenant, 0).unwrap());
+    for now in [50, 90] {
+        minutes.store(now, Relaxed);
+        assert_eq!(swaps_of(|| (0..100).for_each(|_| limiter.check(7, 0).unwrap())), 0);
+    }
+    assert!((100..200).all(|tenant| swaps_of(|| limiter.check(tenant, 0).unwrap()) <= 3));
+    assert_eq!(limiter.tenants(), 101);
+}
+
 /// To look at a slot is a step.
 #[test]
 fn no_call_of_a_full_limiter_looks_at_all_tenants() {

@@ -23,7 +23,7 @@ use std::{fmt, io};
 use sweeper::Sweeper;
 use tenant::NameBuffer;
 
-/// A call that finds no room takes up to so many further steps of a sweep that is due.
+/// A call that finds no room takes up to so many steps of a sweep that is due.
 const MOST_STEPS_FOR_ROOM: u32 = 32;
 
 /// Limits each tenant's active keys, its new keys per hour, or both. Any number of threads may
@@ -100,12 +100,14 @@ impl KeyLimiter {
 
     /// Returns whether the key was new.
     fn decide(&self, name: &str, key: u64, now_ms: u64) -> Result<bool, Refused> {
-        self.sweeper.step_if_due(&self.engine, now_ms);
         let mut steps = 0;
         loop {
             let refused = |reason, retry_after_ms| Err(Refused { reason, retry_after_ms });
             let reason = match self.engine.check(name, key, now_ms) {
-                Some(Outcome::Admitted) => return Ok(true),
+                Some(Outcome::Admitted) => {
+                    self.sweeper.step_if_due(&self.engine, now_ms);
+                    return Ok(true);
+                }
                 Some(Outcome::Refused(Refusal::Quota, by)) => return refused(Reason::Quota, by.wait_ms),
                 Some(Outcome::Refused(Refusal::KeyLimit, by)) => {
                     return refused(Reason::KeyLimit, by.wait_ms)
@@ -130,7 +132,6 @@ impl KeyLimiter {
     }
 
     pub(crate) fn forget_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> bool {
-        self.sweeper.step_if_due(&self.engine, now_ms);
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
         self.engine.forget_of(name, key.number(self.engine.config().seed()), now_ms)

@@ -1,5 +1,6 @@
 //! Spreads the engine's sweep over the calls: a round begins once in each layer period, and each
-//! call takes one step until the round is done.
+//! new key takes one step until the round is done. Other calls need no room, so they never wait for
+//! the expiry of other tenants.
 //!
 //! Nobody owns a round, so a thread that is stopped holds up no other. All orderings are relaxed:
 //! any cursor is safe, and a race at worst repeats a step or moves a round by one period.
@@ -7,9 +8,10 @@
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 use crate::{Engine, Swept};
 
-/// Slots, or pages of a table. A call adds at most one tenant, so the sweep is far faster than
-/// tenants come, however seldom the host calls.
+/// Slots, or pages of a table.
 const PARTS_PER_STEP: u32 = 16;
+/// Each takes a swap. A call adds at most one tenant, so they still go faster than they come.
+const DROPPED_PER_STEP: u32 = 2;
 
 /// Its times are the engine's own, which ignore a reading that cannot be right.
 #[derive(Default)]
@@ -37,8 +39,11 @@ impl Sweeper {
         if cursor == 0 {
             self.round_start_ms.store(now_ms, Relaxed);
         }
-        let next = (0..PARTS_PER_STEP)
-            .try_fold(cursor, |cursor, _| engine.sweep_step(cursor, &mut Swept::default()));
+        let mut swept = Swept::default();
+        let next = (0..PARTS_PER_STEP).try_fold(cursor, |cursor, _| match swept.principals {
+            DROPPED_PER_STEP => Some(cursor),
+            _ => engine.sweep_step(cursor, &mut swept),
+        });
         let is_first = self.cursor.compare_exchange(cursor, next.unwrap_or(0), Relaxed, Relaxed).is_ok();
         if is_first && next.is_none() {
             // From the round's start: if the host has paused since, the next round is due at once.
