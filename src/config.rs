@@ -26,7 +26,9 @@ pub const MAX_MEMORY_BYTES: u64 = 1 << 40;
 /// Memory that the registry takes for each principal that may come: its slot and its place in the
 /// stack of free slots (28), a counter in each of twelve rows (96), and its parts of the index (32)
 /// and of the map of limits (4).
-pub(crate) const BYTES_PER_PRINCIPAL_SLOT: u64 = 160;
+const BYTES_PER_PRINCIPAL_SLOT: u64 = 160;
+/// A limiter has no such counters.
+const BYTES_PER_TENANT_SLOT: u64 = 64;
 /// Memory of an engine without principals.
 #[cfg(not(tollgate_loom))]
 pub(crate) const BYTES_PER_ENGINE: u64 = 48 << 10;
@@ -152,6 +154,12 @@ impl Config {
     /// slots when it runs out of slots or memory.
     pub(crate) fn is_for_key_limiter(&self) -> bool {
         self.is_for_key_limiter
+    }
+
+    /// The memory of one row of slots.
+    pub(crate) fn bytes_of_slots(&self, slots: u32) -> u64 {
+        u64::from(slots)
+            * if self.is_for_key_limiter { BYTES_PER_TENANT_SLOT } else { BYTES_PER_PRINCIPAL_SLOT }
     }
 
     /// The window at the time 0.

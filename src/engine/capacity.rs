@@ -2,7 +2,7 @@
 
 use super::keys::table;
 use super::principal::Principal;
-use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT, MIN_MEMORY_BYTES};
+use crate::config::{Config, BYTES_PER_ENGINE, MIN_MEMORY_BYTES};
 
 /// The names for which the result holds.
 const NAME_BYTES: u64 = 64;
@@ -25,8 +25,8 @@ impl Config {
     /// ```
     #[must_use]
     pub fn memory_for_keys(&self, principals: u32, keys: u64) -> u64 {
+        let slots = self.bytes_of_slots(principals);
         let principals = u64::from(principals);
-        let slots = principals * BYTES_PER_PRINCIPAL_SLOT;
         // One more for the overflow gate.
         let names = (principals + 1)
             * (Principal::bytes_for("", Principal::first_keys_for(keys, self), self) + NAME_BYTES);

@@ -4,7 +4,7 @@
 //! principal's slot by its handle (registry/), and decides (admit/). Each memory ordering has
 //! its reason beside it, and loom-tests/weaken.py names the model that fails without it.
 
-use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
+use crate::config::{Config, BYTES_PER_ENGINE};
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::ring::Window;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
@@ -85,7 +85,7 @@ impl Engine {
     pub fn new(config: Config) -> Self {
         let budget = Budget::new(config.max_memory_bytes());
         let reserve = |bytes| budget.reserve(bytes).expect("Config checks that the fixed part fits");
-        let registry_bytes = u64::from(config.max_principals()) * BYTES_PER_PRINCIPAL_SLOT;
+        let registry_bytes = config.bytes_of_slots(config.max_principals());
         let first_keys = Principal::first_keys_for(NO_KEY_LIMIT, &config);
         let overflow_memory =
             NameMemory::outside_names_part(reserve(Principal::bytes_for("", first_keys, &config)));

@@ -9,7 +9,7 @@ use super::keys::{table::SLICES, SavedKeys};
 use super::principal::{Principal, PrincipalId};
 use super::registry::{Rows, SlotRef};
 use super::Engine;
-use crate::config::{Config, BYTES_PER_ENGINE, BYTES_PER_PRINCIPAL_SLOT};
+use crate::config::{Config, BYTES_PER_ENGINE};
 use crate::memory::NameMemory;
 use crate::quota::gate::Gate;
 use crate::ring::Window;
@@ -242,5 +242,5 @@ fn most_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
     let principals = saved_principals.min(2 * slots) * (BYTES_PER_PRINCIPAL + costs_of_slices);
     // A page is a little larger than its keys.
     let keys = (length + length / 4).min(config.max_memory_bytes());
-    BYTES_PER_ENGINE + slots * BYTES_PER_PRINCIPAL_SLOT + principals + keys
+    BYTES_PER_ENGINE + config.bytes_of_slots(config.max_principals()) + principals + keys
 }

@@ -56,7 +56,7 @@ impl KeyLimiterBuilder {
     /// Sets how many tenants there may be at a time, up to a million. Default: 100,000, or as many
     /// as the memory limit allows, which is one for each 4 KiB.
     ///
-    /// Each possible tenant takes 160 bytes from the start. An idle tenant makes room once its keys
+    /// Each possible tenant takes 64 bytes from the start. An idle tenant makes room once its keys
     /// have expired and its quota is full again. Allow 5 % more than the tenants that call within
     /// four thirds of a window.
     #[must_use]

@@ -7,7 +7,7 @@ mod resident;
 use stats_alloc::{StatsAlloc, INSTRUMENTED_SYSTEM};
 use std::alloc::System;
 use std::sync::{Barrier, Mutex};
-use tollgate::{Config, Decision, Engine, Limiter, Quota};
+use tollgate::{Config, Decision, Engine, KeyLimiter, Limiter, Quota};
 
 #[global_allocator]
 static ALLOCATOR: &StatsAlloc<System> = &INSTRUMENTED_SYSTEM;
@@ -52,6 +52,22 @@ fn the_bytes_counted_for_tables_are_those_allocated() {
         }
         let (counted, real) = (engine.totals(now).memory_bytes, allocated() - before);
         assert!(real <= counted && counted <= 2 * real, "{real} bytes allocated, {counted} counted");
+    }
+}
+
+#[test]
+fn the_bytes_counted_for_small_tenants_are_those_allocated() {
+    const TENANTS: u64 = 10_000;
+    let _alone = ALONE.lock().unwrap();
+    for (keys, most_bytes) in [(5, 750), (64, 1_500)] {
+        let before = allocated();
+        let limiter = KeyLimiter::builder().max_tenants(TENANTS as u32).key_limit(keys).build().unwrap();
+        (0..TENANTS * keys).for_each(|key| limiter.check(format!("{:8}", key / keys), key).unwrap());
+        let (counted, real) = (limiter.memory_bytes(), allocated() - before);
+        assert!(
+            real <= counted && counted <= most_bytes * TENANTS,
+            "{real} bytes allocated, {counted} counted"
+        );
     }
 }
 

@@ -38,7 +38,9 @@ impl KnownCounts {
 
     /// Goes on from the count in a snapshot. That may be any number, so sums saturate.
     pub(crate) fn restore(&self, slot: usize, count: u64) {
-        self.0[OWN_ROWS][slot].store(count, Relaxed);
+        if let Some(held) = self.0[OWN_ROWS].get(slot) {
+            held.store(count, Relaxed);
+        }
     }
 
     pub(crate) fn of(&self, slot: usize) -> u64 {

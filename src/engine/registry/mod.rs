@@ -20,7 +20,7 @@ mod slot;
 pub(crate) use slot::Slot;
 
 use super::principal::{Loaded, Principal, PrincipalId, Published};
-use crate::config::{Config, BYTES_PER_PRINCIPAL_SLOT};
+use crate::config::Config;
 use crate::memory::NameMemory;
 use crate::sync::{AtomicU32, OnceLock, Ordering::Relaxed};
 use crossbeam_utils::CachePadded;
@@ -50,12 +50,12 @@ struct Row {
 }
 
 impl Row {
-    /// The first `free` slots can be given to names.
-    fn new(slots: u32, free: u32) -> Self {
+    /// The first `max_principals` slots can be given to names.
+    fn new(slots: u32, config: &Config) -> Self {
         Self {
             slots: (0..slots).map(|_| Slot::vacant()).collect(),
-            free: FreeSlots::new(free),
-            known: KnownCounts::new(slots as usize),
+            free: FreeSlots::new(config.max_principals()),
+            known: KnownCounts::new(if config.is_for_key_limiter() { 0 } else { slots as usize }),
         }
     }
 
@@ -108,7 +108,7 @@ pub(crate) enum Rows {
 impl Registry {
     pub(crate) fn new(config: &Config) -> Self {
         let count = config.max_principals();
-        let main = Row::new(count + 1, count);
+        let main = Row::new(count + 1, config);
         let slot_bits = count.ilog2() + 2;
         Self {
             main,
@@ -222,17 +222,22 @@ impl Registry {
     }
 
     /// The number of a free slot, which no other thread gets.
-    fn take_slot(&self, rows: Rows, reserve: impl Fn(u64) -> Option<NameMemory>) -> Option<u32> {
+    fn take_slot(
+        &self,
+        rows: Rows,
+        config: &Config,
+        reserve: impl Fn(u64) -> Option<NameMemory>,
+    ) -> Option<u32> {
         let in_main = self.main.free.pop();
         if in_main.is_some() || rows == Rows::Main {
             return in_main;
         }
         // At most as many names have limits of their own as there may be principals.
-        let count = self.main.slots.len() as u32 - 1;
+        let count = config.max_principals();
         if self.spare.get().is_none() {
-            let memory = reserve(u64::from(count) * BYTES_PER_PRINCIPAL_SLOT)?;
+            let memory = reserve(config.bytes_of_slots(count))?;
             // Another thread may have been faster. Then its row serves.
-            let _ = self.spare.set(Box::new((Row::new(count, count), memory)));
+            let _ = self.spare.set(Box::new((Row::new(count, config), memory)));
         }
         Some(count + 1 + self.spare.get()?.0.free.pop()?)
     }
@@ -247,7 +252,7 @@ impl Registry {
         reserve: impl Fn(u64) -> Option<NameMemory>,
     ) -> Option<Principal> {
         // The slot comes first. Without one, the reservation might evict layers for nothing.
-        let number = self.take_slot(rows, &reserve)?;
+        let number = self.take_slot(rows, config, &reserve)?;
         let slot = self.slot_at(number as usize)?;
         self.taken_slots.fetch_add(1, Relaxed);
         let Some(memory) = reserve(Principal::bytes_for(name, first_keys, config)) else {
