@@ -39,7 +39,7 @@ impl Model {
 }
 
 /// The exact set holds two IDs. So with three, new ones go to a layer. Under the windowed limiter,
-/// each takes a swap. tally.rs has the other way.
+/// each takes a swap. head.rs has the other way.
 fn model(tokens: u32, pids: std::ops::Range<u64>) -> Arc<Model> {
     let engine =
         Engine::new(config(1).limiter(Limiter::Windowed).default_quota(quota(tokens)).build().unwrap());
@@ -159,7 +159,7 @@ fn two_calls_move_one_id_and_it_counts_once() {
     });
 }
 
-/// Under a key limit, the third ID moves all to a table. Its first page holds six.
+/// Under a key limit, a table grows for its third, fifth and seventh ID.
 fn model_with_table(pids: std::ops::Range<u64>) -> Arc<Model> {
     let config = config(1).limiter(Limiter::Windowed).default_quota(quota(100));
     let engine = Engine::new(config.default_key_limit(Some(20)).build().unwrap());

@@ -293,3 +293,41 @@ fn a_default_set_while_a_name_is_interned_holds() {
         assert_eq!(tokens(&engine, engine.intern("alice", 0), 0), 2.0);
     });
 }
+
+/// A search may read an entry of the index that a dropped name has left to one that is not added yet.
+#[test]
+fn a_name_has_one_handle_while_it_takes_over_an_entry() {
+    explore(3, || {
+        let engine = engine(config(3));
+        engine.intern("alice", 0);
+        let handles = race(
+            &engine,
+            [
+                Box::new(|engine| {
+                    engine.sweep(WINDOW);
+                    [engine.intern("bob", WINDOW); 2]
+                }),
+                Box::new(|engine| [0; 2].map(|_| engine.intern("bob", WINDOW))),
+            ],
+        );
+        assert_eq!(handles, [[engine.intern("bob", WINDOW); 2]; 2]);
+    });
+}
+
+/// The setter does not find the name yet. So the other thread applies the quota, and then lists it.
+#[test]
+fn a_listed_principal_has_the_quota_that_was_set_before() {
+    explore(3, || {
+        let engine = engine(config(2).default_quota(quota(4)));
+        race(
+            &engine,
+            [
+                Box::new(|engine| _ = engine.intern("alice", 0)),
+                Box::new(|engine| {
+                    engine.set_quota("alice", quota(1), 0).unwrap();
+                    assert_eq!(tokens(engine, engine.intern("alice", 0), 0), 1.0);
+                }),
+            ],
+        );
+    });
+}

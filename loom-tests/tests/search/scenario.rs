@@ -80,7 +80,7 @@ impl Scenario {
         }
     }
 
-    /// Leaves keys of any age, also expired ones, and a value with or without a tally.
+    /// Leaves keys of any age, also expired ones, and a value with or without changes in its head.
     pub fn before_race(&self) -> Vec<Call> {
         let mut calls: Vec<_> = self.old_keys.iter().map(|&key| Call::Plain(Step::Track(key))).collect();
         for _ in 0..one_of(&[0, 0, 1, 2, 5]) {
@@ -88,7 +88,7 @@ impl Scenario {
             calls.insert(at, Call::Plain(Step::PassPeriod));
         }
         if self.store == Store::Table && !self.old_keys.is_empty() && below(3) == 0 {
-            // This key begins a period and a tally, in which the racers renew theirs.
+            // This key is the first of a period, in which the racers renew theirs.
             calls.extend([Step::PassPeriod, Step::Track(one_of(&self.old_keys))].map(Call::Plain));
         }
         calls.extend((0..one_of(&[0, 0, 1, 2])).map(|_| self.any_call()));

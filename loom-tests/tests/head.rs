@@ -1,4 +1,4 @@
-//! One principal whose new keys go into a tally, against each other and against swaps.
+//! One principal whose changes go through its head, against each other and against swaps.
 #![cfg(all(tollgate_loom, not(tollgate_shuttle)))]
 
 use loom::sync::Arc;
@@ -29,7 +29,7 @@ impl Model {
     }
 }
 
-/// The exact set holds two keys. The third goes to a layer or a table, and its value has a tally.
+/// The exact set holds two keys. The third goes to a layer. A table must grow for the fifth.
 fn model(key_limit: Option<u64>) -> Arc<Model> {
     let engine = Engine::new(config(1).default_quota(quota(8)).default_key_limit(key_limit).build().unwrap());
     let id = engine.intern("alice", 0);
@@ -47,22 +47,22 @@ fn race_for_two_keys(racers: [fn(&Model) -> [Decision; 2]; 2]) {
     }
 }
 
-/// A thread may be stopped before it has written its key. Another one tallies the next key, and
+/// A thread may be stopped before it has written its key. Another one admits the next key, and
 /// then asks for the first.
 #[test]
-fn racers_on_one_tallied_key() {
+fn racers_on_one_unfinished_key() {
     race_for_two_keys([|model| [Known, model.track(7)], |model| [model.track(8), model.track(7)]]);
 }
 
-/// The tally that a thread reads no longer names the key, so the thread must see it written.
+/// The head that a thread reads no longer names the key, so the thread must see it written.
 #[test]
-fn a_reader_against_an_earlier_tallied_key() {
+fn a_reader_against_an_earlier_change() {
     race_for_two_keys([|model| [model.track(7), model.track(8)], |model| [model.track(7), Known]]);
 }
 
-/// The next value must have all keys of the tally, and no key may come after it was made.
+/// The next value must have all keys of the head, and no key may come after it was made.
 #[test]
-fn tallied_keys_against_a_change() {
+fn new_keys_against_a_swap() {
     let swap_and_track = |model: &Model| {
         model.swap();
         [model.track(7), Known]
@@ -70,9 +70,9 @@ fn tallied_keys_against_a_change() {
     race_for_two_keys([|model| [model.track(7), model.track(8)], swap_and_track]);
 }
 
-/// A key with a source takes a swap, whose draft must not miss a key of the tally.
+/// A key with a source takes a swap, which must not miss a key of the head.
 #[test]
-fn a_tallied_key_against_a_draft() {
+fn a_new_key_against_one_with_a_source() {
     race_for_two_keys([
         |model| [model.track(7), Known],
         |model| [model.0.track_from(model.1, 5, 8, 0), Known],
@@ -81,7 +81,7 @@ fn a_tallied_key_against_a_draft() {
 
 /// The last place goes to one of two calls.
 #[test]
-fn racers_for_the_last_place_in_a_tally() {
+fn racers_for_the_last_place_in_a_table() {
     explore(3, || {
         let decisions = race(&model(Some(4)), [|model| model.track(7), |model| model.track(8)]);
         assert_eq!(decisions.iter().filter(|&&decision| decision == Admitted).count(), 1, "{decisions:?}");
@@ -97,9 +97,9 @@ fn the_key_that_took_the_last_place_is_not_refused() {
     });
 }
 
-/// A slow call may tally a key when its principal is idle by the time of a sweep.
+/// A slow call may admit a key when its principal is idle by the time of a sweep.
 #[test]
-fn a_tallied_key_against_a_sweep() {
+fn a_slow_key_against_a_sweep() {
     explore(2, || {
         let model = model(None);
         let [is_admitted, _] =
@@ -108,7 +108,7 @@ fn a_tallied_key_against_a_sweep() {
     });
 }
 
-/// A logout may be stopped between its swap and the word of its key.
+/// A logout may be stopped between the head and the word of its key.
 #[test]
 fn a_key_whose_end_was_seen_is_not_known() {
     explore(2, || {
@@ -150,7 +150,7 @@ fn racers_on_one_renewed_key() {
     });
 }
 
-/// The key ends in whichever period counts it, and the next value has the other renewal.
+/// The key ends in whichever period counts it, and the other renewal holds.
 #[test]
 fn renewed_keys_against_an_end() {
     explore(2, || {
@@ -161,13 +161,16 @@ fn renewed_keys_against_an_end() {
     });
 }
 
-/// Many keys take a swap, whose draft must not miss a renewal of the tally.
+/// The counts of the next value must not miss a renewal.
 #[test]
-fn a_renewed_key_against_a_draft() {
+fn a_renewed_key_against_a_swap() {
     explore(2, || {
         let model = model_with_due_keys();
-        let renew_many = |model: &Model| model.0.track_many(model.1, &[2, 2], 0, &mut [Known; 2]);
-        race(&model, [|model| _ = model.track(1), renew_many]);
+        let swap_and_renew = |model: &Model| {
+            model.swap();
+            model.0.track_many(model.1, &[2, 2], 0, &mut [Known; 2]);
+        };
+        race(&model, [|model| _ = model.track(1), swap_and_renew]);
         assert_eq!(renewed(&model), ([true; 3], 3));
     });
 }
@@ -181,5 +184,27 @@ fn a_renewal_against_a_new_key_for_its_place() {
         let [old, new] = race(&model, [|model| model.track(1), |model| model.0.track(model.1, 7, WINDOW)]);
         assert_ne!(matches!(old, Known | Admitted), new == Admitted, "{old:?}, {new:?}");
         assert_eq!(renewed(&model).1, 3);
+    });
+}
+
+/// A renewal changes two counts, and a reader must not add one from before to one from after it.
+#[test]
+fn a_renewed_key_counts_once_at_any_moment() {
+    explore(2, || {
+        let count = |model: &Model| assert_eq!(model.0.stats(model.1, PERIOD).unwrap().live_pids, 3);
+        race(&model_with_due_keys(), [count, |model| _ = model.track(1)]);
+    });
+}
+
+/// A closed head never changes, so it cannot show that a later value has ended the key.
+#[test]
+fn a_key_is_not_refused_beside_its_end_in_a_later_value() {
+    explore(2, || {
+        let passes = |model: &Model| model.0.refusal(model.1, None, 3, 0).is_none();
+        let swap_and_forget = |model: &Model| {
+            model.swap();
+            model.0.forget(model.1, 3, 0)
+        };
+        assert_eq!(race(&model(Some(3)), [swap_and_forget, passes]), [true, true]);
     });
 }
