@@ -109,6 +109,8 @@ fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
     assert!(bar(blue, "width") > 0.0);
     assert_eq!(bar(blue, "width"), bar(orange, "width"));
     assert_eq!(bar(blue, "x") + bar(blue, "width"), bar(orange, "x"));
+    assert_eq!(bar(">0.5</text>", " x="), bar(blue, "x"), "the scale names the end of the bar");
+    assert_eq!(bar(">2</text>", " x="), bar(orange, "x") + bar(orange, "width"));
     assert!(!directory.join("docs").exists(), "rows are missing");
     let all_rows = fs::read_to_string(directory.join("bench/report.md")).unwrap();
     assert!(all_rows.contains("777 ns") && !chart.contains("777 ns"), "a row that is not on the page");

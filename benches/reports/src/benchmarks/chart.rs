@@ -13,6 +13,7 @@ const OUR_FIGURE_X: f64 = 590.0;
 const PEERS_FIGURE_X: f64 = 660.0;
 const RATIO_X: f64 = 716.0;
 const BARS_X: f64 = 736.0;
+const TICK_DISTANCE: f64 = 36.0;
 const WIN_COLOUR: &str = "#0072B2";
 const LOSS_COLOUR: &str = "#D55E00";
 const DARK_MODE: &str = "@media (prefers-color-scheme:dark){svg{filter:invert(.92) hue-rotate(180deg)}}";
@@ -31,6 +32,13 @@ impl Scale {
 
     fn x(&self, ratio: f64) -> f64 {
         BARS_X + (WIDTH - MARGIN - BARS_X) * (ratio / self.lowest).log(self.highest / self.lowest)
+    }
+
+    /// The powers of two within the scale, or fewer if their labels would touch.
+    fn ticks(&self) -> impl Iterator<Item = f64> {
+        let step = (TICK_DISTANCE / (self.x(2.0) - self.x(1.0))).ceil() as i32;
+        let powers = self.lowest.log2().ceil() as i32..=self.highest.log2().floor() as i32;
+        powers.filter(move |power| power % step == 0).map(|power| 2_f64.powi(power))
     }
 }
 
@@ -61,7 +69,7 @@ pub fn svg(rows: &[Measured], machine: &str) -> String {
     let scale = Scale::of(rows);
     let tie_x = scale.x(1.0);
     let row_y = |index: usize| HEAD_Y + ROW_HEIGHT * (index + 1) as f64;
-    let height = row_y(rows.len() + 1) + MARGIN;
+    let height = row_y(rows.len() + 2) + MARGIN;
     let mut parts = vec![
         format!(r#"<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" viewBox="0 0 {WIDTH} {height}""#),
         format!(r#"font-family="sans-serif" font-size="12"><style>{DARK_MODE}</style>"#),
@@ -84,12 +92,18 @@ pub fn svg(rows: &[Measured], machine: &str) -> String {
         if index % 2 == 0 {
             parts.push(rectangle(0.0, WIDTH, y, ROW_HEIGHT, "#F3F4F6"));
         }
+        for x in scale.ticks().map(|tick| scale.x(tick)) {
+            parts.push(rectangle(x - 0.5, x + 0.5, y, ROW_HEIGHT, "#D1D9E0"));
+        }
         let ratio = ratio.of_best;
         let [ours, peers] = [ours, peers].map(|&figure| format!("{} {}", rounded(figure), row.unit));
         parts.extend(cells(y, [row.name, row.peer, &ours, &peers, &format!("{ratio:.2}")]));
         let colour = if ratio <= 1.0 { WIN_COLOUR } else { LOSS_COLOUR };
         parts.push(rectangle(tie_x, scale.x(ratio), y, 14.0, colour));
         parts.push(rectangle(tie_x - 0.5, tie_x + 0.5, y, ROW_HEIGHT, "#59636E"));
+    }
+    for tick in scale.ticks() {
+        parts.push(text(scale.x(tick), row_y(rows.len()), "middle", &tick.to_string()));
     }
     parts.push(text(MARGIN, height - ROW_HEIGHT, "start", machine));
     parts.join("\n") + "\n</svg>\n"
