@@ -35,8 +35,8 @@ fn a_page_without_markers_is_an_error_and_does_not_change() {
 }
 
 /// The directory of the report, after rounds that each wrote this one file.
-fn report_after(file: &str, rounds: &[Value]) -> PathBuf {
-    let directory = directory(file, &[]);
+fn report_after(test: &str, file: &str, rounds: &[Value]) -> PathBuf {
+    let directory = directory(test, &[]);
     for (number, results) in (1..).zip(rounds) {
         let round = directory.join(format!("bench/round-{number}"));
         fs::create_dir_all(&round).unwrap();
@@ -48,8 +48,8 @@ fn report_after(file: &str, rounds: &[Value]) -> PathBuf {
 }
 
 /// The only row of that report.
-fn row_after(file: &str, rounds: &[Value]) -> Value {
-    let report = fs::read(report_after(file, rounds).join("bench/report.json")).unwrap();
+fn row_after(test: &str, file: &str, rounds: &[Value]) -> Value {
+    let report = fs::read(report_after(test, file, rounds).join("bench/report.json")).unwrap();
     let [row] = serde_json::from_slice(&report).unwrap();
     row
 }
@@ -65,7 +65,7 @@ fn each_contestant_counts_with_its_best_round() {
     };
     let first = json!([jmh("tollgateTrack", [60.0, 70.0]), jmh("caffeine", [45.0, 40.0])]);
     let second = json!([jmh("tollgateTrack", [35.0, 30.0]), jmh("caffeine", [60.0, 70.0])]);
-    let row = row_after("jmh.json", &[first, second]);
+    let row = row_after("best", "jmh.json", &[first, second]);
     assert_eq!(row["ratio"], 0.75);
     assert_eq!(row["spread"], json!([0.5, 1.5]));
     assert_eq!(row["met"], true);
@@ -81,7 +81,7 @@ fn a_slow_run_of_one_thread_does_not_hide_what_two_cost() {
             "known_1000/fastbloom_shared": [10.0],
         })
     };
-    let row = row_after("contention.json", &[round(40.0), round(20.0)]);
+    let row = row_after("slow", "contention.json", &[round(40.0), round(20.0)]);
     assert_eq!(row["ratio"], 1.5);
     assert_eq!(row["met"], false);
 }
@@ -96,7 +96,7 @@ fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
         "alone/first/tollgate": [777.0],
         "alone/first/dashmap": [100.0],
     });
-    let directory = report_after("simple.json", &[round.clone(), round]);
+    let directory = report_after("chart", "simple.json", &[round.clone(), round]);
     let chart = fs::read_to_string(directory.join("bench/benchmarks.svg")).unwrap();
     for text in ["32.0 bits", "governor with DashMap", "Measured in 2 rounds"] {
         assert!(chart.contains(text), "the chart lacks {text}");
@@ -118,6 +118,14 @@ fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
     let report: Value =
         serde_json::from_slice(&fs::read(directory.join("bench/report.json")).unwrap()).unwrap();
     assert_eq!(report[0]["met"], false, "32 bits are too many, whatever the peer takes");
+}
+
+#[test]
+fn more_throughput_on_two_threads_is_a_win() {
+    let round = json!({ "filter_new/tollgate": [100.0], "filter_new/tollgate_two": [120.0] });
+    let row = row_after("throughput", "simple.json", &[round]);
+    assert_eq!(row["ratio"], 0.6);
+    assert_eq!(row["met"], false, "each thread is a fifth slower");
 }
 
 #[test]

@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 pub enum Source {
     /// A file that one of our own benchmarks wrote, and a key in it: a number for each process.
     Ours(&'static str, &'static str),
+    /// Like `Ours`, but halved: in the time of one thread's call, two threads handle two keys.
+    BothThreads(&'static str, &'static str),
     /// A JMH benchmark by class and method, and its perLayer parameter: the nanoseconds of each
     /// process's best iteration.
     Jmh(&'static str, Option<u64>),
@@ -58,6 +60,9 @@ impl Results {
         let rounds = self.0.iter();
         let all: Vec<_> = match source {
             Source::Ours(file, key) => rounds.filter_map(|round| round.ours(file, key)).flatten().collect(),
+            Source::BothThreads(file, key) => {
+                self.values(Source::Ours(file, key))?.iter().map(|time| time / 2.0).collect()
+            }
             Source::Jmh(name, per_layer) => {
                 rounds.filter_map(|round| round.of_jmh(name, per_layer)).flatten().collect()
             }

@@ -1,6 +1,6 @@
 //! The rows of the report. To add one, add it to a list here.
 
-use super::results::Source::{self, Jmh, Ours, Quotient};
+use super::results::Source::{self, BothThreads, Jmh, Ours, Quotient};
 
 /// The highest value that is aimed at.
 #[derive(Clone, Copy)]
@@ -94,8 +94,8 @@ pub const ON_PAGE: &[Row] = &[
     Row::new("Filter: insert a key again", simple("million/known/tollgate"), RING, simple("million/known/fastbloom")),
     Row::new("Filter: insert a new key", simple("million/new/tollgate"), RING, simple("million/new/fastbloom")).at_most(0.85),
     Row::new("Filter: insert a new key", simple("million/new/tollgate"), SBBF_RING, simple("million/new/sbbf")),
-    Row::new("Filter: insert a new key, on two threads", simple("filter_new/tollgate_two"), RING, simple("filter_new/peer_two")).at_most(1.0).in_readme(),
-    Row::new("Filter: insert a new key, on two threads", simple("filter_new/tollgate_two"), "the same on one thread", simple("filter_new/tollgate")).at_most(1.15),
+    Row::new("Filter: insert a new key, on two threads", BothThreads("simple", "filter_new/tollgate_two"), RING, BothThreads("simple", "filter_new/peer_two")).at_most(1.0).in_readme(),
+    Row::new("Filter: insert a new key, on two threads", BothThreads("simple", "filter_new/tollgate_two"), "the same on one thread", simple("filter_new/tollgate")).at_most(1.15 / 2.0),
     Row::new("Filter: insert a new string", simple("probabilistic/new/tollgate"), "probabilistic-rs", simple("probabilistic/new/peer")),
     Row::new("Filter: memory for a key", simple("bits/expected/tollgate"), RING, simple("bits/expected/fastbloom")).in_unit("bits").figure_at_most(30.0),
     Row::new("Filter in Java: insert a new key", Jmh("FilterNew.tollgate", None), "commons-collections", Jmh("FilterNew.commons", None)).at_most(1.1),
