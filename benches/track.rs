@@ -6,7 +6,7 @@
 mod common;
 
 use common::turns::{compare, drawn_from, key_count, take_turns, Results, REQUEST};
-use common::{fastbloom, quick, roomy, sleep_in_other_threads, xxh3, Gate};
+use common::{fastbloom, quick, resident_bytes, roomy, sleep_in_other_threads, xxh3, Gate};
 use common::{Random, LAYERS, PERIOD, RATE, STRANGERS};
 use foldhash::fast::RandomState as FastHash;
 use std::hint::black_box;
@@ -181,13 +181,6 @@ fn new_keys() -> Results {
     many.check();
     assert!(seen as f64 <= 2.0 * RATE * inserted as f64, "{seen} of {inserted} seen");
     results
-}
-
-/// The memory of this process, on Linux.
-fn resident_bytes() -> f64 {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
-    line.trim().trim_end_matches(" kB").parse::<f64>().unwrap() * 1024.0
 }
 
 /// 10,000 tenants at their limit of 1,000 keys. A request has keys of one tenant. papaya holds each

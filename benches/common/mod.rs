@@ -95,11 +95,17 @@ impl Gate {
 /// a principal looks at each of them, in case it is reading the old one.
 pub fn sleep_in_other_threads(sleepers: usize) {
     let gate = Arc::new(Gate::new(roomy()));
+    sleep_after(sleepers, move || assert!(!gate.engine.contains(gate.alice, 0, gate.now)));
+}
+
+/// Starts threads that make one call, and then sleep until the process ends.
+pub fn sleep_after(sleepers: usize, call: impl Fn() + Clone + Send + 'static) {
     let ready = Arc::new(Barrier::new(sleepers + 1));
     for _ in 0..sleepers {
-        let (gate, ready) = (Arc::clone(&gate), Arc::clone(&ready));
+        let call = call.clone();
+        let ready = Arc::clone(&ready);
         std::thread::spawn(move || {
-            assert!(!gate.engine.contains(gate.alice, 0, gate.now));
+            call();
             ready.wait();
             loop {
                 std::thread::park();
@@ -107,6 +113,13 @@ pub fn sleep_in_other_threads(sleepers: usize) {
         });
     }
     ready.wait();
+}
+
+/// The memory of this process, on Linux.
+pub fn resident_bytes() -> f64 {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap();
+    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
+    line.trim().trim_end_matches(" kB").parse::<f64>().unwrap() * 1024.0
 }
 
 /// xorshift64.

@@ -13,6 +13,7 @@
 use super::{publish, quick, Random};
 use std::collections::BTreeMap;
 use std::hint::black_box;
+use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -72,8 +73,8 @@ fn in_own_process(comparison: &str) -> Results {
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
-/// The `main` of a benchmark. An argument chooses one comparison, and `PROCESSES=3` runs it three
-/// times.
+/// The `main` of a benchmark. An argument chooses one comparison or a group: `tenants` includes
+/// `tenants/small/alone`. `PROCESSES=3` runs each three times.
 pub fn compare(benchmark: &str, comparisons: &[Comparison]) {
     if let Ok(chosen) = std::env::var("COMPARISON") {
         let (_, run) = comparisons.iter().find(|(name, _)| *name == chosen).expect("a comparison");
@@ -81,7 +82,9 @@ pub fn compare(benchmark: &str, comparisons: &[Comparison]) {
     }
     let chosen = std::env::args().skip(1).find(|argument| !argument.starts_with('-'));
     let names = comparisons.iter().map(|(name, _)| *name);
-    let names: Vec<_> = names.filter(|name| chosen.as_deref().is_none_or(|chosen| chosen == *name)).collect();
+    let names: Vec<_> = names
+        .filter(|name| chosen.as_deref().is_none_or(|chosen| Path::new(name).starts_with(chosen)))
+        .collect();
     if names.is_empty() {
         return;
     }

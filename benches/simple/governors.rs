@@ -77,4 +77,11 @@ impl WithDashMap {
         }
         passes
     }
+
+    #[inline]
+    pub fn forget(&self, tenant: &str, key: u64) -> bool {
+        let now = since(self.start).as_secs();
+        let removed = self.active.remove(&self.hash.hash_one((tenant, key)));
+        removed.is_some_and(|(_, expiry)| now < expiry.into_inner())
+    }
 }

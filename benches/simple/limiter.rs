@@ -1,63 +1,164 @@
-//! Follows 1,000 tenants from their first key to their quota of 1,000, and into the next period.
+//! Follows tenants from their first key to their limits, and into the next period.
+//!
+//! Tollgate has a key limit and a quota of the same size. The peers have only the quota. Each
+//! comparison needs its own process, because arc-swap's list of threads never shrinks.
 
 use crate::clock::{next_period, since};
 use crate::common::turns::Results;
-use crate::common::{quick, shuffled, sleep_in_other_threads};
+use crate::common::{quick, resident_bytes, shuffled, sleep_after};
 use crate::governors::{WithDashMap, WithMoka};
 use crate::timer::Timer;
+use std::ops::Range;
+use std::sync::Arc;
 use std::time::Instant;
 use tollgate::{KeyLimiter, Quota};
 
-const PER_TENANT: u32 = 1_000;
-/// Tollgate keeps so many keys of a tenant in a small set, which it replaces for each new one.
+/// So many keys of a tenant are timed apart, or the later ones would hide their cost.
 const FIRST_KEYS: u32 = 64;
 
-/// The index of a tenant, and a key.
-type Call = (usize, u64);
-
-fn passed(names: &[String], calls: &[Call], check: impl Fn(&str, u64) -> bool) -> usize {
-    calls.iter().filter(|&&(tenant, key)| check(&names[tenant], key)).count()
+#[derive(Clone, Copy, PartialEq)]
+pub struct Size {
+    tenants: u32,
+    keys: u32,
 }
 
-pub fn calls(comparison: &str, sleepers: usize) -> Results {
-    sleep_in_other_threads(sleepers);
-    let tenants = if quick() { 50 } else { 1_000 };
-    let names: Vec<_> = (0..tenants).map(|tenant| format!("tenant-{tenant}")).collect();
-    let of_all_tenants = |keys: std::ops::Range<u32>| {
-        shuffled(keys.flat_map(|key| (0..tenants).map(move |tenant| (tenant, u64::from(key)))))
-    };
-    let active = of_all_tenants(0..PER_TENANT);
+pub const SMALL: Size = Size { tenants: 100_000, keys: 5 };
+pub const LARGE: Size = Size { tenants: 1_000, keys: 1_000 };
 
+/// The index of a tenant, and a key.
+type Call = (u32, u32);
+
+/// The calls of each phase, in random order. They exist before any memory is measured.
+struct Workload {
+    names: Vec<String>,
+    new_tenants: Vec<Call>,
+    first_keys: Vec<Call>,
+    later_keys: Vec<Call>,
+    active: Vec<Call>,
+    /// These use up the tokens that have come since the first key.
+    spare: Vec<Call>,
+    refused: Vec<Call>,
+    forgotten: Vec<Call>,
+}
+
+impl Workload {
+    fn new(tenants: u32, keys: u32) -> Self {
+        let of_all_tenants =
+            |keys: Range<u32>| shuffled(keys.flat_map(|key| (0..tenants).map(move |tenant| (tenant, key))));
+        Self {
+            names: (0..tenants).map(|tenant| format!("tenant-{tenant}")).collect(),
+            new_tenants: of_all_tenants(0..1),
+            first_keys: of_all_tenants(1..keys.min(FIRST_KEYS)),
+            later_keys: of_all_tenants(FIRST_KEYS..keys),
+            active: of_all_tenants(0..keys),
+            spare: of_all_tenants(keys..keys + keys / 10),
+            refused: of_all_tenants(2 * keys..3 * keys),
+            forgotten: of_all_tenants(0..keys / 5),
+        }
+    }
+
+    fn count_true(&self, calls: &[Call], call: impl Fn(&str, u64) -> bool) -> usize {
+        calls.iter().filter(|&&(tenant, key)| call(&self.names[tenant as usize], key.into())).count()
+    }
+
+    /// A phase that changes the tenants takes one turn, because the best of several would leave
+    /// out the growth of tables.
+    fn fill(&self, timer: &mut Timer, contestant: &str, check: impl Fn(&str, u64) -> bool) {
+        let mut handle = |calls: &[Call]| self.count_true(calls, &check);
+        timer.turn(format!("tenant/{contestant}"), &self.new_tenants, true, &mut handle);
+        timer.turn(format!("first/{contestant}"), &self.first_keys, true, &mut handle);
+        if !self.later_keys.is_empty() {
+            timer.turn(format!("new/{contestant}"), &self.later_keys, true, &mut handle);
+        }
+    }
+
+    fn check_at_limit(&self, timer: &mut Timer, contestant: &str, check: impl Fn(&str, u64) -> bool) {
+        let mut handle = |calls: &[Call]| self.count_true(calls, &check);
+        for turn in self.active.chunks(self.active.len() / 20) {
+            timer.turn(format!("known/{contestant}"), turn, true, &mut handle);
+        }
+        handle(&self.spare);
+        for turn in self.refused.chunks(self.refused.len() / 4) {
+            timer.turn(format!("refused/{contestant}"), turn, false, &mut handle);
+        }
+    }
+
+    fn renew(&self, timer: &mut Timer, contestant: &str, check: impl Fn(&str, u64) -> bool) {
+        let mut handle = |calls: &[Call]| self.count_true(calls, &check);
+        timer.turn(format!("renewed/{contestant}"), &self.active, true, &mut handle);
+    }
+
+    fn forget(&self, timer: &mut Timer, contestant: &str, forget: impl Fn(&str, u64) -> bool) {
+        let mut handle = |calls: &[Call]| self.count_true(calls, &forget);
+        timer.turn(format!("forget/{contestant}"), &self.forgotten, true, &mut handle);
+    }
+}
+
+fn limiter(tenants: u32, keys: u32) -> Arc<KeyLimiter> {
     let start = Instant::now();
-    let quota = Quota::per_hour(PER_TENANT.into(), 1.0).unwrap();
-    let ours = KeyLimiter::builder().quota(quota).clock(move || since(start)).build().unwrap();
-    let dashmap = WithDashMap::new(PER_TENANT, active.len());
-    let moka = WithMoka::new(PER_TENANT, active.len());
-    let mut ours = |calls: &[Call]| passed(&names, calls, |tenant, key| ours.check(tenant, key).is_ok());
-    let mut dashmap = |calls: &[Call]| passed(&names, calls, |tenant, key| dashmap.check(tenant, key));
-    let mut moka = |calls: &[Call]| passed(&names, calls, |tenant, key| moka.check(tenant, key));
+    let quota = Quota::per_hour(keys.into(), 1.0).unwrap();
+    let builder = KeyLimiter::builder().key_limit(keys.into()).quota(quota).max_tenants(tenants * 5 / 4);
+    Arc::new(builder.clock(move || since(start)).build().unwrap())
+}
 
+/// Also returns by how many bytes the process has grown.
+fn with_growth<T>(work: impl FnOnce() -> T) -> (T, f64) {
+    let before = resident_bytes();
+    let result = work();
+    (result, resident_bytes() - before)
+}
+
+pub fn calls(comparison: &str, size: Size, sleepers: usize) -> Results {
+    let tenants = if quick() { size.tenants / 20 } else { size.tenants };
+    let work = Workload::new(tenants, size.keys);
     let mut timer = Timer::default();
-    let mut phase = |name: &str, calls: &[Call], turns: usize, passes: bool| {
-        let mut measure = |contestant: &str, handle: &mut dyn FnMut(&[Call]) -> usize| {
-            if !passes {
-                // Uses up the tokens that have come since the first key.
-                handle(&of_all_tenants(PER_TENANT..PER_TENANT + 100));
-            }
-            for turn in calls.chunks(calls.len().div_ceil(turns)) {
-                timer.turn(format!("{name}/{contestant}"), turn, passes, handle);
-            }
-        };
-        measure("tollgate", &mut ours);
-        measure("dashmap", &mut dashmap);
-        measure("moka", &mut moka);
-    };
-    // New keys take one turn, because the best of several would leave out the growth of tables.
-    phase("first", &of_all_tenants(0..FIRST_KEYS), 1, true);
-    phase("new", &of_all_tenants(FIRST_KEYS..PER_TENANT), 1, true);
-    phase("known", &active, 20, true);
-    phase("refused", &of_all_tenants(2 * PER_TENANT..3 * PER_TENANT), 4, false);
+
+    // Tollgate comes first, so that it cannot grow into memory that a peer has freed.
+    let (ours, empty_bytes) = with_growth(|| limiter(tenants, size.keys));
+    let shared = Arc::clone(&ours);
+    sleep_after(sleepers, move || shared.check("sleepers", 0).unwrap());
+    let check_ours = |tenant: &str, key: u64| ours.check(tenant, key).is_ok();
+    let ((), added_bytes) = with_growth(|| work.fill(&mut timer, "tollgate", check_ours));
+    let counted_bytes = ours.memory_bytes() as f64;
+
+    let (dashmap, peers_empty_bytes) = with_growth(|| WithDashMap::new(size.keys, work.active.len()));
+    let check_dashmap = |tenant: &str, key| dashmap.check(tenant, key);
+    let ((), peers_added_bytes) = with_growth(|| work.fill(&mut timer, "dashmap", check_dashmap));
+
+    work.check_at_limit(&mut timer, "tollgate", check_ours);
+    work.check_at_limit(&mut timer, "dashmap", check_dashmap);
     next_period();
-    phase("renewed", &active[..active.len() / 10], 1, true);
-    timer.results(comparison)
+    work.renew(&mut timer, "tollgate", check_ours);
+    work.renew(&mut timer, "dashmap", check_dashmap);
+    work.forget(&mut timer, "tollgate", |tenant, key| ours.forget(tenant, key));
+    work.forget(&mut timer, "dashmap", |tenant, key| dashmap.forget(tenant, key));
+    assert_eq!(ours.refused_for_room(), 0);
+
+    if size == LARGE {
+        let moka = WithMoka::new(size.keys, work.active.len());
+        let check_moka = |tenant: &str, key| moka.check(tenant, key);
+        work.fill(&mut timer, "moka", check_moka);
+        work.check_at_limit(&mut timer, "moka", check_moka);
+        work.renew(&mut timer, "moka", check_moka);
+    }
+
+    let mut results = timer.results(comparison);
+    for (name, bytes) in [
+        ("counted", counted_bytes),
+        ("resident", empty_bytes + added_bytes),
+        ("dashmap", peers_empty_bytes + peers_added_bytes),
+    ] {
+        results.push((format!("{comparison}/bytes/{name}"), bytes / f64::from(tenants)));
+    }
+    print_ratios(&results);
+    results
+}
+
+/// Shows the effect of a change without a build of the report.
+fn print_ratios(results: &Results) {
+    for (name, ours) in results.iter().filter(|(name, _)| name.ends_with("/tollgate")) {
+        let phase = name.trim_end_matches("/tollgate");
+        let (_, peers) = results.iter().find(|(name, _)| *name == format!("{phase}/dashmap")).unwrap();
+        eprintln!("{phase:<32} {ours:>6.0} ns / {peers:>4.0} ns = {:>5.2}", ours / peers);
+    }
 }

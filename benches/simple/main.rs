@@ -23,8 +23,10 @@ fn main() {
             ("filter_memory", filter::memory),
             ("filter_slowest", filter::slowest),
             ("limiter", threads::limiter),
-            ("limiter_alone", || limiter::calls("alone", 0)),
-            ("limiter_sleepers", || limiter::calls("sleepers", 200)),
+            ("tenants/small/alone", || limiter::calls("tenants/small/alone", limiter::SMALL, 0)),
+            ("tenants/small/sleepers", || limiter::calls("tenants/small/sleepers", limiter::SMALL, 200)),
+            ("tenants/large/alone", || limiter::calls("tenants/large/alone", limiter::LARGE, 0)),
+            ("tenants/large/sleepers", || limiter::calls("tenants/large/sleepers", limiter::LARGE, 200)),
         ],
     );
 }

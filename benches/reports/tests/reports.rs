@@ -91,10 +91,10 @@ fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
     let round = json!({
         "bits/expected/tollgate": [32.0],
         "bits/expected/fastbloom": [64.0],
-        "alone/refused/tollgate": [200.0],
-        "alone/refused/dashmap": [100.0],
-        "alone/first/tollgate": [777.0],
-        "alone/first/dashmap": [100.0],
+        "tenants/large/alone/refused/tollgate": [200.0],
+        "tenants/large/alone/refused/dashmap": [100.0],
+        "tenants/large/alone/first/tollgate": [777.0],
+        "tenants/large/alone/first/dashmap": [100.0],
     });
     let directory = report_after("chart", "simple.json", &[round.clone(), round]);
     let chart = fs::read_to_string(directory.join("bench/benchmarks.svg")).unwrap();
@@ -126,6 +126,29 @@ fn more_throughput_on_two_threads_is_a_win() {
     let row = row_after("throughput", "simple.json", &[round]);
     assert_eq!(row["ratio"], 0.6);
     assert_eq!(row["met"], false, "each thread is a fifth slower");
+}
+
+#[test]
+fn the_limiter_has_a_column_and_a_target_for_each_case() {
+    let round = json!({
+        "tenants/small/alone/tenant/tollgate": [400.0],
+        "tenants/small/alone/tenant/dashmap": [100.0],
+        "tenants/small/sleepers/tenant/tollgate": [3000.0],
+        "tenants/small/sleepers/tenant/dashmap": [200.0],
+        "tenants/large/alone/bytes/counted": [9000.0],
+        "tenants/large/alone/bytes/dashmap": [100.0],
+    });
+    let directory = report_after("tenants", "simple.json", &[round]);
+    let report = fs::read_to_string(directory.join("bench/report.md")).unwrap();
+    let report = report.split_whitespace().collect::<Vec<_>>().join(" ");
+    for text in [
+        "| add a tenant | 4.00 | 15.00 | | |",
+        "| a tenant's memory, counted | | | 9000 bytes | |",
+        "≤ 3.00 **missed**",
+        "2 targets met, 1 missed",
+    ] {
+        assert!(report.contains(text), "the report lacks {text}: {report}");
+    }
 }
 
 #[test]

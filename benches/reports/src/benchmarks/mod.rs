@@ -9,6 +9,7 @@ mod machine;
 mod ratio;
 mod results;
 mod rows;
+mod tenants;
 
 use ratio::{least, Ratio};
 use results::Results;
@@ -22,16 +23,16 @@ const COLUMNS: [&str; 6] = ["what", "peer", "Tollgate", "peer's", "ratio", "spre
 
 /// A row with its numbers.
 struct Measured {
-    row: &'static Row,
+    row: Row,
     ours: f64,
     peers: f64,
     ratio: Ratio,
 }
 
 impl Measured {
-    fn of(row: &'static Row, results: &Results) -> Option<Self> {
+    fn of(row: &Row, results: &Results) -> Option<Self> {
         let (ours, peers) = (results.values(row.ours)?, results.values(row.peers)?);
-        Some(Self { row, ours: least(&ours), peers: least(&peers), ratio: Ratio::of(&ours, &peers) })
+        Some(Self { row: *row, ours: least(&ours), peers: least(&peers), ratio: Ratio::of(&ours, &peers) })
     }
 
     /// The highest ratio that is aimed at.
@@ -116,21 +117,23 @@ fn for_readme(rows: &[Measured]) -> String {
 
 pub fn write() -> Result<(), String> {
     let results = Results::find();
-    let measure = |rows: &'static [Row]| rows.iter().filter_map(|row| Measured::of(row, &results));
-    let on_page: Vec<_> = measure(ON_PAGE).collect();
-    let measured: Vec<_> = measure(ON_PAGE).chain(measure(OTHERS)).collect();
+    let measure = |row| Measured::of(row, &results);
+    let all_rows = [ON_PAGE, &tenants::rows(), OTHERS].concat();
+    let on_page: Vec<_> = ON_PAGE.iter().filter_map(measure).collect();
+    let measured: Vec<_> = all_rows.iter().filter_map(measure).collect();
+    let tenants = tenants::table(&results);
     let targets: Vec<_> = measured.iter().filter_map(Measured::json).collect();
     output::write(&crate::target_dir().join("bench/report.json"), &format!("{:#}\n", json!(targets)))?;
 
     let machine = machine::describe(results.rounds(), results.jvm());
     let chart = chart::svg(&on_page, &machine);
     output::write(&crate::target_dir().join("bench/benchmarks.svg"), &chart)?;
-    let missing = ON_PAGE.len() + OTHERS.len() - measured.len();
+    let missing = all_rows.len() - measured.len();
     // A quick run only shows that the benchmarks work. Its numbers are not good enough for the
     // page.
     let is_quick = std::env::var_os("QUICK").is_some_and(|value| value != "0" && !value.is_empty());
     if missing == 0 && !is_quick {
-        let table = format!("{}\n{machine}\n", for_page(&on_page));
+        let table = format!("{}\n{tenants}\n{machine}\n", for_page(&on_page));
         crate::replace_part(Path::new("docs/measurements.md"), "make bench", &table)?;
         crate::replace_part(Path::new("README.md"), "make bench", &for_readme(&on_page))?;
         output::write(Path::new("docs/benchmarks.svg"), &chart)?;
@@ -138,8 +141,9 @@ pub fn write() -> Result<(), String> {
     let count = |is_met| measured.iter().filter(|row| row.is_met() == Some(is_met)).count();
     let [met, missed] = [true, false].map(count);
     let all = with_targets(&measured);
-    let report =
-        format!("{all}\n{machine}\n\n{met} targets met, {missed} missed; {missing} rows not measured\n");
+    let report = format!(
+        "{all}\n{tenants}\n{machine}\n\n{met} targets met, {missed} missed; {missing} rows not measured\n"
+    );
     output::write(&crate::target_dir().join("bench/report.md"), &report)?;
     output::print(report)
 }

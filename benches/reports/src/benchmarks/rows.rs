@@ -11,6 +11,7 @@ pub enum Target {
 }
 
 /// One comparison.
+#[derive(Clone, Copy)]
 pub struct Row {
     pub name: &'static str,
     pub unit: &'static str,
@@ -76,7 +77,7 @@ const fn from_java(benchmark: &'static str) -> Source {
 const FASTBLOOM: &str = "fastbloom";
 const RING: &str = "fastbloom in a ring";
 const SBBF_RING: &str = "sbbf-rs in a ring";
-const DASHMAP: &str = "governor with DashMap";
+pub const DASHMAP: &str = "governor with DashMap";
 const MOKA: &str = "governor with moka";
 const PAPAYA: &str = "papaya";
 const FOUR_LOOKUPS: &str = "four look-ups in fastbloom";
@@ -86,7 +87,8 @@ const APART: &str = "an engine for each thread";
 const SENSOR: &str = "Kafka's Sensor with a Rate";
 const SENSOR_TIME: Source = Jmh("RateRecord.kafkaSensor", None);
 
-/// What a user chooses by. docs/measurements.md and its chart show these.
+/// What a user chooses by. docs/measurements.md and its chart show these. tenants.rs has the
+/// targets of the limiter's calls.
 #[rustfmt::skip]
 pub const ON_PAGE: &[Row] = &[
     Row::new("Filter: look up a key", simple("million/present/tollgate"), RING, simple("million/present/fastbloom")).at_most(0.8).in_readme(),
@@ -100,12 +102,11 @@ pub const ON_PAGE: &[Row] = &[
     Row::new("Filter: memory for a key", simple("bits/expected/tollgate"), RING, simple("bits/expected/fastbloom")).in_unit("bits").figure_at_most(30.0),
     Row::new("Filter in Java: insert a new key", Jmh("FilterNew.tollgate", None), "commons-collections", Jmh("FilterNew.commons", None)).at_most(1.1),
 
-    Row::new("Limiter: allow an active key", simple("alone/known/tollgate"), DASHMAP, simple("alone/known/dashmap")).at_most(1.3),
-    Row::new("Limiter: allow a new key", simple("alone/new/tollgate"), DASHMAP, simple("alone/new/dashmap")).at_most(1.5),
-    Row::new("Limiter: refuse a key", simple("alone/refused/tollgate"), DASHMAP, simple("alone/refused/dashmap")).at_most(2.0).in_readme(),
-    Row::new("Limiter: allow an active key", simple("alone/known/tollgate"), MOKA, simple("alone/known/moka")),
-    Row::new("Limiter: renew a key, beside 200 idle threads", simple("sleepers/renewed/tollgate"), "the same without them", simple("alone/renewed/tollgate")).at_most(1.5),
-    Row::new("Limiter: first 64 keys, beside 200 idle threads", simple("sleepers/first/tollgate"), DASHMAP, simple("sleepers/first/dashmap")),
+    Row::new("Limiter: allow an active key, small tenants", simple("tenants/small/alone/known/tollgate"), DASHMAP, simple("tenants/small/alone/known/dashmap")),
+    Row::new("Limiter: allow an active key", simple("tenants/large/alone/known/tollgate"), DASHMAP, simple("tenants/large/alone/known/dashmap")),
+    Row::new("Limiter: allow a new key", simple("tenants/large/alone/new/tollgate"), DASHMAP, simple("tenants/large/alone/new/dashmap")),
+    Row::new("Limiter: refuse a key", simple("tenants/large/alone/refused/tollgate"), DASHMAP, simple("tenants/large/alone/refused/dashmap")).in_readme(),
+    Row::new("Limiter: allow an active key", simple("tenants/large/alone/known/tollgate"), MOKA, simple("tenants/large/alone/known/moka")),
     Row::new("Limiter: memory for a key", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
     Row::new("Limiter in Java: check a key", Jmh("LimiterCheck.tollgate", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4j", None)).at_most(1.1),
 
@@ -174,16 +175,11 @@ pub const OTHERS: &[Row] = &[
     Row::new("LayeredBloomFilter in Java, known, many", Jmh("FilterInsert.tollgateMany", None), "commons-collections", Jmh("FilterInsert.commonsMany", None)).at_most(0.3),
     Row::new("LayeredBloomFilter in Java, new, many", Jmh("FilterNew.tollgateMany", None), "commons-collections", Jmh("FilterNew.commonsMany", None)).at_most(0.3),
 
-    Row::new("KeyLimiter, known, 10^6 keys, 200 threads sleep", simple("sleepers/known/tollgate"), DASHMAP, simple("sleepers/known/dashmap")).at_most(1.3),
-    Row::new("KeyLimiter, refused, 10^6 keys, 200 threads sleep", simple("sleepers/refused/tollgate"), DASHMAP, simple("sleepers/refused/dashmap")),
-    Row::new("KeyLimiter, new, 10^6 keys, 200 threads sleep", simple("sleepers/new/tollgate"), DASHMAP, simple("sleepers/new/dashmap")),
-    Row::new("KeyLimiter, a tenant's first 64 keys", simple("alone/first/tollgate"), DASHMAP, simple("alone/first/dashmap")),
-    Row::new("KeyLimiter, first use in a period", simple("alone/renewed/tollgate"), DASHMAP, simple("alone/renewed/dashmap")),
-    Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("sleepers/renewed/tollgate"), DASHMAP, simple("sleepers/renewed/dashmap")),
-    Row::new("KeyLimiter, a tenant's first 64 keys", simple("alone/first/tollgate"), MOKA, simple("alone/first/moka")),
-    Row::new("KeyLimiter, a tenant's first 64 keys, 200 threads sleep", simple("sleepers/first/tollgate"), MOKA, simple("sleepers/first/moka")),
-    Row::new("KeyLimiter, first use in a period", simple("alone/renewed/tollgate"), MOKA, simple("alone/renewed/moka")),
-    Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("sleepers/renewed/tollgate"), MOKA, simple("sleepers/renewed/moka")),
+    Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("tenants/large/sleepers/renewed/tollgate"), "the same without them", simple("tenants/large/alone/renewed/tollgate")).at_most(1.5),
+    Row::new("KeyLimiter, a tenant's first 64 keys", simple("tenants/large/alone/first/tollgate"), MOKA, simple("tenants/large/alone/first/moka")),
+    Row::new("KeyLimiter, a tenant's first 64 keys, 200 threads sleep", simple("tenants/large/sleepers/first/tollgate"), MOKA, simple("tenants/large/sleepers/first/moka")),
+    Row::new("KeyLimiter, first use in a period", simple("tenants/large/alone/renewed/tollgate"), MOKA, simple("tenants/large/alone/renewed/moka")),
+    Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("tenants/large/sleepers/renewed/tollgate"), MOKA, simple("tenants/large/sleepers/renewed/moka")),
     Row::new("KeyLimiter, known", simple("limiter_known/tollgate"), MOKA, simple("limiter_known/peer")).at_most(0.5),
     Row::new("KeyLimiter, known, two threads", simple("limiter_known/tollgate_two"), MOKA, simple("limiter_known/peer_two")).at_most(0.5),
     Row::new("KeyLimiter, refused", simple("limiter_refused/tollgate"), MOKA, simple("limiter_refused/peer")).at_most(1.0),
