@@ -152,6 +152,21 @@ fn the_limiter_has_a_column_and_a_target_for_each_case() {
 }
 
 #[test]
+fn logins_in_java_are_compared_by_cpu_time() {
+    let jmh = |method: &str, iterations: [f64; 2]| {
+        json!({
+            "benchmark": format!("io.tollgate.bench.LimiterLogins.{method}"),
+            "primaryMetric": { "scoreUnit": "ns/op", "rawData": [[100.0, 100.0]] },
+            "secondaryMetrics": { "cpuNanos": { "rawData": [iterations] } },
+        })
+    };
+    let round = json!([jmh("tollgate", [250.0, 200.0]), jmh("caffeine", [100.0, 110.0])]);
+    let row = row_after("cpu", "jmh.json", &[round]);
+    assert_eq!(row["ratio"], 2.0);
+    assert_eq!(row["met"], false);
+}
+
+#[test]
 fn the_demo_gets_a_page_with_its_results_and_a_picture() {
     let fixtures = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures");
     let directory = directory("demo", &["report.json", "samples.json"].map(|file| fixtures.join(file)));

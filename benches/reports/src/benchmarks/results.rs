@@ -15,6 +15,8 @@ pub enum Source {
     /// A JMH benchmark by class and method, and its perLayer parameter: the nanoseconds of each
     /// process's best iteration.
     Jmh(&'static str, Option<u64>),
+    /// Like `Jmh`, but the CPU time that the benchmark reports in its counter cpuNanos.
+    JmhCpu(&'static str),
     /// Like `Ours`, but divided by the best number of a second key. Within one process, a slow
     /// divisor would make a quotient look good.
     Quotient(&'static str, &'static str, &'static str),
@@ -37,6 +39,13 @@ fn json(path: &Path) -> Option<Value> {
 fn numbers(found: &Value, name: &str) -> Vec<f64> {
     let numbers = serde_json::from_value::<Vec<f64>>(found.clone()).ok().filter(|all| !all.is_empty());
     numbers.unwrap_or_else(|| panic!("{name}: must be a list of numbers, and is {found}"))
+}
+
+/// One number for each process of a JMH metric.
+fn best_iterations(metric: &Value, name: &str) -> Vec<f64> {
+    let processes: Vec<Value> = serde_json::from_value(metric["rawData"].clone())
+        .unwrap_or_else(|error| panic!("{name}: rawData: {error}"));
+    processes.iter().map(|iterations| least(&numbers(iterations, name))).collect()
 }
 
 impl Results {
@@ -66,6 +75,7 @@ impl Results {
             Source::Jmh(name, per_layer) => {
                 rounds.filter_map(|round| round.of_jmh(name, per_layer)).flatten().collect()
             }
+            Source::JmhCpu(name) => rounds.filter_map(|round| round.cpu_of_jmh(name)).flatten().collect(),
             Source::Quotient(file, key, divisor) => {
                 let divisor = least(&self.values(Source::Ours(file, divisor))?);
                 self.values(Source::Ours(file, key))?.iter().map(|value| value / divisor).collect()
@@ -93,9 +103,11 @@ impl Round {
     fn of_jmh(&self, name: &str, per_layer: Option<u64>) -> Option<Vec<f64>> {
         let metric = &self.jmh_run(name, per_layer)?["primaryMetric"];
         assert_eq!(metric["scoreUnit"], "ns/op", "{name}");
-        let processes: Vec<Value> = serde_json::from_value(metric["rawData"].clone())
-            .unwrap_or_else(|error| panic!("{name}: rawData: {error}"));
-        Some(processes.iter().map(|iterations| least(&numbers(iterations, name))).collect())
+        Some(best_iterations(metric, name))
+    }
+
+    fn cpu_of_jmh(&self, name: &str) -> Option<Vec<f64>> {
+        Some(best_iterations(&self.jmh_run(name, None)?["secondaryMetrics"]["cpuNanos"], name))
     }
 
     fn jmh_run(&self, name: &str, per_layer: Option<u64>) -> Option<&Value> {

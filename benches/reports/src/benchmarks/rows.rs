@@ -1,6 +1,6 @@
 //! The rows of the report. To add one, add it to a list here.
 
-use super::results::Source::{self, BothThreads, Jmh, Ours, Quotient};
+use super::results::Source::{self, BothThreads, Jmh, JmhCpu, Ours, Quotient};
 
 /// The highest value that is aimed at.
 #[derive(Clone, Copy)]
@@ -109,6 +109,7 @@ pub const ON_PAGE: &[Row] = &[
     Row::new("Limiter: allow an active key", simple("tenants/large/alone/known/tollgate"), MOKA, simple("tenants/large/alone/known/moka")),
     Row::new("Limiter: memory for a key", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
     Row::new("Limiter in Java: check a key", Jmh("LimiterCheck.tollgate", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4j", None)).at_most(1.1),
+    Row::new("Limiter in Java: log out and in, on 200 threads", JmhCpu("LimiterLogins.tollgate"), "Caffeine", JmhCpu("LimiterLogins.caffeine")).at_most(1.5),
 
     Row::new("Engine: track a known key", track("known_250000/single"), FASTBLOOM, track("known_250000/fastbloom")).at_most(1.2),
     Row::new("Engine: track 256 known keys at once", track("known_250000/many"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.45),
