@@ -4,7 +4,7 @@ use super::admit::{Call, Outcome};
 use super::limits::InForce;
 use super::principal::{Ask, Attempt, Principal, PrincipalId};
 use super::Engine;
-use crate::quota::Quota;
+use crate::quota::{gate::initial_tokens, Quota};
 use crate::sync::Ordering::Relaxed;
 
 /// Where a name stands against its limits.
@@ -71,8 +71,7 @@ impl Engine {
             return self.usage(&principal, now_ms);
         }
         let InForce { quota, key_limit, .. } = self.limits.of(name);
-        let window_ms = self.config.limiter_config().window_ms;
-        let tokens = quota.map(|quota| quota.capacity(window_ms) as u64);
+        let tokens = quota.map(|quota| initial_tokens(quota, self.config.limiter_config()));
         Usage { key_limit, live_keys: 0, quota, tokens, throttled: 0 }
     }
 

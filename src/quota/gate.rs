@@ -63,6 +63,11 @@ fn span(quota: Quota, config: LimiterConfig) -> Span {
     Span::new(quota.rate_per_hour(), quota.capacity(config.window_ms))
 }
 
+/// How many keys a new gate lets pass at once. A limiter rounds the quota's capacity, so ask one.
+pub(crate) fn initial_tokens(quota: Quota, config: LimiterConfig) -> u64 {
+    Meter::with(quota, config, &FULL).whole_tokens(0)
+}
+
 impl Meter {
     fn with(quota: Quota, config: LimiterConfig, left: &SavedBalance) -> Self {
         match config.limiter {
@@ -102,6 +107,13 @@ impl Meter {
         match self {
             Self::Bucket(bucket) => bucket.level(now_ms).bucket,
             Self::Window(window) => window.tokens(now_ms),
+        }
+    }
+
+    fn whole_tokens(&self, now_ms: u64) -> u64 {
+        match self {
+            Self::Bucket(bucket) => bucket.whole_tokens(now_ms),
+            Self::Window(window) => window.tokens(now_ms) as u64,
         }
     }
 
@@ -368,10 +380,7 @@ impl Gate {
 
     /// How many keys pass now, one after the other. `None` without a quota.
     pub(crate) fn whole_tokens(&self, now_ms: u64) -> Option<u64> {
-        self.meter().map(|meter| match meter {
-            Meter::Bucket(bucket) => bucket.whole_tokens(now_ms),
-            Meter::Window(window) => window.tokens(now_ms) as u64,
-        })
+        self.meter().map(|meter| meter.whole_tokens(now_ms))
     }
 }
 

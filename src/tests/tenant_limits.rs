@@ -1,6 +1,7 @@
 use super::limiter::{builder, reason};
 use super::{in_threads, random::Random, TestClock, WINDOW_MS};
 use crate::{Quota, Reason};
+use std::time::Duration;
 
 fn per_hour(keys: f64) -> Quota {
     Quota::per_hour(keys, 1.0).unwrap()
@@ -32,6 +33,28 @@ fn as_many_new_keys_pass_as_remain_while_limits_change() {
             let passed = new_keys.filter(|key| limiter.check(tenant, key).is_ok()).count() as u64;
             assert_eq!(passed, tried.min(remaining), "seed {seed}");
             assert_eq!(limiter.remaining(tenant), remaining - passed, "seed {seed}");
+        }
+    }
+}
+
+/// Round numbers matter: as doubles, 100 times 0.29 is just below 29.
+#[test]
+fn as_many_new_keys_pass_as_remain_for_drawn_quotas_and_times() {
+    for seed in 0..1_500 {
+        let mut random = Random::new(seed);
+        let window_ms = [1_000, 60_000, WINDOW_MS, 720 * WINDOW_MS][random.below(4) as usize];
+        let per_window = [0.37, 1.0, 100.0, 100.0][random.below(4) as usize] * (1 + random.below(15)) as f64;
+        let rate = per_window * WINDOW_MS as f64 / window_ms as f64;
+        let quota = Quota::per_hour(rate, random.below(101) as f64 / 100.0).unwrap();
+        let clock = TestClock::default();
+        let limiter = builder(&clock).window(Duration::from_millis(window_ms)).quota(quota).build().unwrap();
+        let mut keys = 0_u64..;
+        for round in 0..5 {
+            let most_ms = (3 * window_ms) >> random.below(12);
+            clock.pass(random.below(most_ms));
+            let remaining = limiter.remaining("acme");
+            let passed = keys.by_ref().take_while(|key| limiter.check("acme", key).is_ok()).count();
+            assert_eq!(remaining, passed as u64, "seed {seed}, round {round}: {quota:?}");
         }
     }
 }
