@@ -255,7 +255,7 @@ pub(crate) fn read_snapshot_file(path: &Path) -> io::Result<Vec<u8>> {
 ///
 /// Any number of threads and processes may write to one path, and may be killed at any time. The
 /// file always holds one whole snapshot. For that the new one is written beside it, synced, and
-/// renamed. The next write removes what a killed one has left. A symbolic link stays a link. Only
+/// renamed. A later write removes what a killed one has left. A symbolic link stays a link. Only
 /// the file's owner may read it, because it holds the hash seed.
 ///
 /// The calls of one process write to a path in the order in which they began. So if several threads

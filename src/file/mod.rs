@@ -1,52 +1,57 @@
 //! Saves a snapshot to a file so that no crash, kill or second saver can damage it, and reads it.
 //!
 //! A save writes a temporary file in the same folder, syncs it, and renames it. That file has a
-//! random name, because two containers can have the same process ID. Its saver holds a lock on it,
-//! which the system drops when the saver dies. So each save can remove the leftovers of dead ones,
-//! and never waits for another process.
+//! random name, because two containers can have the same process ID.
 //!
-//! Only that cleanup relies on locks. On a file system without them, the file is still whole.
+//! Each save first removes the temporary files that it does not find locked, as leftovers of killed
+//! savers. But a lock is only a hint: the storage may have none, or hide those of other hosts. So a
+//! save that loses its file writes a second one, which the others spare for an hour. No save waits
+//! for another process.
 
 #[cfg(all(test, unix, not(tollgate_loom)))]
 mod tests;
 mod turn;
 
 use std::ffi::{OsStr, OsString};
-use std::fs::{self, File};
+use std::fs::{self, DirEntry, File};
 use std::hash::{BuildHasher, RandomState};
 use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
+#[cfg(all(test, unix, not(tollgate_loom)))]
+use tests::before_call as disk;
 use turn::Turn;
 
 /// As many as Linux follows.
 const MOST_LINKS: u32 = 40;
-/// A try fails only if the name is taken, or if another saver removes the file before it is locked.
+/// A try fails only if the random name is taken.
 const MOST_TRIES: u32 = 100;
 const RANDOM_DIGITS: usize = 8;
-const SUFFIX: &str = ".new";
+const FIRST_SUFFIX: &str = ".new";
+const SECOND_SUFFIX: &str = ".2nd";
+/// Far longer than a sync takes, and than the clocks of two hosts differ.
+const SECOND_FILE_SPARED: Duration = Duration::from_secs(3600);
 /// Tests fail between the writes, too.
 const BYTES_PER_WRITE: usize = 1 << 20;
 /// Enough for the start of any snapshot, from which a restore tells what the file is.
 const FIRST_BYTES: u64 = 64;
 
 /// Stands before each call to the disk. Tests let the call fail there, or kill the saver.
+#[cfg(not(all(test, unix, not(tollgate_loom))))]
 #[inline(always)]
-fn disk() -> io::Result<()> {
-    #[cfg(all(test, unix, not(tollgate_loom)))]
-    tests::before_call()?;
+fn disk(_call: &str) -> io::Result<()> {
     Ok(())
 }
 
 /// Returns the whole file, or only its first bytes if it does not begin with `magic`.
 pub(crate) fn read_if_it_begins_with(magic: &[u8], path: &Path) -> io::Result<Vec<u8>> {
-    disk()?;
+    disk("open")?;
     let file = File::open(path)?;
-    disk()?;
+    disk("stat")?;
     let length = file.metadata()?.len();
     let mut unread = file.take(length);
     let mut bytes = Vec::new();
-    disk()?;
+    disk("read")?;
     unread.by_ref().take(FIRST_BYTES).read_to_end(&mut bytes)?;
     if !bytes.starts_with(magic) {
         return Ok(bytes);
@@ -57,7 +62,7 @@ pub(crate) fn read_if_it_begins_with(magic: &[u8], path: &Path) -> io::Result<Ve
             format!("not enough memory for its {length} bytes"),
         ));
     }
-    disk()?;
+    disk("read")?;
     unread.read_to_end(&mut bytes)?;
     Ok(bytes)
 }
@@ -70,26 +75,25 @@ pub(crate) fn save<B: AsRef<[u8]>>(path: &Path, snapshot: impl FnOnce() -> io::R
     let snapshot = snapshot()?;
     // First, because the leftovers may have filled the disk.
     target.remove_leftovers();
-    let (mut file, temporary) = target.create_temporary()?;
-    let replaced = fill(&mut file, snapshot.as_ref()).and_then(|()| {
-        disk()?;
-        fs::rename(&temporary, target.path())
-    });
-    if replaced.is_err() {
-        // If this fails too, the next save removes the file.
-        let _ = disk().and_then(|()| fs::remove_file(&temporary));
-        return replaced;
+    match target.replace(snapshot.as_ref(), FIRST_SUFFIX) {
+        Err(error) if is_removed(&error) => target.replace(snapshot.as_ref(), SECOND_SUFFIX)?,
+        replaced => replaced?,
     }
-    disk()?;
+    disk("sync folder")?;
     File::open(&target.folder)?.sync_all()
+}
+
+/// On NFS, an open file goes stale when another host removes it.
+fn is_removed(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::NotFound | ErrorKind::StaleNetworkFileHandle)
 }
 
 fn fill(file: &mut File, bytes: &[u8]) -> io::Result<()> {
     for part in bytes.chunks(BYTES_PER_WRITE) {
-        disk()?;
+        disk("write")?;
         file.write_all(part)?;
     }
-    disk()?;
+    disk("sync")?;
     file.sync_all()
 }
 
@@ -102,7 +106,7 @@ struct Target {
 impl Target {
     fn of(path: &Path) -> io::Result<Self> {
         // Here the system follows the links, and refuses those that another user has planted.
-        match disk().and_then(|()| fs::metadata(path)) {
+        match disk("stat").and_then(|()| fs::metadata(path)) {
             Ok(found) if found.is_dir() => return Err(ErrorKind::IsADirectory.into()),
             Ok(found) if !found.is_file() => return Err(io::Error::other("not a regular file")),
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
@@ -110,14 +114,14 @@ impl Target {
         }
         let mut path = Path::new(".").join(path);
         for _ in 0..MOST_LINKS {
-            match disk().and_then(|()| fs::read_link(&path)) {
+            match disk("read link").and_then(|()| fs::read_link(&path)) {
                 Ok(next) => path = path.with_file_name(next),
                 Err(error) if matches!(error.kind(), ErrorKind::InvalidInput | ErrorKind::NotFound) => break,
                 Err(error) => return Err(error),
             }
         }
         let (folder, name) = path.parent().zip(path.file_name()).ok_or(ErrorKind::NotFound)?;
-        disk()?;
+        disk("resolve")?;
         Ok(Self { folder: fs::canonicalize(folder)?, name: name.to_owned() })
     }
 
@@ -125,8 +129,21 @@ impl Target {
         self.folder.join(&self.name)
     }
 
-    /// Returns an empty file that is locked until it is closed, and its path.
-    fn create_temporary(&self) -> io::Result<(File, PathBuf)> {
+    fn replace(&self, bytes: &[u8], suffix: &str) -> io::Result<()> {
+        let (mut file, temporary) = self.create_temporary(suffix)?;
+        let _ = try_lock(&file);
+        let replaced = fill(&mut file, bytes).and_then(|()| {
+            disk("rename")?;
+            fs::rename(&temporary, self.path())
+        });
+        if replaced.is_err() {
+            // If this fails too, a later save removes the file.
+            let _ = disk("remove").and_then(|()| fs::remove_file(&temporary));
+        }
+        replaced
+    }
+
+    fn create_temporary(&self, suffix: &str) -> io::Result<(File, PathBuf)> {
         let mut options = File::options();
         options.write(true).create_new(true);
         #[cfg(unix)]
@@ -135,50 +152,52 @@ impl Target {
             // The children of a fork have the same RandomState.
             let random = RandomState::new().hash_one((std::process::id(), SystemTime::now())) as u32;
             let mut path = self.path().into_os_string();
-            path.push(format!(".{random:0RANDOM_DIGITS$x}{SUFFIX}"));
-            let file = match disk().and_then(|()| options.open(&path)) {
-                Err(error) if error.kind() == ErrorKind::AlreadyExists => continue,
-                opened => opened?,
-            };
-            // Until it is locked, another saver may take it for a leftover.
-            let is_taken = try_lock(&file).is_err_and(|error| error.kind() == ErrorKind::WouldBlock);
-            disk()?;
-            if !is_taken && fs::exists(&path)? {
-                return Ok((file, path.into()));
+            path.push(format!(".{random:0RANDOM_DIGITS$x}{suffix}"));
+            match disk("create").and_then(|()| options.open(&path)) {
+                Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+                opened => return Ok((opened?, path.into())),
             }
         }
-        Err(io::Error::other("other savers keep removing the temporary file"))
+        Err(io::Error::other("each name for a temporary file is taken"))
     }
 
-    fn is_temporary(&self, name: &OsStr) -> bool {
+    fn is_temporary(&self, name: &OsStr, suffix: &str) -> bool {
         let rest = name.as_encoded_bytes().strip_prefix(self.name.as_encoded_bytes());
-        let digits = rest.and_then(|rest| rest.strip_prefix(b".")?.strip_suffix(SUFFIX.as_bytes()));
+        let digits = rest.and_then(|rest| rest.strip_prefix(b".")?.strip_suffix(suffix.as_bytes()));
         digits.is_some_and(|digits| digits.len() == RANDOM_DIGITS && digits.iter().all(u8::is_ascii_hexdigit))
+    }
+
+    fn is_leftover(&self, entry: &DirEntry) -> bool {
+        let name = entry.file_name();
+        let may_go = self.is_temporary(&name, FIRST_SUFFIX)
+            || self.is_temporary(&name, SECOND_SUFFIX) && age(entry) > Some(SECOND_FILE_SPARED);
+        may_go && entry.file_type().is_ok_and(|kind| kind.is_file()) && !is_locked(&entry.path())
     }
 
     /// A save can do without this, so errors do not count.
     fn remove_leftovers(&self) {
-        let Ok(entries) = disk().and_then(|()| fs::read_dir(&self.folder)) else { return };
-        for entry in entries.map_while(Result::ok).filter(|entry| self.is_temporary(&entry.file_name())) {
-            if entry.file_type().is_ok_and(|kind| kind.is_file()) {
-                let _ = remove_if_unlocked(&entry.path());
-            }
+        let Ok(entries) = disk("list").and_then(|()| fs::read_dir(&self.folder)) else { return };
+        for entry in entries.map_while(Result::ok).filter(|entry| self.is_leftover(entry)) {
+            let _ = disk("remove").and_then(|()| fs::remove_file(entry.path()));
         }
     }
 }
 
-fn remove_if_unlocked(path: &Path) -> io::Result<()> {
-    disk()?;
-    // NFS locks only a file that is open for writing.
-    let file = File::options().write(true).open(path)?;
-    try_lock(&file)?;
-    disk()?;
-    fs::remove_file(path)
+/// The time since the last write.
+fn age(entry: &DirEntry) -> Option<Duration> {
+    disk("stat").and_then(|()| entry.metadata()?.modified()).ok()?.elapsed().ok()
 }
 
+fn is_locked(path: &Path) -> bool {
+    // NFS locks only a file that is open for writing.
+    let opened = disk("open").and_then(|()| File::options().write(true).open(path));
+    opened.and_then(|file| try_lock(&file)).is_err_and(|error| error.kind() == ErrorKind::WouldBlock)
+}
+
+/// The system drops the lock when the file is closed, or when its saver dies.
 #[cfg(unix)]
 fn try_lock(file: &File) -> io::Result<()> {
-    disk()?;
+    disk("lock")?;
     Ok(rustix::fs::flock(file, rustix::fs::FlockOperation::NonBlockingLockExclusive)?)
 }
 

@@ -2,7 +2,8 @@
 
 use super::{read_if_it_begins_with, save};
 use crate::{KeyLimiter, LayeredBloomFilter, SnapshotError};
-use std::cell::RefCell;
+use rustix::io::Errno;
+use std::cell::{Cell, RefCell};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
 use std::os::unix::fs::symlink;
@@ -10,16 +11,28 @@ use std::panic::{catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 type Hook = Box<dyn FnMut() -> io::Result<()>>;
 
 thread_local! {
     static BEFORE_CALL: RefCell<Option<Hook>> = const { RefCell::new(None) };
+    static REFUSED: Cell<Option<(&'static str, Errno)>> = const { Cell::new(None) };
 }
 
-pub(super) fn before_call() -> io::Result<()> {
+pub(super) fn before_call(call: &str) -> io::Result<()> {
+    if let Some((_, answer)) = REFUSED.get().filter(|&(refused, _)| refused == call) {
+        return Err(answer.into());
+    }
     BEFORE_CALL.with_borrow_mut(|hook| hook.as_mut().map_or(Ok(()), |hook| hook()))
+}
+
+/// Runs `work` on storage that always gives this answer to one call.
+fn refusing<T>(call: &'static str, answer: Errno, work: impl FnOnce() -> T) -> T {
+    REFUSED.set(Some((call, answer)));
+    let result = work();
+    REFUSED.set(None);
+    result
 }
 
 /// Runs `work`, and `hook` with the number of each of its calls to the disk. Returns their count,
@@ -145,6 +158,45 @@ fn a_save_succeeds_wherever_another_process_cleans_up() {
         };
         with_hook(clean_up, || folder.save(1)).0.unwrap();
         assert_eq!((folder.saved(), folder.leftovers()), (1, 0), "call {stop}");
+    }
+}
+
+#[test]
+fn a_save_succeeds_although_a_host_that_sees_no_lock_keeps_cleaning_up() {
+    for first in 0..calls_of_a_save("hosts") {
+        let folder = Folder::new("hosts");
+        let target = super::Target::of(&folder.link()).unwrap();
+        let clean_up = move |call| {
+            if call >= first {
+                let other_host = || refusing("lock", Errno::NOLCK, || target.remove_leftovers());
+                thread::scope(|scope| _ = scope.spawn(other_host));
+            }
+            Ok(())
+        };
+        with_hook(clean_up, || folder.save(1)).0.unwrap();
+        assert_eq!((folder.saved(), folder.leftovers()), (1, 0), "call {first}");
+    }
+}
+
+#[test]
+fn a_leftover_goes_even_if_it_cannot_be_locked_or_opened() {
+    for (call, answer) in [("lock", Errno::NOLCK), ("lock", Errno::NOSYS), ("open", Errno::ACCESS)] {
+        let folder = Folder::new("unlocked");
+        refusing(call, answer, || folder.save(1)).unwrap();
+        assert_eq!((folder.saved(), folder.leftovers()), (1, 0), "{call}: {answer}");
+    }
+}
+
+#[test]
+fn a_save_spares_a_locked_file_and_for_an_hour_a_second_one() {
+    let folder = Folder::new("spared");
+    let [first, second] = ["new", "2nd"]
+        .map(|end| File::create(folder.0.join(format!("volume/saved.0123abcd.{end}"))).unwrap());
+    super::try_lock(&first).unwrap();
+    for (minutes, left) in [(59, 2), (61, 1)] {
+        second.set_modified(SystemTime::now() - Duration::from_secs(60 * minutes)).unwrap();
+        folder.save(1).unwrap();
+        assert_eq!(folder.leftovers(), left, "after {minutes} minutes");
     }
 }
 
