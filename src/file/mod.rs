@@ -7,6 +7,9 @@
 //! savers. But a lock is only a hint: the storage may have none, or hide those of other hosts. So a
 //! save that loses its file writes a second one, which the others spare for an hour. No save waits
 //! for another process.
+//!
+//! The storage must be able to create, write and rename a file. A save does without any other call
+//! that the storage lacks.
 
 #[cfg(all(test, unix, not(tollgate_loom)))]
 mod tests;
@@ -79,8 +82,21 @@ pub(crate) fn save<B: AsRef<[u8]>>(path: &Path, snapshot: impl FnOnce() -> io::R
         Err(error) if is_removed(&error) => target.replace(snapshot.as_ref(), SECOND_SUFFIX)?,
         replaced => replaced?,
     }
-    disk("sync folder")?;
-    File::open(&target.folder)?.sync_all()
+    match disk("sync folder").and_then(|()| File::open(&target.folder)?.sync_all()) {
+        // A folder can be writable but not readable.
+        Err(error) if is_unsupported(&error) || error.kind() == ErrorKind::PermissionDenied => Ok(()),
+        synced => synced,
+    }
+}
+
+/// Whether the storage lacks the call, as opposed to having failed in it.
+fn is_unsupported(error: &io::Error) -> bool {
+    // On macOS, this differs from the EOPNOTSUPP that std knows.
+    #[cfg(unix)]
+    if rustix::io::Errno::from_io_error(error) == Some(rustix::io::Errno::NOTSUP) {
+        return true;
+    }
+    matches!(error.kind(), ErrorKind::Unsupported | ErrorKind::InvalidInput)
 }
 
 /// On NFS, an open file goes stale when another host removes it.
@@ -88,13 +104,23 @@ fn is_removed(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::NotFound | ErrorKind::StaleNetworkFileHandle)
 }
 
-fn fill(file: &mut File, bytes: &[u8]) -> io::Result<()> {
+/// Closes the file, because some storage writes it only then, or renames no open file.
+fn fill(mut file: File, path: &Path, bytes: &[u8]) -> io::Result<()> {
     for part in bytes.chunks(BYTES_PER_WRITE) {
         disk("write")?;
         file.write_all(part)?;
     }
-    disk("sync")?;
-    file.sync_all()
+    match disk("sync").and_then(|()| file.sync_all()) {
+        Err(error) if is_unsupported(&error) => {}
+        synced => synced?,
+    }
+    drop(file);
+    // Without a sync, only the close reports a failed write, and std ignores that.
+    disk("stat")?;
+    if fs::metadata(path)?.len() != bytes.len() as u64 {
+        return Err(io::Error::other("the storage has lost a part of the new file; check its free space"));
+    }
+    Ok(())
 }
 
 /// The file that a save replaces, behind all symbolic links. It need not exist yet.
@@ -116,13 +142,15 @@ impl Target {
         for _ in 0..MOST_LINKS {
             match disk("read link").and_then(|()| fs::read_link(&path)) {
                 Ok(next) => path = path.with_file_name(next),
-                Err(error) if matches!(error.kind(), ErrorKind::InvalidInput | ErrorKind::NotFound) => break,
+                // A file that is no link lacks this call, too.
+                Err(error) if is_unsupported(&error) || error.kind() == ErrorKind::NotFound => break,
                 Err(error) => return Err(error),
             }
         }
         let (folder, name) = path.parent().zip(path.file_name()).ok_or(ErrorKind::NotFound)?;
-        disk("resolve")?;
-        Ok(Self { folder: fs::canonicalize(folder)?, name: name.to_owned() })
+        // This only lets two spellings of a path share their turns. It needs access to each parent.
+        let resolved = disk("resolve").and_then(|()| fs::canonicalize(folder));
+        Ok(Self { folder: resolved.unwrap_or_else(|_| folder.to_owned()), name: name.to_owned() })
     }
 
     fn path(&self) -> PathBuf {
@@ -130,9 +158,9 @@ impl Target {
     }
 
     fn replace(&self, bytes: &[u8], suffix: &str) -> io::Result<()> {
-        let (mut file, temporary) = self.create_temporary(suffix)?;
+        let (file, temporary) = self.create_temporary(suffix)?;
         let _ = try_lock(&file);
-        let replaced = fill(&mut file, bytes).and_then(|()| {
+        let replaced = fill(file, &temporary, bytes).and_then(|()| {
             disk("rename")?;
             fs::rename(&temporary, self.path())
         });

@@ -200,6 +200,41 @@ fn a_save_spares_a_locked_file_and_for_an_hour_a_second_one() {
     }
 }
 
+#[test]
+fn a_save_does_without_the_calls_that_the_storage_lacks() {
+    let calls = ["read link", "resolve", "list", "lock", "remove", "sync", "sync folder"];
+    let answers = [Errno::NOSYS, Errno::NOTSUP, Errno::OPNOTSUPP, Errno::INVAL];
+    let lacking = calls.into_iter().flat_map(|call| answers.map(|answer| (call, answer)));
+    let forbidden = ["resolve", "list", "sync folder"].map(|call| (call, Errno::ACCESS));
+    for (call, answer) in lacking.chain(forbidden) {
+        let folder = Folder::new("lacks");
+        let saved = refusing(call, answer, || save(&folder.0.join("volume/saved"), || Ok(snapshot(1))));
+        assert!(saved.is_ok() && folder.saved() == 1, "{call}: {saved:?}");
+    }
+}
+
+#[test]
+fn a_failed_sync_keeps_the_old_file() {
+    let folder = Folder::new("sync");
+    for answer in [Errno::IO, Errno::ACCESS, Errno::DQUOT] {
+        assert!(refusing("sync", answer, || folder.save(1)).is_err(), "{answer}");
+        assert_eq!((folder.saved(), folder.leftovers()), (0, 0), "{answer}");
+    }
+}
+
+#[test]
+fn a_write_that_is_lost_without_an_error_keeps_the_old_file() {
+    let folder = Folder::new("lost");
+    let volume = folder.0.join("volume");
+    let cut = move |_| {
+        let paths = fs::read_dir(&volume)?.map(|entry| entry.unwrap().path());
+        paths.filter(|path| path.extension().is_some()).try_for_each(|path| fs::write(path, "cut"))
+    };
+    let error = with_hook(cut, || folder.save(1)).0.unwrap_err();
+    assert!(error.to_string().contains("lost a part"), "{error}");
+    assert_eq!((folder.saved(), folder.leftovers()), (0, 0));
+}
+
 /// The first save stops until the second has returned, or has evidently had to wait.
 #[test]
 fn of_two_saves_the_later_one_wins() {
