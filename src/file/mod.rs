@@ -11,6 +11,7 @@
 //! The storage must be able to create, write and rename a file. A save does without any other call
 //! that the storage lacks.
 
+mod advice;
 #[cfg(all(test, unix, not(tollgate_loom)))]
 mod tests;
 mod turn;
@@ -48,8 +49,7 @@ fn disk(_call: &str) -> io::Result<()> {
 
 /// Returns the whole file, or only its first bytes if it does not begin with `magic`.
 pub(crate) fn read_if_it_begins_with(magic: &[u8], path: &Path) -> io::Result<Vec<u8>> {
-    disk("open")?;
-    let file = File::open(path)?;
+    let file = disk("open").and_then(|()| File::open(path)).map_err(advice::for_read)?;
     disk("stat")?;
     let length = file.metadata()?.len();
     let mut unread = file.take(length);
@@ -158,11 +158,10 @@ impl Target {
     }
 
     fn replace(&self, bytes: &[u8], suffix: &str) -> io::Result<()> {
-        let (file, temporary) = self.create_temporary(suffix)?;
+        let (file, temporary) = self.create_temporary(suffix).map_err(advice::for_create)?;
         let _ = try_lock(&file);
         let replaced = fill(file, &temporary, bytes).and_then(|()| {
-            disk("rename")?;
-            fs::rename(&temporary, self.path())
+            disk("rename").and_then(|()| fs::rename(&temporary, self.path())).map_err(advice::for_rename)
         });
         if replaced.is_err() {
             // If this fails too, a later save removes the file.

@@ -235,6 +235,30 @@ fn a_write_that_is_lost_without_an_error_keeps_the_old_file() {
     assert_eq!((folder.saved(), folder.leftovers()), (0, 0));
 }
 
+#[test]
+fn an_error_keeps_its_kind_and_says_what_to_do() {
+    let folder = Folder::new("advice");
+    for (call, answer, advice) in [
+        ("create", Errno::ROFS, "mount the folder"),
+        ("create", Errno::ACCESS, "make the folder writable"),
+        ("create", Errno::NOTSUP, "another path"),
+        ("rename", Errno::BUSY, "mount the folder"),
+        ("rename", Errno::XDEV, "mount the folder"),
+        ("rename", Errno::PERM, "as its owner"),
+        ("rename", Errno::NOSYS, "other storage"),
+        ("rename", Errno::EXIST, "other storage"),
+    ] {
+        let error = refusing(call, answer, || folder.save(1)).unwrap_err();
+        let text = error.to_string();
+        assert!(error.kind() == answer.kind() && text.contains(advice) && text.len() < 158, "{error:?}");
+        assert_eq!((folder.saved(), folder.leftovers()), (0, 0), "{error}");
+    }
+    let error = save(&folder.0.join("missing/saved"), || Ok([1])).unwrap_err();
+    assert!(error.kind() == ErrorKind::NotFound && error.to_string().ends_with("create or mount it"));
+    let error = refusing("open", Errno::ACCESS, || read_if_it_begins_with(&[], &folder.link())).unwrap_err();
+    assert!(error.to_string().contains("give this user the file"), "{error}");
+}
+
 /// The first save stops until the second has returned, or has evidently had to wait.
 #[test]
 fn of_two_saves_the_later_one_wins() {
