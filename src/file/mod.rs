@@ -160,6 +160,9 @@ impl Target {
     fn replace(&self, bytes: &[u8], suffix: &str) -> io::Result<()> {
         let (file, temporary) = self.create_temporary(suffix).map_err(advice::for_create)?;
         let _ = try_lock(&file);
+        // The storage may have no owners, and a container may forbid the change.
+        #[cfg(unix)]
+        let _ = self.hand_over(&file);
         let replaced = fill(file, &temporary, bytes).and_then(|()| {
             disk("rename").and_then(|()| fs::rename(&temporary, self.path())).map_err(advice::for_rename)
         });
@@ -168,6 +171,21 @@ impl Target {
             let _ = disk("remove").and_then(|()| fs::remove_file(&temporary));
         }
         replaced
+    }
+
+    /// Root gives its new file to the owner of the old one, or else of the folder. Other users do
+    /// not even try, because a sandbox may kill them for that call.
+    #[cfg(unix)]
+    fn hand_over(&self, file: &File) -> io::Result<()> {
+        use std::os::unix::fs::{fchown, MetadataExt};
+        const ROOT: u32 = 0;
+        disk("stat")?;
+        let old = fs::metadata(self.path()).or_else(|_| fs::metadata(&self.folder))?;
+        if old.uid() != ROOT && file.metadata()?.uid() == ROOT {
+            disk("chown")?;
+            fchown(file, Some(old.uid()), Some(old.gid()))?;
+        }
+        Ok(())
     }
 
     fn create_temporary(&self, suffix: &str) -> io::Result<(File, PathBuf)> {

@@ -6,7 +6,7 @@ use rustix::io::Errno;
 use std::cell::{Cell, RefCell};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{chown, symlink, MetadataExt};
 use std::panic::{catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
@@ -257,6 +257,25 @@ fn an_error_keeps_its_kind_and_says_what_to_do() {
     assert!(error.kind() == ErrorKind::NotFound && error.to_string().ends_with("create or mount it"));
     let error = refusing("open", Errno::ACCESS, || read_if_it_begins_with(&[], &folder.link())).unwrap_err();
     assert!(error.to_string().contains("give this user the file"), "{error}");
+}
+
+#[test]
+fn root_leaves_the_file_to_its_owner_and_a_new_one_to_the_folders() {
+    let folder = Folder::new("owner");
+    if chown(folder.link(), Some(54_321), Some(54_322)).is_err() {
+        eprintln!("skipped: this test needs root");
+        return;
+    }
+    chown(folder.0.join("volume"), Some(54_323), Some(54_324)).unwrap();
+    let access_after_save = || {
+        folder.save(1).unwrap();
+        let file = fs::metadata(folder.link()).unwrap();
+        (file.uid(), file.gid(), file.mode() & 0o777)
+    };
+    assert_eq!(access_after_save(), (54_321, 54_322, 0o600));
+    fs::remove_file(folder.0.join("volume/saved")).unwrap();
+    assert_eq!(access_after_save(), (54_323, 54_324, 0o600));
+    assert_eq!(refusing("chown", Errno::PERM, access_after_save).0, 0);
 }
 
 /// The first save stops until the second has returned, or has evidently had to wait.
