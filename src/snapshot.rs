@@ -53,7 +53,10 @@ pub enum SnapshotError {
 impl fmt::Display for SnapshotError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NotASnapshot => write!(f, "these bytes are no snapshot of Tollgate"),
+            Self::NotASnapshot => f.write_str(
+                "these bytes are no snapshot of Tollgate: the file is empty, or of another kind; \
+                 remove an empty file to start without keys",
+            ),
             Self::Version(version) => {
                 let known = format!("versions {OLDEST_VERSION} to {VERSION}");
                 write!(f, "snapshot version {version}: this library reads {known}; start empty")

@@ -361,3 +361,16 @@ fn a_wrong_file_is_refused_by_its_first_bytes() {
         .to_string()
         .starts_with("this is a snapshot of a Layered"));
 }
+
+#[test]
+fn an_empty_file_is_refused_with_advice() {
+    let folder = Folder::new("empty");
+    fs::write(folder.link(), "").unwrap();
+    let filter = LayeredBloomFilter::builder(1, Duration::from_secs(1), 0.1).restore_file(folder.link());
+    let limiter = KeyLimiter::builder().key_limit(1).restore_file(folder.link());
+    for error in [filter.unwrap_err(), limiter.unwrap_err()] {
+        assert!(error.to_string().contains("remove an empty file"), "{error}");
+        assert_eq!(error.downcast::<SnapshotError>().unwrap(), SnapshotError::NotASnapshot);
+    }
+    assert!(folder.link().exists());
+}

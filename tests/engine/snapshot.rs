@@ -275,7 +275,11 @@ fn refusals_say_what_to_do() {
     let refused = |bytes: &[u8]| {
         Engine::restore(builder().build().unwrap(), bytes, 0).map(|_| ()).unwrap_err().to_string()
     };
-    assert_eq!(refused(b"{}"), "these bytes are no snapshot of Tollgate");
+    assert_eq!(
+        refused(b"{}"),
+        "these bytes are no snapshot of Tollgate: the file is empty, or of another kind; \
+         remove an empty file to start without keys"
+    );
     let mut damaged = a_small_snapshot();
     damaged[40] ^= 1;
     assert_eq!(refused(&damaged), "the snapshot is cut or damaged: its checksum does not fit; start empty");
