@@ -37,10 +37,10 @@ const MOST_STEPS_FOR_ROOM: u32 = 32;
 /// ```
 /// use tollgate::{KeyLimiter, Reason};
 ///
-/// let devices = KeyLimiter::builder().key_limit(1).build()?;
-/// assert!(devices.check("alice", "phone").is_ok());
-/// assert_eq!(devices.check("alice", "laptop").unwrap_err().reason(), Reason::KeyLimit);
-/// assert!(devices.check("alice", "phone").is_ok());
+/// let series = KeyLimiter::builder().key_limit(1).build()?;
+/// assert!(series.check("acme", "cpu").is_ok());
+/// assert_eq!(series.check("acme", "disk").unwrap_err().reason(), Reason::KeyLimit);
+/// assert!(series.check("acme", "cpu").is_ok());
 /// # Ok::<(), tollgate::ConfigError>(())
 /// ```
 pub struct KeyLimiter {

@@ -13,10 +13,10 @@ import java.util.function.BiConsumer;
  * it.
  *
  * <pre>{@code
- * try (var devices = KeyLimiter.builder().keyLimit(1).build()) {
- *     devices.check("alice", "phone").isAllowed(); // true
- *     devices.check("alice", "laptop").reason();   // KEY_LIMIT
- *     devices.check("alice", "phone").isAllowed(); // true: it is active
+ * try (var series = KeyLimiter.builder().keyLimit(1).build()) {
+ *     series.check("acme", "cpu").isAllowed(); // true
+ *     series.check("acme", "disk").reason();   // KEY_LIMIT
+ *     series.check("acme", "cpu").isAllowed(); // true: it is active
  * }
  * }</pre>
  *
