@@ -38,7 +38,8 @@ final class NativeLibrary {
     private static final long ABANDONED_MS = 60_000;
     private static final String ADVICE = "remove this setting to use the library inside the jar";
     static final String RELEASE =
-            "use the released jar, which supports Linux on x86-64 and ARM64, with glibc 2.17 or later or with musl";
+            "use the released jar, which supports Linux on x86-64 and ARM64, with glibc 2.17 or later or with musl."
+                    + " On macOS, build the jar from source, with Rust and Java for the same processor";
 
     // For messages; null if nothing is loaded.
     private static String loadedFrom;
