@@ -57,6 +57,25 @@ impl Engine {
         self.end(|| self.registry.load(name), key, now_ms)
     }
 
+    /// Like [`contains`](Self::contains). Wait-free.
+    pub(crate) fn is_active(&self, name: &str, key: u64, now_ms: u64) -> bool {
+        let window = self.window(self.time.at(now_ms));
+        let Some((id, slot, loaded)) = self.registry.load(name) else { return false };
+        self.view_of(&slot, &loaded, id, window).is_some_and(|view| view.contains(self.hashed(key)))
+    }
+
+    /// Drops the principal of a name. That closes its head, so a racing call has either changed it
+    /// before, or begins again with a new principal.
+    pub(crate) fn reset(&self, name: &str, now_ms: u64) {
+        let window = self.window(self.time.advance(now_ms));
+        while let Some((id, slot, loaded)) = self.registry.load(name) {
+            if self.view_of(&slot, &loaded, id, window).and_then(|view| self.drop_principal(&view)).is_some()
+            {
+                return;
+            }
+        }
+    }
+
     /// Drops the principal of a name if it is idle, without waiting for the next sweep.
     pub(crate) fn sweep_name(&self, name: &str, now_ms: u64) {
         self.time.advance(now_ms);

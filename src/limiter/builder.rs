@@ -20,6 +20,10 @@ const BYTES_PER_TENANT: u64 = 4096;
 /// cannot end a key, and which forget active keys when the memory is full.
 pub(super) const UNREACHABLE_KEY_LIMIT: u64 = MAX_MEMORY_BYTES;
 
+pub(super) fn engine_key_limit(keys: Option<u64>) -> Option<u64> {
+    Some(keys.unwrap_or(u64::MAX).min(UNREACHABLE_KEY_LIMIT))
+}
+
 /// Builds a [`KeyLimiter`].
 #[derive(Clone, Debug, Default)]
 pub struct KeyLimiterBuilder {
@@ -131,7 +135,7 @@ impl KeyLimiterBuilder {
             .seed(secret_seed())
             .monotonic_clock(true)
             .window_ms(checked_ms(self.window.unwrap_or(DEFAULT_WINDOW))?)
-            .default_key_limit(Some(self.key_limit.unwrap_or(u64::MAX).min(UNREACHABLE_KEY_LIMIT)))
+            .default_key_limit(engine_key_limit(self.key_limit))
             .default_quota(self.quota)
             .max_principals(tenants)
             .max_memory_bytes(bytes)

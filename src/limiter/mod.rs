@@ -124,6 +124,19 @@ impl KeyLimiter {
         }
     }
 
+    /// Returns whether a key is active. Unlike [`check`](Self::check), this admits, charges and
+    /// renews nothing. Wait-free on most processors: see [Progress](crate::engine_guide#progress).
+    #[must_use]
+    pub fn is_active(&self, tenant: impl ToKey, key: impl ToKey) -> bool {
+        tenant.with_key(|tenant| key.with_key(|key| self.is_active_at(tenant, key, self.clock.now_ms())))
+    }
+
+    pub(crate) fn is_active_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> bool {
+        let mut buffer = NameBuffer::default();
+        let name = buffer.name_of(tenant, self.engine.config().seed());
+        self.engine.is_active(name, key.number(self.engine.config().seed()), now_ms)
+    }
+
     /// Ends a key, such as a session at its logout. Returns `false` if it was not active.
     ///
     /// Its place under the key limit is free at once. The quota gets nothing back.

@@ -1,5 +1,5 @@
 use super::limiter::{builder, reason};
-use super::{in_threads, random::Random, TestClock, WINDOW_MS};
+use super::{in_threads, random::Random, TestClock, LONGEST_MS, WINDOW_MS};
 use crate::{Quota, Reason};
 use std::time::Duration;
 
@@ -25,6 +25,9 @@ fn as_many_new_keys_pass_as_remain_while_limits_change() {
                 2 => limiter.set_quota(tenant, None).unwrap(),
                 3 => limiter.clear_key_limit(tenant),
                 4 => limiter.clear_quota(tenant),
+                5 => limiter.reset(tenant),
+                6 => limiter.set_default_key_limit(Some(random.below(300))),
+                7 => limiter.set_default_quota(Some(quota.unwrap())),
                 _ => {}
             }
             let remaining = limiter.remaining(tenant);
@@ -115,4 +118,103 @@ fn own_limits_are_bounded_and_a_key_limit_gets_a_place_in_a_full_limiter() {
     assert!(error.contains("at most max_tenants = 1,"), "{error}");
     limiter.clear_key_limit(2);
     limiter.set_quota(3, None).unwrap();
+}
+
+#[test]
+fn is_active_admits_charges_and_renews_nothing() {
+    for keys in [1, 500] {
+        let clock = TestClock::default();
+        let limiter = builder(&clock).quota(per_hour(1_000.0)).build().unwrap();
+        assert!(!limiter.is_active("acme", 0) && limiter.tenants() == 0);
+        for key in 0..=keys {
+            limiter.check("acme", key).unwrap();
+            assert!(limiter.is_active("acme", key) && !limiter.is_active("globex", key));
+        }
+        limiter.forget("acme", keys);
+        let usage = limiter.usage("acme");
+        assert!(!limiter.is_active("acme", keys));
+        assert_eq!(limiter.usage("acme"), usage);
+        clock.pass(LONGEST_MS - 1);
+        assert!((0..keys).all(|key| limiter.is_active("acme", key)));
+        clock.pass(1);
+        assert!(!(0..keys).any(|key| limiter.is_active("acme", key)));
+    }
+}
+
+#[test]
+fn a_reset_makes_one_tenant_new_but_keeps_its_own_limits() {
+    for keys in [3, 20_000] {
+        let limiter = builder(&TestClock::default()).key_limit(1).build().unwrap();
+        limiter.check("globex", 0).unwrap();
+        limiter.set_key_limit("acme", Some(keys + 1)).unwrap();
+        limiter.set_quota("acme", Some(per_hour(keys as f64))).unwrap();
+        let state = || (limiter.usage("acme"), limiter.memory_bytes(), limiter.tenants());
+        let when_new = state();
+        for _ in 0..3 {
+            assert!((0..keys).all(|key| limiter.insert("acme", key) == Ok(true)));
+            assert_eq!(reason(&limiter, "acme", keys), Some(Reason::Quota));
+            limiter.reset("acme");
+            limiter.reset("unknown");
+            assert_eq!(state(), when_new);
+            assert!(!limiter.is_active("acme", 0) && limiter.is_active("globex", 0));
+        }
+    }
+}
+
+#[test]
+fn a_reset_frees_its_tenants_place_however_often_it_comes() {
+    let limiter = builder(&TestClock::default()).max_tenants(1).key_limit(1).build().unwrap();
+    for round in 0..70_000 {
+        assert_eq!(limiter.insert(round % 3, "cpu"), Ok(true), "round {round}");
+        limiter.reset(round % 3);
+    }
+}
+
+#[test]
+fn a_reset_holds_before_and_after_a_restore() {
+    let settings = builder(&TestClock::default()).quota(per_hour(2.0));
+    let limiter = settings.clone().build().unwrap();
+    let tenants = ["before", "after", "never"];
+    for tenant in tenants {
+        limiter.set_quota(tenant, Some(per_hour(10.0))).unwrap();
+        (0..10).for_each(|key| limiter.check(tenant, key).unwrap());
+    }
+    limiter.reset("before");
+    let limiter = settings.restore(&limiter.snapshot().unwrap()).unwrap();
+    limiter.reset("after");
+    tenants.iter().for_each(|tenant| limiter.set_quota(tenant, Some(per_hour(10.0))).unwrap());
+    assert_eq!(tenants.map(|tenant| limiter.remaining(tenant)), [10, 10, 0]);
+    assert_eq!(tenants.map(|tenant| limiter.is_active(tenant, 0)), [false, false, true]);
+}
+
+#[test]
+fn a_new_default_key_limit_holds_for_tenants_without_their_own() {
+    let limiter = builder(&TestClock::default()).key_limit(1).build().unwrap();
+    limiter.set_key_limit("own", Some(2)).unwrap();
+    limiter.check("active", 0).unwrap();
+    let remaining = || ["own", "active", "new"].map(|tenant| limiter.remaining(tenant));
+    limiter.set_default_key_limit(Some(5));
+    assert_eq!(remaining(), [2, 4, 5]);
+    limiter.set_default_key_limit(None);
+    assert_eq!(remaining(), [2, u64::MAX, u64::MAX]);
+    assert!((0..200).all(|key| limiter.check("active", key).is_ok()));
+    assert!(limiter.forget("active", 199), "keys stay exact without a limit");
+    limiter.set_default_key_limit(Some(0));
+    assert_eq!([0, 199].map(|key| reason(&limiter, "active", key)), [None, Some(Reason::KeyLimit)]);
+}
+
+#[test]
+fn a_new_default_quota_gives_an_active_tenant_no_fresh_burst() {
+    let clock = TestClock::default();
+    let limiter = builder(&clock).quota(per_hour(4.0)).build().unwrap();
+    limiter.set_quota("own", Some(per_hour(2.0))).unwrap();
+    limiter.check("idle", 0).unwrap();
+    clock.pass(LONGEST_MS - 1);
+    limiter.check("active", 0).unwrap();
+    clock.pass(1);
+    let remaining = || ["own", "active", "idle", "new"].map(|tenant| limiter.remaining(tenant));
+    limiter.set_default_quota(Some(per_hour(100.0)));
+    assert_eq!(remaining(), [2, 3, 100, 100]);
+    limiter.set_default_quota(None);
+    assert_eq!(remaining(), [2, u64::MAX, u64::MAX, u64::MAX]);
 }
