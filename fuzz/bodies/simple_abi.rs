@@ -210,6 +210,7 @@ fn use_limiter(input: &mut Input<'_>) -> bool {
                     let (tenant, is_tenant_valid) = some_key(input);
                     let (key, is_key_valid) = some_key(input);
                     let is_active = check(limiter, tenant, key, is_tenant_valid && is_key_valid);
+                    assert_eq!(tollgate_key_limiter_is_active(limiter, tenant, key), is_active);
                     if byte >= 224 {
                         assert_eq!(tollgate_key_limiter_forget(limiter, tenant, key), is_active);
                     }
@@ -249,19 +250,27 @@ unsafe fn check(
 
 unsafe fn change_limits(limiter: *const tollgate_key_limiter, input: &mut Input<'_>) {
     let (tenant, is_valid) = some_key(input);
+    let call = input.byte() % 9;
+    let names_tenant = call <= 5;
     // SAFETY: as in use_limiter.
     let status = unsafe {
-        match input.byte() % 5 {
+        match call {
             0 => tollgate_key_limiter_set_key_limit(limiter, tenant, input.some_number(), null_mut(), 0),
             1 => {
                 tollgate_key_limiter_set_quota(limiter, tenant, input.double(), input.double(), null_mut(), 0)
             }
             2 => tollgate_key_limiter_set_unlimited(limiter, tenant, null_mut(), 0),
             3 => tollgate_key_limiter_clear_key_limit(limiter, tenant),
-            _ => tollgate_key_limiter_clear_quota(limiter, tenant),
+            4 => tollgate_key_limiter_clear_quota(limiter, tenant),
+            5 => tollgate_key_limiter_reset(limiter, tenant),
+            6 => tollgate_key_limiter_set_default_key_limit(limiter, input.some_number()),
+            7 => {
+                tollgate_key_limiter_set_default_quota(limiter, input.double(), input.double(), null_mut(), 0)
+            }
+            _ => tollgate_key_limiter_clear_default_quota(limiter),
         }
     };
-    if limiter.is_null() || !is_valid {
+    if limiter.is_null() || (names_tenant && !is_valid) {
         assert_eq!(status, NullPointer);
     } else {
         assert!(matches!(status, Ok | OutOfRange | Full), "{status:?}");

@@ -125,6 +125,23 @@ pub unsafe extern "C" fn tollgate_key_limiter_insert(
     }
 }
 
+/// Returns whether a key is active. This admits, charges and renews nothing. Returns false for
+/// NULL.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_key_limiter_is_active(
+    limiter: *const tollgate_key_limiter,
+    tenant: tollgate_key,
+    key: tollgate_key,
+) -> bool {
+    // SAFETY: NULL, live or readable, by the caller's promise.
+    unsafe {
+        ask(limiter, false, |limiter| match (tenant.read(), key.read()) {
+            (Some(tenant), Some(key)) => limiter.0.is_active(tenant, key),
+            _ => false,
+        })
+    }
+}
+
 /// Ends a key, such as a session at its logout. Its place under the key limit is free at once. The
 /// quota gets nothing back. Returns false if the key was not active, and for NULL.
 #[unsafe(no_mangle)]

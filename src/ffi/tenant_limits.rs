@@ -1,4 +1,4 @@
-//! The limits of a limiter's single tenants, and what is left of them.
+//! A limiter's default limits, those of single tenants, and what is left of them.
 
 use super::boundary::ask;
 use super::key::tollgate_key;
@@ -35,7 +35,7 @@ unsafe fn change(
     unsafe { attempt(limiter, change) }
 }
 
-/// Gives a tenant its own key limit, in place of the config's. TOLLGATE_NO_KEY_LIMIT means none.
+/// Gives a tenant its own key limit, in place of the default. TOLLGATE_NO_KEY_LIMIT means none.
 ///
 /// It holds from the next call until it is cleared. A lower limit ends no active key. A restore
 /// sets no limits, so set them again after it. Returns TOLLGATE_STATUS_FULL if max_tenants
@@ -53,7 +53,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_set_key_limit(
     unsafe { change(limiter, tenant, wanted, error, error_capacity) }
 }
 
-/// Puts a tenant back under the config's key limit.
+/// Puts a tenant back under the default key limit.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_clear_key_limit(
     limiter: *const tollgate_key_limiter,
@@ -95,7 +95,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_set_unlimited(
     unsafe { change(limiter, tenant, wanted, error, error_capacity) }
 }
 
-/// Puts a tenant back under the config's quota.
+/// Puts a tenant back under the default quota.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_clear_quota(
     limiter: *const tollgate_key_limiter,
@@ -104,6 +104,75 @@ pub unsafe extern "C" fn tollgate_key_limiter_clear_quota(
     let wanted = || Ok(Change::ClearQuota);
     // SAFETY: passed on from the caller.
     unsafe { change(limiter, tenant, wanted, ptr::null_mut(), 0) }
+}
+
+/// Ends all keys of a tenant, fills its quota, and frees its memory. Its own limits stay, and its
+/// count of refusals begins again.
+///
+/// A call that races with this counts wholly after it, or wholly before it. In that case its key
+/// ends, and its token comes back.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_key_limiter_reset(
+    limiter: *const tollgate_key_limiter,
+    tenant: tollgate_key,
+) -> tollgate_status {
+    let wanted = || Ok(Change::Reset);
+    // SAFETY: passed on from the caller.
+    unsafe { change(limiter, tenant, wanted, ptr::null_mut(), 0) }
+}
+
+/// Sets the key limit of all tenants that have none of their own. TOLLGATE_NO_KEY_LIMIT means none.
+///
+/// This visits every tenant. When it returns, the limit holds for all of them. A lower limit ends
+/// no active key. A snapshot holds no defaults, so give the new ones to the next restore.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_key_limiter_set_default_key_limit(
+    limiter: *const tollgate_key_limiter,
+    keys: u64,
+) -> tollgate_status {
+    let set = |limiter: &tollgate_key_limiter| {
+        limiter.0.set_default_key_limit(Some(keys));
+        tollgate_status::Ok
+    };
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { attempt(limiter, set) }
+}
+
+/// Like tollgate_key_limiter_set_default_key_limit, for the quota. It takes and refuses the same
+/// values as tollgate_key_limiter_config_set_quota.
+///
+/// An active tenant keeps what it had left, up to the new burst, and refills at the new rate.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_key_limiter_set_default_quota(
+    limiter: *const tollgate_key_limiter,
+    per_hour: f64,
+    burst: f64,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
+    let set = |limiter: &tollgate_key_limiter| match Quota::per_hour(per_hour, burst) {
+        Ok(quota) => {
+            limiter.0.set_default_quota(Some(quota));
+            tollgate_status::Ok
+        }
+        // SAFETY: NULL or writable, by the caller's promise.
+        Err(refused) => unsafe { tollgate_status::OutOfRange.because(refused, error, error_capacity) },
+    };
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { attempt(limiter, set) }
+}
+
+/// Removes the quota of all tenants that have none of their own. Their key limits still hold.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_key_limiter_clear_default_quota(
+    limiter: *const tollgate_key_limiter,
+) -> tollgate_status {
+    let clear = |limiter: &tollgate_key_limiter| {
+        limiter.0.set_default_quota(None);
+        tollgate_status::Ok
+    };
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { attempt(limiter, clear) }
 }
 
 /// Returns how many new keys a tenant may bring now, under both its key limit and its quota.

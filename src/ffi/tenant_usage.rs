@@ -23,7 +23,7 @@ pub struct tollgate_tenant_usage {
     /// What tollgate_key_limiter_remaining returns.
     pub remaining: u64,
     /// Calls that the key limit or the quota has refused. The count goes on after a restore, but
-    /// begins again once the tenant has been idle and was dropped.
+    /// begins again once the tenant was reset, or was dropped as idle.
     pub refusals: u64,
 }
 

@@ -306,6 +306,12 @@ static void own_limits(const tollgate_key_limiter *limiter, tollgate_key tenant_
     CHECK(tollgate_key_limiter_remaining(limiter, tenant_with_one_key) == 9);
     SUCCEEDS(tollgate_key_limiter_clear_key_limit(limiter, tenant_with_one_key));
     SUCCEEDS(tollgate_key_limiter_clear_quota(limiter, tenant_with_one_key));
+    SUCCEEDS(tollgate_key_limiter_set_default_key_limit(limiter, 5));
+    SUCCEEDS(tollgate_key_limiter_set_default_quota(limiter, 1.0, 0.0, text, sizeof text));
+    SUCCEEDS(tollgate_key_limiter_clear_default_quota(limiter));
+    CHECK(!tollgate_key_limiter_is_active(limiter, tenant_with_one_key, tollgate_text("more")));
+    SUCCEEDS(tollgate_key_limiter_reset(limiter, tenant_with_one_key));
+    CHECK(tollgate_key_limiter_remaining(limiter, tenant_with_one_key) == 5);
 }
 
 /* One tenant fills the memory. Later, another tenant's call cleans up. */

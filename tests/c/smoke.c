@@ -844,6 +844,42 @@ static int a_key_limiter(void) {
     return 0;
 }
 
+static int resets_and_defaults(void) {
+    const tollgate_key alice = tollgate_text("alice"), key = tollgate_integer(1), invalid = tollgate_bytes(NULL, 1);
+    const tollgate_status ok = TOLLGATE_STATUS_OK, null = TOLLGATE_STATUS_NULL_POINTER;
+    tollgate_key_limiter *limiter = NULL, *again = NULL;
+    tollgate_key_limiter_config *config = tollgate_key_limiter_config_new();
+    CHECK(tollgate_key_limiter_config_set_key_limit(config, 1) == ok);
+    CHECK(tollgate_key_limiter_config_set_max_tenants(config, 10) == ok);
+    CHECK(tollgate_key_limiter_new(config, &limiter, NULL, 0) == ok);
+    const uint64_t when_empty = tollgate_key_limiter_memory_bytes(limiter);
+    CHECK(tollgate_key_limiter_check(limiter, alice, key).allowed);
+    CHECK(tollgate_key_limiter_reset(NULL, alice) == null && tollgate_key_limiter_reset(limiter, invalid) == null);
+    CHECK(tollgate_key_limiter_is_active(limiter, alice, key) && !tollgate_key_limiter_is_active(NULL, alice, key));
+    CHECK(!tollgate_key_limiter_is_active(limiter, alice, invalid));
+    CHECK(tollgate_key_limiter_reset(limiter, alice) == ok && !tollgate_key_limiter_is_active(limiter, alice, key));
+    CHECK(tollgate_key_limiter_memory_bytes(limiter) == when_empty);
+
+    const char *path = getenv("TOLLGATE_SMOKE_FILE");
+    CHECK(path != NULL && tollgate_key_limiter_save(limiter, path, strlen(path), NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_restore_file(config, path, strlen(path), &again, NULL, 0) == ok);
+    CHECK(!tollgate_key_limiter_is_active(again, alice, key) && remove(path) == 0);
+
+    CHECK(tollgate_key_limiter_set_default_key_limit(limiter, 9) == ok);
+    CHECK(tollgate_key_limiter_set_default_quota(limiter, 10, 0.5, NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_set_default_quota(limiter, NAN, 1, NULL, 0) == TOLLGATE_STATUS_OUT_OF_RANGE);
+    CHECK(tollgate_key_limiter_remaining(limiter, alice) == 5);
+    CHECK(tollgate_key_limiter_clear_default_quota(limiter) == ok);
+    CHECK(tollgate_key_limiter_remaining(limiter, alice) == 9);
+    CHECK(tollgate_key_limiter_set_default_key_limit(NULL, 1) == null);
+    CHECK(tollgate_key_limiter_set_default_quota(NULL, 1, 1, NULL, 0) == null);
+    CHECK(tollgate_key_limiter_clear_default_quota(NULL) == null);
+    tollgate_key_limiter_free(again);
+    tollgate_key_limiter_free(limiter);
+    tollgate_key_limiter_config_free(config);
+    return 0;
+}
+
 static int a_full_engine(void) {
     const tollgate_status full = TOLLGATE_STATUS_FULL;
     char error[160] = "";
@@ -902,7 +938,7 @@ int main(void) {
                  a_monotonic_clock(true) || a_monotonic_clock(false) || many_keys() || key_limits() ||
                  keys_of_bytes() || waits() || rates() || buckets() || estimators() || a_bloom_filter() ||
                  many_keys_of_a_filter() || failed_restores_of_a_filter() || a_key_limiter() || a_full_engine() ||
-                 a_full_limiter();
+                 a_full_limiter() || resets_and_defaults();
     tollgate_engine_free(engine);
     tollgate_engine_free(other);
     if (failed) {

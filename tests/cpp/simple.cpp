@@ -149,6 +149,32 @@ void a_tenant_has_its_own_limits() {
     CHECK(limiter.remaining(7) == 4 && limiter.check("alice", 2).reason() == Reason::KeyLimit);
 }
 
+void a_reset_frees_a_tenant_and_is_saved(const std::string& path) {
+    const auto config = one_key().key_limit(500).quota({500.0, 1.0}).clock([] { return 0ms; });
+    const auto limiter = must(KeyLimiter::try_make(config));
+    CHECK(limiter.check("bob", 1) && !limiter.is_active("alice", 1));
+    const auto bytes = limiter.memory_bytes();
+    for (int key = 0; key < 500; key++) {
+        CHECK(limiter.check("alice", key) && limiter.is_active("alice", key));
+    }
+    limiter.reset("alice");
+    CHECK(!limiter.is_active("alice", 1) && limiter.memory_bytes() == bytes && limiter.try_save(path));
+    const auto again = must(KeyLimiter::try_restore_file(config, path));
+    CHECK(!again.is_active("alice", 1) && again.remaining("alice") == 500 && again.is_active("bob", 1));
+    CHECK(std::remove(path.c_str()) == 0);
+}
+
+void the_defaults_change() {
+    const auto limiter = must(KeyLimiter::try_make(one_key()));
+    limiter.set_default_key_limit(9);
+    CHECK(limiter.remaining("alice") == 9);
+    CHECK(limiter.try_set_default_quota({10.0, 0.5}) && limiter.remaining("alice") == 5);
+    CHECK(fails(limiter.try_set_default_quota({1.0, 2.0}), Status::OutOfRange, "burst = 2:"));
+    limiter.clear_default_quota();
+    limiter.set_default_key_limit(tollgate::no_key_limit);
+    CHECK(limiter.remaining("alice") == tollgate::no_key_limit);
+}
+
 void a_filter_opens_only_a_filters_file(const std::string& path) {
     const auto restore = [&] { return LayeredBloomFilter::try_restore_file(100, 1h, 0.01, path); };
     const auto filter = must(restore());
@@ -211,6 +237,8 @@ void throwing_forms_do_the_same(const std::string& path) {
     CHECK(limiter.remaining("bob") == 5 && limiter.usage("bob").key_limit == 9);
     limiter.set_unlimited("bob");
     CHECK(limiter.remaining("bob") == 9);
+    limiter.set_default_quota({3.0, 1.0});
+    CHECK(limiter.usage("alice").per_hour > 2.0);
     CHECK(limiter.check("alice", 1));
     limiter.save(path);
     CHECK(!KeyLimiter::restore_file(one_key(), path).check("alice", 2));
@@ -239,6 +267,8 @@ void filter_and_limiter() {
     a_file_may_be_missing_but_not_damaged(path);
     many_keys_of_each_type();
     a_tenant_has_its_own_limits();
+    a_reset_frees_a_tenant_and_is_saved(path);
+    the_defaults_change();
     a_limiter_tells_new_keys_and_lists_its_tenants();
     a_filter_opens_only_a_filters_file(path);
     a_filter_from_rust_has_the_same_keys();
