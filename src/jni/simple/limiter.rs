@@ -135,6 +135,31 @@ extern "system" fn Java_io_tollgate_KeyLimiter_check<'frame>(
 }
 
 #[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_isActive<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    tenant_bytes: JByteArray<'frame>,
+    tenant: jlong,
+    key_bytes: JByteArray<'frame>,
+    key: jlong,
+    now_ms: jlong,
+) -> jboolean {
+    warm(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let mut tenant_buffer = KeyBuffer::new();
+        let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
+        let mut key_buffer = KeyBuffer::new();
+        let key = key_buffer.read(env, &key_bytes, key)?;
+        Ok(match replaced_time(now_ms) {
+            Some(now_ms) => limiter.is_active_at(tenant, key, now_ms),
+            None => limiter.is_active(tenant, key),
+        })
+    })
+}
+
+#[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_KeyLimiter_forget<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,

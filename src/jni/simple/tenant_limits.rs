@@ -1,4 +1,4 @@
-//! The native methods of `io.tollgate.KeyLimiter` for the limits of single tenants.
+//! The native methods of `io.tollgate.KeyLimiter` for the default limits and for single tenants.
 
 use super::{key::KeyBuffer, limiter::CLASS, replaced_time};
 use crate::jni::boundary::{count, warm, Refused};
@@ -7,7 +7,7 @@ use crate::jni::quota::key_limit;
 use crate::limiter::limits::Change;
 use crate::{KeyLimiter, Quota};
 use jni::objects::{JByteArray, JClass};
-use jni::sys::{jdouble, jint, jlong};
+use jni::sys::{jboolean, jdouble, jint, jlong};
 use jni::EnvUnowned;
 
 /// `kind` to `burst` are the fields of `TenantChange.java`.
@@ -35,6 +35,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_change<'frame>(
             2 => Change::SetQuota(Some(Quota::per_hour(per_hour, burst)?)),
             3 => Change::SetQuota(None),
             4 => Change::ClearQuota,
+            5 => Change::Reset,
             _ => return Err(Refused::Defect(format!("unknown change of a tenant: {kind}"))),
         };
         let result = match replaced_time(now_ms) {
@@ -42,6 +43,48 @@ extern "system" fn Java_io_tollgate_KeyLimiter_change<'frame>(
             None => limiter.change(tenant, change),
         };
         result.map_err(|full| Refused::Full(full.to_string()))
+    });
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_setDefaultKeyLimit<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    keys: jlong,
+    now_ms: jlong,
+) {
+    warm(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let keys = key_limit(keys)?;
+        match replaced_time(now_ms) {
+            Some(now_ms) => limiter.set_default_key_limit_at(keys, now_ms),
+            None => limiter.set_default_key_limit(keys),
+        }
+        Ok(())
+    });
+}
+
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_setDefaultQuota<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    has_quota: jboolean,
+    per_hour: jdouble,
+    burst: jdouble,
+    now_ms: jlong,
+) {
+    warm(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        let quota = if has_quota { Some(Quota::per_hour(per_hour, burst)?) } else { None };
+        match replaced_time(now_ms) {
+            Some(now_ms) => limiter.set_default_quota_at(quota, now_ms),
+            None => limiter.set_default_quota(quota),
+        }
+        Ok(())
     });
 }
 

@@ -157,6 +157,60 @@ public final class KeyLimiter extends NativeObject {
         }
     }
 
+    /** Returns whether a key is active. This admits, charges and renews nothing. */
+    public boolean isActive(String tenant, String key) {
+        return isActive(KeyBytes.of(tenant), KeyBytes.of(key));
+    }
+
+    /** See {@link #isActive(String, String)}. */
+    public boolean isActive(String tenant, byte[] key) {
+        return isActive(KeyBytes.of(tenant), key);
+    }
+
+    /** See {@link #isActive(String, String)}. */
+    public boolean isActive(String tenant, long key) {
+        return isActive(KeyBytes.of(tenant), key);
+    }
+
+    /** See {@link #isActive(String, String)}. */
+    public boolean isActive(byte[] tenant, String key) {
+        return isActive(tenant, KeyBytes.of(key));
+    }
+
+    /** See {@link #isActive(String, String)}. */
+    public boolean isActive(byte[] tenant, byte[] key) {
+        return isActive(tenant, tenant.length, key, key.length);
+    }
+
+    /** See {@link #isActive(String, String)}. */
+    public boolean isActive(byte[] tenant, long key) {
+        return isActive(tenant, tenant.length, null, key);
+    }
+
+    /** See {@link #isActive(String, String)}. */
+    public boolean isActive(long tenant, String key) {
+        return isActive(tenant, KeyBytes.of(key));
+    }
+
+    /** See {@link #isActive(String, String)}. */
+    public boolean isActive(long tenant, byte[] key) {
+        return isActive(null, tenant, key, key.length);
+    }
+
+    /** See {@link #isActive(String, String)}. */
+    public boolean isActive(long tenant, long key) {
+        return isActive(null, tenant, null, key);
+    }
+
+    private boolean isActive(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
+        ensureOpen();
+        try {
+            return isActive(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
     /**
      * Ends a key, such as a session at its logout. Its place under the key limit is free at once.
      * The quota gets nothing back.
@@ -290,7 +344,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     /**
-     * Gives a tenant its own key limit, in place of the builder's.
+     * Gives a tenant its own key limit, in place of the default.
      *
      * <p>It holds from the next call until it is cleared. A lower limit ends no active key. A
      * restore sets no limits, so set them again after it.
@@ -314,7 +368,7 @@ public final class KeyLimiter extends NativeObject {
         change(null, tenant, TenantChange.keyLimit(keys));
     }
 
-    /** Puts a tenant back under the builder's key limit. */
+    /** Puts a tenant back under the default key limit. */
     public void clearKeyLimit(String tenant) {
         clearKeyLimit(KeyBytes.of(tenant));
     }
@@ -366,7 +420,7 @@ public final class KeyLimiter extends NativeObject {
         change(null, tenant, TenantChange.UNLIMITED);
     }
 
-    /** Puts a tenant back under the builder's quota. */
+    /** Puts a tenant back under the default quota. */
     public void clearQuota(String tenant) {
         clearQuota(KeyBytes.of(tenant));
     }
@@ -381,11 +435,78 @@ public final class KeyLimiter extends NativeObject {
         change(null, tenant, TenantChange.CLEAR_QUOTA);
     }
 
+    /**
+     * Ends all keys of a tenant, fills its quota, and frees its memory. Its own limits stay, and
+     * its count of refusals begins again.
+     *
+     * <p>A call that races with this counts wholly after it, or wholly before it. In that case its
+     * key ends, and its token comes back.
+     */
+    public void reset(String tenant) {
+        reset(KeyBytes.of(tenant));
+    }
+
+    /** See {@link #reset(String)}. */
+    public void reset(byte[] tenant) {
+        change(tenant, tenant.length, TenantChange.RESET);
+    }
+
+    /** See {@link #reset(String)}. */
+    public void reset(long tenant) {
+        change(null, tenant, TenantChange.RESET);
+    }
+
     private void change(byte[] tenantBytes, long tenant, TenantChange to) {
         ensureOpen();
         try {
             long nowMs = ClockReading.of(clock);
             change(handle, tenantBytes, tenant, to.kind(), to.keys(), to.perHour(), to.burst(), nowMs);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Sets the key limit of all tenants that have none of their own. {@link Long#MAX_VALUE} means
+     * none.
+     *
+     * <p>This visits every tenant. When it returns, the limit holds for all of them. A lower limit
+     * ends no active key. A snapshot holds no defaults, so give the new ones to the next restore.
+     *
+     * @throws IllegalArgumentException if the limit is negative
+     */
+    public void setDefaultKeyLimit(long keys) {
+        ensureOpen();
+        try {
+            setDefaultKeyLimit(handle, keys, ClockReading.of(clock));
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Like {@link #setDefaultKeyLimit(long)}, for the quota. It takes the values of {@link
+     * Builder#quota}.
+     *
+     * <p>An active tenant keeps what it had left, up to the new burst, and refills at the new rate.
+     *
+     * @throws IllegalArgumentException if a value is out of its range
+     */
+    public void setDefaultQuota(double perHour, double burst) {
+        changeDefaultQuota(true, perHour, burst);
+    }
+
+    /**
+     * Removes the quota of all tenants that have none of their own. Their key limits still hold.
+     */
+    public void clearDefaultQuota() {
+        changeDefaultQuota(false, 0, 0);
+    }
+
+    private void changeDefaultQuota(boolean hasQuota, double perHour, double burst) {
+        ensureOpen();
+        try {
+            setDefaultQuota(handle, hasQuota, perHour, burst, ClockReading.of(clock));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -540,7 +661,7 @@ public final class KeyLimiter extends NativeObject {
      * @param keyLimit the key limit in force, or {@link Long#MAX_VALUE}
      * @param remaining what {@link KeyLimiter#remaining(String)} returns
      * @param refusals calls that the key limit or the quota has refused. The count goes on after a
-     *     restore, but begins again once the tenant has been idle and was dropped
+     *     restore, but begins again once the tenant was reset, or was dropped as idle
      * @param perHour the rate of the quota in force, or NaN
      * @param burst the burst of the quota in force, or NaN
      */
@@ -700,6 +821,9 @@ public final class KeyLimiter extends NativeObject {
     private static native long check(
             long handle, byte[] tenantBytes, long tenant, byte[] keyBytes, long key, long nowMs);
 
+    private static native boolean isActive(
+            long handle, byte[] tenantBytes, long tenant, byte[] keyBytes, long key, long nowMs);
+
     private static native boolean forget(
             long handle, byte[] tenantBytes, long tenant, byte[] keyBytes, long key, long nowMs);
 
@@ -718,6 +842,10 @@ public final class KeyLimiter extends NativeObject {
             double perHour,
             double burst,
             long nowMs);
+
+    private static native void setDefaultKeyLimit(long handle, long keys, long nowMs);
+
+    private static native void setDefaultQuota(long handle, boolean hasQuota, double perHour, double burst, long nowMs);
 
     private static native byte[] snapshot(long handle, long nowMs);
 

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +64,69 @@ class KeyLimiterTest {
             limiter.clearKeyLimit(7);
             assertEquals(1, limiter.remaining(7));
             assertEquals(0, limiter.tenants());
+        }
+    }
+
+    @Test
+    void is_active_takes_each_type_and_renews_nothing() {
+        byte[] acme = "acme".getBytes(UTF_8);
+        byte[] cpu = "cpu".getBytes(UTF_8);
+        try (var limiter = builder().keyLimit(2).build()) {
+            assertFalse(limiter.isActive("acme", "cpu"));
+            assertEquals(0, limiter.tenants());
+            limiter.check("acme", "cpu");
+            limiter.check("acme", 1);
+            limiter.check(7, "cpu");
+            limiter.check(7, 1);
+            now = now.plus(Duration.ofMinutes(59));
+            assertTrue(limiter.isActive("acme", "cpu") && limiter.isActive("acme", cpu) && limiter.isActive("acme", 1));
+            assertTrue(limiter.isActive(acme, "cpu") && limiter.isActive(acme, cpu) && limiter.isActive(acme, 1));
+            assertTrue(limiter.isActive(7, "cpu") && limiter.isActive(7, cpu) && limiter.isActive(7, 1));
+            now = now.plus(Duration.ofMinutes(21));
+            assertFalse(limiter.isActive("acme", "cpu"));
+        }
+    }
+
+    @Test
+    void a_reset_frees_a_tenant_and_is_saved(@TempDir Path directory) throws Exception {
+        Path file = directory.resolve("series");
+        KeyLimiter.Builder builder = KeyLimiter.builder().quota(500, 1);
+        try (var limiter = builder.build()) {
+            limiter.check("globex", 1);
+            limiter.setKeyLimit(7, 3);
+            long bytes = limiter.memoryBytes();
+            for (int key = 0; key < 500; key++) {
+                assertEquals(ALLOWED, limiter.check("acme", key));
+                limiter.check(7, key);
+            }
+            limiter.reset("acme");
+            limiter.reset(7);
+            assertEquals(new KeyLimiter.Usage(0, 3, 3, 0, 500, 1), limiter.usage(7));
+            assertEquals(bytes, limiter.memoryBytes());
+            limiter.save(file);
+        }
+        try (var limiter = builder.restoreFile(file)) {
+            assertFalse(limiter.isActive("acme", 1));
+            assertEquals(500, limiter.remaining("acme"));
+            assertTrue(limiter.isActive("globex", 1));
+        }
+    }
+
+    @Test
+    void the_defaults_change_under_either_clock() {
+        for (var builder : List.of(builder(), KeyLimiter.builder())) {
+            try (var limiter = builder.keyLimit(1).build()) {
+                limiter.check("acme", 1);
+                limiter.setDefaultKeyLimit(9);
+                assertEquals(8, limiter.remaining("acme"));
+                limiter.setDefaultQuota(10, 0.5);
+                assertBad("key_limit = -1: must be", () -> limiter.setDefaultKeyLimit(-1));
+                assertBad("burst = 2: must be", () -> limiter.setDefaultQuota(1, 2));
+                assertEquals(5, limiter.remaining("acme"));
+                limiter.clearDefaultQuota();
+                limiter.setDefaultKeyLimit(Long.MAX_VALUE);
+                assertEquals(Long.MAX_VALUE, limiter.remaining("acme"));
+            }
         }
     }
 
