@@ -13,12 +13,10 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 # The parts of the three levels: `make test`, `make test-ci` and `make test-all`. Each is a target
 # below. COMPUTES are parts that keep the processors busy. WAITS mostly wait for brokers, so they run
 # at the same time. ALONE are measurements and long tests, which run one by one at the end.
-# tsan does not wait for brokers. It is last in CI_WAITS because that list would otherwise finish
-# first, and leave a processor idle.
 TEST_COMPUTES := test-rust
 TEST_WAITS := test-java
 CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients test-rust-long test-loom test-search test-c-all
-CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-demo tsan
+CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
