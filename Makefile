@@ -171,9 +171,6 @@ test-rust:
 test-rust-long:
 	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni --tests -- --ignored long_
 
-# An old name.
-test-quick: test-rust
-
 test-loom:
 	scripts/loom 1
 
