@@ -17,7 +17,7 @@ TEST_COMPUTES := test-rust
 TEST_WAITS := test-java
 CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients test-rust-long test-loom test-search test-c-all
 CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-demo
-ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all loom loom-weakened tsan slow fuzz
+ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
@@ -196,6 +196,9 @@ test-library: java lib
 test-c-all: lib
 	scripts/test-c all
 	$(CARGO) test --locked --workspace --features jni --test external -- --ignored
+
+test-valgrind: lib
+	scripts/test-c valgrind
 
 tsan:
 	scripts/tsan
