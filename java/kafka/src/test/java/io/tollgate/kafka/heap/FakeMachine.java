@@ -45,6 +45,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     long partitionBytes;
 
     LongSupplier freeBytes = () -> Long.MAX_VALUE;
+    /** What other threads do while the budget's thread is between two slices. */
+    Runnable duringPause = () -> {};
 
     volatile boolean isStarting;
     int measurements;
@@ -102,7 +104,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     @Override
     public void pause() {
-        // No writer waits.
+        duringPause.run();
     }
 
     /** Does the work that waits for the background thread. */

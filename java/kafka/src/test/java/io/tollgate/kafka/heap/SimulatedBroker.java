@@ -17,9 +17,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
@@ -42,6 +44,8 @@ final class SimulatedBroker implements AutoCloseable {
 
     /** The agent's threads get a processor after so many requests, and when time passes. */
     int lag = Integer.MAX_VALUE;
+    /** A fetcher appends so many batches after each slice that the budget's thread forgets. */
+    int fetchedDuringCut;
     /** The time of the records that clients write, as an offset from the broker's. */
     long recordsAheadMs;
     /** Hears of each write, just before it. */
@@ -104,20 +108,55 @@ final class SimulatedBroker implements AutoCloseable {
     /** A follower copies records as fast as it can, and then joins the ISR. */
     void catchUp(FakeLog log, List<PackedEntry> records) {
         log.isCatchingUp = true;
-        for (PackedEntry record : records) {
-            if (++received % lag == 0) {
-                machine.tickIfDue();
+        Iterator<PackedEntry> next = records.iterator();
+        fetch(records.size(), () -> copy(log, next.next()));
+        log.isCatchingUp = false;
+    }
+
+    private void copy(FakeLog log, PackedEntry record) {
+        synchronized (log) {
+            if (log.copy(record)) {
+                budget.events().added(log.in(budget), record.producerId());
             }
-            synchronized (log) {
-                if (log.copy(record)) {
-                    budget.events().added(log.in(budget), record.producerId());
-                }
-                if (record.hasOpenTransaction()) {
-                    budget.events().began(log.in(budget));
-                }
+            if (record.hasOpenTransaction()) {
+                budget.events().began(log.in(budget));
             }
         }
-        log.isCatchingUp = false;
+    }
+
+    /** A fetcher appends so many batches. It does not wait for the end of a tick. */
+    void fetch(int batches, Runnable append) {
+        Queue<Runnable> left = new ArrayDeque<>(Collections.nCopies(batches, append));
+        while (!left.isEmpty()) {
+            if (++received % lag == 0) {
+                tickWithArrivals(() -> runFirst(fetchedDuringCut, left));
+            }
+            runFirst(1, left);
+        }
+    }
+
+    private static void runFirst(int count, Queue<Runnable> actions) {
+        for (int i = 0; i < count && !actions.isEmpty(); i++) {
+            actions.remove().run();
+        }
+    }
+
+    /** @param arrivals runs after each slice that the budget's thread forgets */
+    void tickWithArrivals(Runnable arrivals) {
+        AtomicLong seen = new AtomicLong(forgotten());
+        machine.duringPause = () -> {
+            if (forgotten() > seen.get()) {
+                arrivals.run();
+                seen.set(forgotten());
+            }
+        };
+        machine.tickIfDue();
+        machine.duringPause = () -> {};
+    }
+
+    /** By the logs, and not by what the budget believes. */
+    long forgotten() {
+        return logs.stream().mapToLong(log -> log.added - log.entries()).sum();
     }
 
     /** The records of so many new producers, evenly spread over a time that has just ended. */

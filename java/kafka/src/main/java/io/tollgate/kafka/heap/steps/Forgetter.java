@@ -18,6 +18,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -28,6 +29,9 @@ import java.util.stream.Collectors;
  * <p>A rung that spares small topics cuts the fullest ones down to one level. The level depends
  * only on what each topic holds, not on what is idle. So a quiet topic loses nothing, until its
  * idle entries are all that stands between the flood and a greater harm.
+ *
+ * <p>Entries that arrive during a climb count only for the next one. Otherwise they would refill
+ * the room that a rung has made, and a harsher rung would act although the milder one was enough.
  *
  * <p>What has expired by Kafka's rule goes before all that. Kafka itself checks only every ten
  * minutes, and never while it replays a log.
@@ -76,10 +80,15 @@ public final class Forgetter {
             sayWhatIsDue(plan);
             return;
         }
+        LongSupplier packed = usage.packedWithoutArrivals();
+        if (packed.getAsLong() > plan.ladder().get(0).room().bytes()) {
+            expire();
+        }
         for (Rung rung : plan.ladder()) {
             // The settings may change during each rung.
-            if (plan.policy() == planner.policy()) {
-                cut(plan.policy(), rung, log -> !log.isLoading());
+            if (plan.policy() == planner.policy()
+                    && packed.getAsLong() > rung.room().bytes()) {
+                cut(plan.policy(), rung, fullestFirst(), packed, log -> !log.isLoading());
             }
         }
     }
@@ -125,10 +134,16 @@ public final class Forgetter {
     }
 
     private void takeLastResort(Plan plan, TrackedLog own) {
+        expire();
+        LongSupplier packed = usage.packedWithoutArrivals();
+        // Read once, so that arrivals in other logs do not lower the level for a harsher scope.
+        List<Topic> topics = fullestFirst();
+        Predicate<TrackedLog> isMine = log -> log == own || own.isLoading() && !log.isLoading();
         for (Scope scope : Scope.values()) {
-            // A small topic must not pay for the logs that this thread cannot reach.
-            Rung rung = new Rung(scope, true, plan.lastResort());
-            cut(plan.policy(), rung, log -> log == own || own.isLoading() && !log.isLoading());
+            if (packed.getAsLong() > plan.lastResort().bytes()) {
+                // A small topic must not pay for the logs that this thread cannot reach.
+                cut(plan.policy(), new Rung(scope, true, plan.lastResort()), topics, packed, isMine);
+            }
         }
         // Nobody can touch what other threads are loading.
         long excess = usage.packed() - plan.mostWhileLoading();
@@ -140,16 +155,9 @@ public final class Forgetter {
     }
 
     /** @param isMine whether this thread holds a log's lock, or may take it */
-    private void cut(Policy policy, Rung rung, Predicate<TrackedLog> isMine) {
+    private void cut(Policy policy, Rung rung, List<Topic> topics, LongSupplier packed, Predicate<TrackedLog> isMine) {
         Room room = rung.room();
-        if (usage.packed() > room.bytes()) {
-            expire();
-        }
-        if (usage.packed() <= room.bytes()) {
-            return;
-        }
         long usedBytes = usage.all();
-        List<Topic> topics = fullestFirst();
         long[] ofTopics = topics.stream().mapToLong(Topic::sum).toArray();
         long forEachTopic = rung.sparesSmallTopics() ? WaterLevel.of(ofTopics, room.target()) : 0;
 
@@ -158,7 +166,7 @@ public final class Forgetter {
             long level = WaterLevel.of(topic.bytes(), forEachTopic);
             for (TrackedLog log : topic.logs()) {
                 long held = log.size().packedBytes();
-                long keepBytes = Math.max(level, held - (usage.packed() - room.target()));
+                long keepBytes = Math.max(level, held - (packed.getAsLong() - room.target()));
                 if (held > keepBytes && isMine.test(log)) {
                     forgotten = forgotten.and(forget(log, keepBytes, rung.scope(), policy));
                 }
