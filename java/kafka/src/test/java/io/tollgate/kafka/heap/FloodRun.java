@@ -139,6 +139,7 @@ final class FloodRun implements AutoCloseable {
         broker = new SimulatedBroker(
                 new FakeMachine(scenario.heapBytes(), random::nextLong), Simulation.settings(settings));
         broker.lag = scenario.lag();
+        broker.fetchedDuringCut = scenario.fetchedDuringCut();
         broker.beforeWrite = (log, id) -> active.add(new Write(log, id, nowMs(), nowMs() + minIdleMs));
         broker.afterRefusal = this::checkThatRefusalHasCause;
         quiet = broker.addPartition("quiet", 1);
@@ -523,7 +524,7 @@ final class FloodRun implements AutoCloseable {
     }
 
     private long forgotten() {
-        return broker.logs.stream().mapToLong(log -> log.added - log.entries()).sum();
+        return broker.forgotten();
     }
 
     private void checkCountersAndLines() {

@@ -60,6 +60,11 @@ final class Flooder {
         }
         double inWindow = flood.budgets() * scenario.budgetBytes() / bytesOfProducer();
         long producers = (long) (to * inWindow) - (long) (from * inWindow);
+        if (flood.habit() == Habit.WRITES_TO_UNGUARDED_LEADER) {
+            FakeLog followed = partitions.get(0).get(0);
+            broker.fetch((int) producers, () -> broker.append(followed, broker.newProducerId()));
+            return;
+        }
         int patience = flood.users() * flood.addresses();
         boolean isLate = from > (flood.from() + flood.to()) / 2;
         redeployments = (int) (flood.deployments() * (from - flood.from()) / (flood.to() - flood.from()));

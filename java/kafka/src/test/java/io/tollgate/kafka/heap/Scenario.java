@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
  * @param coordinators the replicas of the coordinators' topic
  * @param onLoneBroker 0 with even racks; otherwise see {@link SimulatedBroker#addLoneBroker}
  * @param lag see {@link SimulatedBroker#lag}
+ * @param fetchedDuringCut see {@link SimulatedBroker#fetchedDuringCut}
  */
 record Scenario(
         int budgetEntries,
@@ -26,6 +27,7 @@ record Scenario(
         int coordinators,
         int onLoneBroker,
         int lag,
+        int fetchedDuringCut,
         List<Topic> topics,
         List<Flood> floods,
         List<Event> events) {
@@ -127,6 +129,7 @@ record Scenario(
                 coordinators,
                 hasUnevenRacks ? 3 + random.nextInt(2) : 0,
                 1 << random.nextInt(7),
+                8 << random.nextInt(7),
                 topics,
                 floods,
                 events);
