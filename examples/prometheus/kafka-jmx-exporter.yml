@@ -280,7 +280,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>ForgottenEarly:'
     name: tollgate_forgotten_early_entries_total
     type: COUNTER
-    help: "Evicted entries that had been used or loaded within producer.id.quota.min.idle.ms."
+    help: "Evicted entries that had been used or loaded within producer.id.quota.min.idle.ms. It omits those with older record timestamps from before their replica joined the ISR."
   - pattern: '^kafka.server<type=ProducerIds><>ForgottenIdleSeconds:'
     name: tollgate_forgotten_idle_seconds
     type: GAUGE

@@ -163,6 +163,24 @@ class LastResortTest extends Simulation {
         assertEquals(22 * BUDGET / 10, moved.entries(), 10);
     }
 
+    /** A limit that heap.md states. */
+    @Test
+    void old_record_times_also_judge_the_entries_from_before_a_replica_fell_behind() {
+        FakeLog mirror = follower("mirror");
+        broker.recordsAheadMs = -DAY;
+        fill(mirror, 0, 2 * BUDGET);
+        broker.recordsAheadMs = 0;
+        broker.restart();
+        broker.catchUp(mirror, broker.history(1, 0, 1));
+        idle(MINUTE);
+        assertEquals(0, broker.forgotten());
+
+        fill(log("busy"), 0, 7 * BUDGET / 10);
+        idle(MINUTE);
+        assertTrue(mirror.entries() < 2 * BUDGET);
+        assertEquals(0, broker.jmx("ForgottenEarly"));
+    }
+
     /** A snapshot has its entries in the order of a hash map. */
     private FakeLog load(String topic, int size) {
         FakeLog log = new FakeLog(topic);

@@ -44,7 +44,7 @@ public final class IdleClock {
         }
     }
 
-    /** The entries that a replica has copied while it caught up, and whose records are old. */
+    /** All entries from before a replica had caught up, copied or not, whose records are old. */
     record History(long endOffset, long beforeWallMs) {
         boolean covers(PackedEntry entry) {
             return entry.lastOffset() < endOffset && entry.lastTimeMs() < beforeWallMs;
@@ -144,10 +144,10 @@ public final class IdleClock {
     }
 
     /**
-     * Clients choose the times of their records, so this is a guess. It may decide which entries
-     * go, but never that some have to.
+     * Clients choose the times of their records, so this is a guess. The ladder's first rung
+     * therefore ignores it.
      *
-     * @return null if the log has copied nothing
+     * @return null if the replica has never been behind
      */
     History history(long idleMs, long wallMs) {
         if (isCatchingUp) {
