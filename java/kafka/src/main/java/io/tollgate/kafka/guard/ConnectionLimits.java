@@ -39,16 +39,17 @@ record ConnectionLimits(long total, Connections kafka, Map<InetAddress, Long> by
                 next.byHost().equals(kafka.byHost()) ? byAddress : resolved(next.byHost()));
     }
 
-    private static Map<InetAddress, Long> resolved(Map<String, Long> byHost) {
-        Map<InetAddress, Long> byAddress = new HashMap<>();
-        byHost.forEach((host, limit) -> {
-            try {
-                byAddress.put(InetAddress.getByName(host), limit);
-            } catch (UnknownHostException e) {
-                // Kafka has reported it, and its clients get the limit of all addresses.
+    private Map<InetAddress, Long> resolved(Map<String, Long> byHost) {
+        Map<InetAddress, Long> next = new HashMap<>();
+        try {
+            for (Map.Entry<String, Long> override : byHost.entrySet()) {
+                next.put(InetAddress.getByName(override.getKey()), override.getValue());
             }
-        });
-        return byAddress;
+            return next;
+        } catch (UnknownHostException e) {
+            // Kafka has reported it, and keeps all its old overrides.
+            return byAddress;
+        }
     }
 
     long ofListener(Client client) {

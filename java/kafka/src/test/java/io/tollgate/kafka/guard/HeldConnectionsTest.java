@@ -143,6 +143,18 @@ class HeldConnectionsTest {
     }
 
     @Test
+    void one_host_that_does_not_resolve_keeps_all_old_overrides() throws Exception {
+        String key = "max.connections.per.ip.overrides";
+        ConnectionLimits old = ConnectionLimits.NONE.renewed(HEAP, 100_000, Map.of(key, "127.0.0.2:8"));
+        // Java rejects this host without asking a name server.
+        ConnectionLimits kept = old.renewed(HEAP, 100_000, Map.of(key, "127.0.0.2:400,127.0.0.3:4,[:::]:4"));
+        assertEquals(old.byAddress(), kept.byAddress());
+
+        ConnectionLimits corrected = kept.renewed(HEAP, 100_000, Map.of(key, "127.0.0.2:400"));
+        assertEquals(100, corrected.ofAddress(client(2)));
+    }
+
+    @Test
     void any_text_gives_limits() {
         String[] pieces = {"listener.name.", "max.connections", ".", ":", ",", " ", "7", "-1", "99999999999999999999"};
         for (int seed = 0; seed < 2_000; seed++) {
