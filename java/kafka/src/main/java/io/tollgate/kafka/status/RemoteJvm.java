@@ -69,6 +69,12 @@ record RemoteJvm(String name, JMXServiceURL url, Login login, boolean requiresTl
         environment.put("jmx.remote.x.check.stub", "true");
         try {
             return connectThroughAnyRegistry(environment);
+        } catch (IOException e) {
+            // With TLS 1.3, a server that rejects the client may close before its alert is read.
+            throw Unreachable.of(
+                    e,
+                    "If this is the broker's JMX port, it may require a client certificate."
+                            + " Check the key store in the file of --command-config.");
         } catch (SecurityException e) {
             if (String.valueOf(e.getMessage()).endsWith(" in stub!")) {
                 throw new Unreachable("this JMX port has no TLS", "Enable TLS for JMX, or leave out --tls.");

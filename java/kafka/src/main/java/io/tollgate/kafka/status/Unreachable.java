@@ -18,10 +18,14 @@ final class Unreachable extends Exception {
         this.advice = advice;
     }
 
-    /** RMI wraps a failure several times. The innermost message is the one that helps. */
     static Unreachable of(Throwable failure) {
+        return of(failure, "Check that the broker runs, that this is its JMX port, and whether it needs --tls.");
+    }
+
+    /** RMI wraps a failure several times. The innermost message is the one that helps. */
+    static Unreachable of(Throwable failure, String defaultAdvice) {
         String reason = failure.toString();
-        String advice = "Check that the broker runs, that this is its JMX port, and whether it needs --tls.";
+        String advice = defaultAdvice;
         Throwable cause = failure;
         for (int depth = 0; cause != null && depth < MOST_CAUSES; depth++) {
             if (cause instanceof Unreachable known) {

@@ -95,6 +95,16 @@ class LoginTest {
     }
 
     @Test
+    void a_missing_client_certificate_leads_to_the_key_store() throws Exception {
+        List<String> trust =
+                stores.stream().filter(line -> line.contains(".trustStore")).toList();
+        String config = file(LOGIN + String.join("\n", trust));
+        Run run = Run.inOwnJvm(List.of(), "--tls", "--command-config", config, tlsWithRegistry);
+        run.assertSays(3, tlsWithRegistry + " unknown", "key store");
+        assertFalse(run.output().contains("needs --tls"), run.output());
+    }
+
+    @Test
     void a_registry_with_tls_leads_to_the_option() throws Exception {
         Run.status(tlsWithRegistry).assertSays(3, "needs --tls");
     }
