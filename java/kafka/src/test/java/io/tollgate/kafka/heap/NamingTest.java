@@ -82,6 +82,17 @@ class NamingTest extends Simulation {
     }
 
     @Test
+    void before_steady_pods_write_again_the_log_and_jmx_both_say_when_to_add_heap() {
+        for (int pod = 0; pod < 22; pod++) {
+            broker.produce(Sender.of("fleet", pod), pod, wide);
+        }
+        idle(MINUTE);
+        String advice = budget.situation.fix();
+        assertHas("^Add heap if no client leaks", advice);
+        assertTrue(lines(PACKS).get(0).endsWith(advice), lines(PACKS).get(0));
+    }
+
+    @Test
     void a_bystander_that_starts_is_not_blamed_for_a_leak_that_has_paused() {
         start(80, EXPORT, wide);
         idle(HOUR);

@@ -140,14 +140,19 @@ public final class Situation {
         return AgentLog.oneLine(clients.isEmpty() ? whose : whose + ", " + clients);
     }
 
-    /** A leak's producers never write again. Beside a high gauge there may be one all the same. */
+    /**
+     * The advice of the log and of JMX. A leak's producers never write again, but that does not
+     * show yet when packing begins. Beside a high gauge there may be a leak in any case.
+     */
     String fix(Kind kind) {
+        if (kind != Kind.PACKED || gauge().percent() >= TELLING_PERCENT) {
+            return StepMessages.fixFor(kind) + ", or add heap";
+        }
         long packed = usage.packedEntries();
-        boolean areInUse = packed > 0 && usage.census().unpackings() >= packed;
-        if (kind == Kind.PACKED && areInUse && gauge().percent() < TELLING_PERCENT) {
+        if (packed > 0 && usage.census().unpackings() >= packed) {
             return "The packed producers keep writing, so add heap. Look for a leak only if ProducerIdCount grows";
         }
-        return StepMessages.fixFor(kind) + ", or add heap";
+        return "Add heap if no client leaks. Otherwise reuse one producer";
     }
 
     boolean isStarting() {
