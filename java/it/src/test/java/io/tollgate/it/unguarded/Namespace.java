@@ -54,7 +54,7 @@ public final class Namespace {
      * that is not possible.
      */
     static String[] withoutRights() throws Exception {
-        if (!"root".equals(System.getProperty("user.name"))) {
+        if (!isRoot()) {
             return new String[0];
         }
         List<String> command = List.of("setpriv", "--bounding-set=-dac_override,-dac_read_search");
@@ -62,6 +62,10 @@ public final class Namespace {
                 works(command),
                 "the tests run as root, and setpriv can't drop the rights that override file permissions");
         return command.toArray(String[]::new);
+    }
+
+    static boolean isRoot() {
+        return "root".equals(System.getProperty("user.name"));
     }
 
     private static boolean works(List<String> launcher) throws InterruptedException {

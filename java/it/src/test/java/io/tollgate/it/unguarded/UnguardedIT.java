@@ -83,7 +83,9 @@ class UnguardedIT {
                 Files.copy(bytes, library);
             }
         }
+        // The agent puts no library below a folder that others can change, as a checkout may be.
         settings = Guarded.broker("broken-library")
+                .data(temp.resolve("data"))
                 .property(Guarded.RATE, "1")
                 .jvmArgument("-Duser.home=" + temp.resolve("no-home"));
         broker = settings.build();
@@ -293,7 +295,12 @@ class UnguardedIT {
         }
 
         Files.setPosixFilePermissions(broker.data(), PosixFilePermissions.fromString("rwxr-xr-x"));
-        assertGuarded(start(launcher, noexec));
+        if (Namespace.isRoot()) {
+            assertGuarded(start(launcher, noexec));
+        } else {
+            // In this user's namespace, "/" belongs to a stranger, so no folder is private there.
+            assertGuarded(start(new String[0], temp, "-Dtollgate.native.tmpdir=" + temp.resolve("missing")));
+        }
         try (Stream<Path> left = Files.list(broker.data())) {
             assertEquals(
                     List.of(),
