@@ -257,11 +257,14 @@ coverage-java: engine-jni broker-jars
 	scripts/coverage-java
 
 # These classes make the calls that differ between Kafka's versions. The other targets run them on
-# the two ends, and this one on each generation between them.
-EACH_GENERATION := HeapVersionsIT,EachVersionIT,TransactionalIdsIT,TelemetryIT,LivesIT
+# the two ends, and this one on the generations between them. kafka-versions.txt says which of those
+# also get the longer tests.
+EACH_GENERATION := EachVersionIT,TelemetryIT
+LONG_GENERATION := HeapVersionsIT,TransactionalIdsIT,LivesIT
 test-generations: engine-jni
 	scripts/broker-jars ci
 	$(IT) -Dkafka.versions=ci -Dit.test=$(EACH_GENERATION)
+	$(IT) -Dkafka.versions=ci-long -Dit.test=$(LONG_GENERATION)
 
 # Lives of a broker's logs from fresh seeds, on the oldest and the newest Kafka, for five minutes each.
 # SECONDS=n sets another time, SEEDS=n ends after so many, SEED=n names the first, and KAFKA=3.9.2

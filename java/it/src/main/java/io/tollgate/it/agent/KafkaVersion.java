@@ -18,12 +18,13 @@ import java.util.stream.Stream;
  *
  * @param generation the agent's name for the classes of this version; "none" if not supported
  * @param jdk the feature version of the JDK that runs the broker, such as 17
- * @param level "main", "ci" or "release"
+ * @param level "main", "ci", "ci-long" or "release"
  */
 public record KafkaVersion(String version, String generation, boolean zooKeeper, int jdk, String level) {
     /**
-     * System property that selects rows: "ends" those of the level main, "ci" those of that level,
-     * "generations" both, "all" every row, and "3.9.1" that version.
+     * System property that selects rows: "ends" those of the level main, "ci-long" those of that
+     * level, "ci" those of both levels of CI, "generations" all of these, "all" every row, and
+     * "3.9.1" that version.
      */
     public static final String PROPERTY = "kafka.versions";
 
@@ -32,9 +33,10 @@ public record KafkaVersion(String version, String generation, boolean zooKeeper,
         String asked = System.getProperty(PROPERTY, "ends");
         return switch (asked) {
             case "ends" -> ends();
-            case "ci" -> ofLevels("ci");
-            case "generations" -> ofLevels("main", "ci");
-            case "all" -> ofLevels("main", "ci", "release");
+            case "ci" -> ofLevels("ci", "ci-long");
+            case "ci-long" -> ofLevels("ci-long");
+            case "generations" -> ofLevels("main", "ci", "ci-long");
+            case "all" -> ofLevels("main", "ci", "ci-long", "release");
             default -> named(asked);
         };
     }
