@@ -3,6 +3,7 @@
 #![cfg(tollgate_shuttle)]
 
 mod filter;
+mod limiter;
 mod model;
 mod order;
 mod scenario;
@@ -103,6 +104,7 @@ impl Host {
                 engine.set_key_limit(NAME, limit, now_ms).unwrap();
                 Answer::Done
             }
+            Step::Reset => unreachable!("only a limiter has it"),
             Step::PassPeriod => {
                 self.now_ms.store(now_ms + PERIOD, Relaxed);
                 // So that no sweep finds the principal idle.

@@ -20,6 +20,7 @@ pub enum Step {
     AdmittedKeys,
     SetLimit(Option<u64>),
     PassPeriod,
+    Reset,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -64,6 +65,10 @@ impl Model {
             Step::AdmittedKeys => Answer::Count(self.admitted),
             Step::SetLimit(limit) => {
                 self.limit = limit;
+                Answer::Done
+            }
+            Step::Reset => {
+                *self = Self::new(self.limit, self.quota);
                 Answer::Done
             }
             Step::PassPeriod => {
