@@ -7,7 +7,7 @@ use crate::rate::{Gcra, Refill};
 use std::os::raw::c_char;
 
 /// A strict token bucket: it gives one token at a time, and never goes below zero. The quotas of an
-/// engine use it. Any number of threads may use it at once.
+/// engine have the same arithmetic. Any number of threads may use it at once.
 pub struct tollgate_gcra(Gcra);
 
 /// Creates a bucket that is full at `now_ms`. It holds `capacity` tokens, and gets `per_hour` new

@@ -8,7 +8,7 @@
 //! once. It is what no library can check: a pointer that is not NULL came from the matching `_new`
 //! and was not freed, and a length does not exceed its buffer.
 
-#![allow(unsafe_code, reason = "one of the two modules that may")]
+#![allow(unsafe_code, reason = "C passes raw pointers")]
 #![allow(non_camel_case_types, reason = "types have their C names")]
 #![allow(
     clippy::missing_safety_doc,

@@ -6,7 +6,7 @@
 //! other calls throw: an IllegalArgumentException with the engine's own words for a refused
 //! setting, a TollgateNativeException for an internal error.
 
-#![allow(unsafe_code, reason = "one of the two modules that may, with those below it")]
+#![allow(unsafe_code, reason = "the JVM passes raw pointers")]
 #![allow(non_snake_case, reason = "the JVM finds native methods by these names")]
 
 mod boundary;

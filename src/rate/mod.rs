@@ -4,7 +4,7 @@
 //! |---|---|
 //! | [`WindowedRate`] | How many events per second? Over N samples of W, by one of three policies |
 //! | [`Sliding`] | How many events per hour? In six words of memory; each principal has one |
-//! | [`Gcra`] | May one more pass? One token at a time, never below zero; quotas use it |
+//! | [`Gcra`] | May one more pass? One token at a time, never below zero, like a quota |
 //! | [`TokenBucket`] | How long must this one wait? For amounts; may owe (KIP-599) |
 //!
 //! Each type works without an engine. Time is an argument in milliseconds. Nothing here blocks.

@@ -1,5 +1,5 @@
 /* Runs the sequences of tests/vectors through the C ABI. The argument is their folder, and
- * tests/vectors/main.rs describes the files. Prints "vectors: N checks", or the first
+ * tests/engine/vectors/mod.rs describes the files. Prints "vectors: N checks", or the first
  * difference. */
 #include <cjson/cJSON.h>
 #include <tollgate.h>

@@ -3,7 +3,7 @@ package io.tollgate;
 import java.lang.ref.Reference;
 
 /**
- * A strict token bucket, as the engine's quotas use it. A charge takes one token, or is refused and
+ * A strict token bucket, with a quota's arithmetic. A charge takes one token, or is refused and
  * gets the time until the next token. Every method can be called by any number of threads at once,
  * takes no lock, and allocates nothing. {@link TokenBucket} takes amounts, and can go below zero.
  *
