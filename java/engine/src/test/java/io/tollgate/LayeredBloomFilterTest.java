@@ -79,10 +79,12 @@ class LayeredBloomFilterTest {
     @Timeout(60)
     void keys_expire_by_the_systems_clock() throws Exception {
         try (var seen = LayeredBloomFilter.create(1_000, Duration.ofSeconds(1), 0.001)) {
+            long start = System.nanoTime();
             seen.insert("key");
             while (seen.contains("key")) {
                 Thread.sleep(20);
             }
+            assertTrue(System.nanoTime() - start >= Duration.ofSeconds(1).toNanos(), "it stayed for its window");
         }
     }
 
