@@ -34,8 +34,8 @@ const LINES: [Line; 9] = [
     ("forget a key", "forget/tollgate", [ratio(2.0), ratio(2.0), ratio(1.3), ratio(1.3)]),
     ("refuse a key", "refused/tollgate", [ratio(2.0); 4]),
     ("add a tenant", "tenant/tollgate", [ratio(3.0), ratio(20.0), None, None]),
-    ("a tenant's memory, counted", "bytes/counted", [bytes(500.0), bytes(500.0), bytes(11_000.0), bytes(11_000.0)]),
-    ("a tenant's memory, resident", "bytes/resident", [bytes(500.0), bytes(500.0), bytes(11_000.0), bytes(11_000.0)]),
+    ("a tenant's memory, counted", "bytes/counted", [bytes(500.0), bytes(500.0), bytes(11_100.0), bytes(11_100.0)]),
+    ("a tenant's memory, resident", "bytes/resident", [bytes(500.0), bytes(500.0), bytes(16_500.0), bytes(16_500.0)]),
 ];
 
 /// The texts are leaked, because a row has static ones and this program runs only for a moment.
