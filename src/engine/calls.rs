@@ -36,7 +36,9 @@ impl Engine {
     /// [Progress](crate::engine_guide#progress).
     #[inline]
     pub fn track(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Charge { source: None }, now_ms, |outcome, key| self.decision(outcome, key))
+        self.ask(id, key, Ask::Charge { source: None }, now_ms, |outcome, spread| {
+            self.decision(outcome, spread)
+        })
     }
 
     /// Decides about one key that comes from a source within the principal.
@@ -56,8 +58,8 @@ impl Engine {
     /// [`track`](Self::track) answers as if no call named a source.
     #[inline]
     pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms, |outcome, key| {
-            self.decision(outcome, key)
+        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms, |outcome, spread| {
+            self.decision(outcome, spread)
         })
     }
 
@@ -90,7 +92,7 @@ impl Engine {
     /// [`Stats::re_recorded`](crate::Stats::re_recorded), since it decides nothing. Without a key
     /// limit, a call of `track` that is already under way may still be charged for the key.
     pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Record, now_ms, |outcome, key| self.decision(outcome, key))
+        self.ask(id, key, Ask::Record, now_ms, |outcome, spread| self.decision(outcome, spread))
     }
 
     /// Ends an active key, such as a session at its logout. Its place under the key limit is free
@@ -113,7 +115,7 @@ impl Engine {
     /// ```
     pub fn forget(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
         let load = || self.registry.slot(id).map(|slot| (id, slot, slot.load()));
-        self.end(load, key, now_ms)
+        self.end(load, self.hashed(key), now_ms)
     }
 
     /// Returns why [`track`](Self::track) would refuse a key, or with a source

@@ -136,7 +136,7 @@ impl Engine {
     /// `max_principals`.
     #[inline]
     pub fn intern(&self, name: &str, now_ms: u64) -> PrincipalId {
-        self.registry.load(name).map_or_else(|| self.intern_new(name, now_ms), |(id, ..)| id)
+        self.registry.load(name, None).map_or_else(|| self.intern_new(name, now_ms), |(id, ..)| id)
     }
 
     #[inline(never)]

@@ -32,7 +32,7 @@ impl Engine {
         let window = self.window(self.time.advance(now_ms));
         let mut attempt = Attempt::default();
         loop {
-            let Some((id, slot, loaded)) = self.registry.load(name) else {
+            let Some((id, slot, loaded)) = self.registry.load(name, Some(key)) else {
                 if self.intern_new(name, now_ms) == PrincipalId::OVERFLOW {
                     return None;
                 }
@@ -54,21 +54,23 @@ impl Engine {
 
     /// Like [`forget`](Self::forget). Creates no principal.
     pub(crate) fn forget_of(&self, name: &str, key: u64, now_ms: u64) -> bool {
-        self.end(|| self.registry.load(name), key, now_ms)
+        let key = self.hashed(key);
+        self.end(|| self.registry.load(name, Some(key)), key, now_ms)
     }
 
     /// Like [`contains`](Self::contains). Wait-free.
     pub(crate) fn is_active(&self, name: &str, key: u64, now_ms: u64) -> bool {
         let window = self.window(self.time.at(now_ms));
-        let Some((id, slot, loaded)) = self.registry.load(name) else { return false };
-        self.view_of(&slot, &loaded, id, window).is_some_and(|view| view.contains(self.hashed(key)))
+        let key = self.hashed(key);
+        let Some((id, slot, loaded)) = self.registry.load(name, Some(key)) else { return false };
+        self.view_of(&slot, &loaded, id, window).is_some_and(|view| view.contains(key))
     }
 
     /// Drops the principal of a name. That closes its head, so a racing call has either changed it
     /// before, or begins again with a new principal.
     pub(crate) fn reset(&self, name: &str, now_ms: u64) {
         let window = self.window(self.time.advance(now_ms));
-        while let Some((id, slot, loaded)) = self.registry.load(name) {
+        while let Some((id, slot, loaded)) = self.registry.load(name, None) {
             if self.view_of(&slot, &loaded, id, window).and_then(|view| self.drop_principal(&view)).is_some()
             {
                 return;
@@ -86,7 +88,7 @@ impl Engine {
 
     /// Creates no principal, and keeps none from going idle.
     pub(crate) fn usage_of(&self, name: &str, now_ms: u64) -> Usage {
-        if let Some(principal) = self.registry.load(name).and_then(|(id, ..)| self.copy_of(id)) {
+        if let Some(principal) = self.registry.load(name, None).and_then(|(id, ..)| self.copy_of(id)) {
             return self.usage(&principal, now_ms);
         }
         let InForce { quota, key_limit, .. } = self.limits.of(name);

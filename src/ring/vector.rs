@@ -33,7 +33,18 @@ pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
 #[inline(always)]
 pub(crate) fn prefetch(block: Block<'_>) {
     if !IS_CHECKED {
-        processor::prefetch(block);
+        processor::prefetch(block.words().as_ptr().cast());
+    }
+}
+
+/// Like [`prefetch`], for each cache line of a value.
+#[inline(always)]
+pub(crate) fn prefetch_value<T>(value: &T) {
+    if !IS_CHECKED {
+        for line in 0..=size_of::<T>().div_ceil(64) {
+            let offset = (64 * line).min(size_of::<T>() - 1);
+            processor::prefetch(std::ptr::from_ref(value).cast::<u8>().wrapping_add(offset));
+        }
     }
 }
 
@@ -102,9 +113,9 @@ mod processor {
     }
 
     #[inline(always)]
-    pub(super) fn prefetch(block: Block<'_>) {
+    pub(super) fn prefetch(line: *const u8) {
         // SAFETY: each x86-64 has this instruction, and it reads nothing that the program sees.
-        unsafe { _mm_prefetch::<_MM_HINT_T0>(block.words().as_ptr().cast()) };
+        unsafe { _mm_prefetch::<_MM_HINT_T0>(line.cast()) };
     }
 
     #[inline(always)]
@@ -170,10 +181,10 @@ mod processor {
     }
 
     #[inline(always)]
-    pub(super) fn prefetch(block: Block<'_>) {
+    pub(super) fn prefetch(line: *const u8) {
         // SAFETY: each ARM64 has this instruction, and it reads nothing that the program sees.
         unsafe {
-            std::arch::asm!("prfm pldl1keep, [{}]", in(reg) block.words(), options(nostack, readonly, preserves_flags));
+            std::arch::asm!("prfm pldl1keep, [{}]", in(reg) line, options(nostack, readonly, preserves_flags));
         }
     }
 
@@ -194,7 +205,7 @@ mod processor {
         None
     }
 
-    pub(super) fn prefetch(_: Block<'_>) {}
+    pub(super) fn prefetch(_: *const u8) {}
 
     pub(super) fn prefetch_to_write(_: *const u8) {}
 }

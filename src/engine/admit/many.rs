@@ -116,8 +116,8 @@ impl Engine {
             match self.decide_together(&call, &view, principal, &hashed[decided..], &mut decisions[decided..])
             {
                 0 => {
-                    decisions[decided] =
-                        self.decision(self.decide(call, loaded, hashed[decided]), hashed[decided]);
+                    let key = hashed[decided];
+                    decisions[decided] = self.decision(self.decide(call, loaded, key), key.hash.spread());
                     decided += 1;
                 }
                 count => decided += count,
@@ -145,7 +145,7 @@ impl Engine {
         let mut decided = 0;
         for (&key, decision) in keys.iter().zip(decisions) {
             if let Some(&later) = keys.get(decided + PREFETCHED_KEYS) {
-                principal.prefetch(later);
+                principal.prefetch_layers(later);
             }
             let state = next.as_ref().map_or(**view, |next| State::of_unpublished(next, view.window));
             let Ok(plan) = state.plan(key, call.ask, &Attempt::default()) else { break };
@@ -156,7 +156,7 @@ impl Engine {
                 }
                 _ => {}
             }
-            *decision = self.decision(counts.add(&plan, call.ask), key);
+            *decision = self.decision(counts.add(&plan, call.ask), key.hash.spread());
             decided += 1;
         }
         if next.is_some_and(|next| !view.replace(next)) {

@@ -36,12 +36,12 @@ impl Engine {
     }
 
     #[inline(always)]
-    pub(super) fn decision(&self, outcome: Outcome, key: HashedKey) -> Decision {
+    pub(super) fn decision(&self, outcome: Outcome, spread: u16) -> Decision {
         match outcome {
             Outcome::Known => Decision::Known,
             Outcome::Admitted => Decision::Admitted,
             Outcome::Refused(_, refused) => Decision::Throttled {
-                retry_after_ms: retry_after(refused, key.hash.spread(), self.config.max_throttle_ms()),
+                retry_after_ms: retry_after(refused, spread, self.config.max_throttle_ms()),
             },
             Outcome::Stale => Decision::Stale,
             Outcome::New => unreachable!("only a touch leaves a key new"),
@@ -57,18 +57,18 @@ impl Engine {
         key: u64,
         ask: Ask,
         now_ms: u64,
-        answer: impl Fn(Outcome, HashedKey) -> T,
+        answer: impl Fn(Outcome, u16) -> T,
     ) -> T {
+        let Some(call) = self.begin(id, ask, now_ms) else { return answer(Outcome::Stale, 0) };
         let key = self.hashed(key);
-        let Some(call) = self.begin(id, ask, now_ms) else { return answer(Outcome::Stale, key) };
         let loaded = call.slot.load();
-        let Some(principal) = call.enter(&loaded) else { return answer(Outcome::Stale, key) };
+        let Some(principal) = call.enter(&loaded) else { return answer(Outcome::Stale, 0) };
         if principal.is_recent(key, call.window) {
             call.count_known(1);
-            return answer(Outcome::Known, key);
+            return answer(Outcome::Known, 0);
         }
-        principal.prefetch(key);
-        answer(self.decide(call, loaded, key), key)
+        principal.prefetch_layers(key);
+        answer(self.decide(call, loaded, key), key.hash.spread())
     }
 
     #[inline(never)]
@@ -95,15 +95,14 @@ impl Engine {
         let Some(view) = self.view_of(&call.slot, &loaded, call.id, call.window) else {
             return Some(Outcome::Stale);
         };
-        let window = view.window;
         // Before any change: see `drop_if_idle`.
-        call.slot.note_call(window.now_ms);
+        call.slot.note_call(view.window.now_ms);
         let plan = match view.plan(key, call.ask, attempt) {
             Ok(plan) => plan,
             Err(missing) => {
                 // A loaded value would keep evicted layers in memory.
                 drop(loaded);
-                self.supply(Call { window, ..*call }, missing, key, attempt);
+                self.supply(call, missing, key, attempt);
                 return None;
             }
         };
@@ -121,16 +120,19 @@ impl Engine {
     }
 
     #[cold]
-    fn supply(&self, call: Call<'_>, missing: Missing, key: HashedKey, attempt: &mut Attempt) {
+    #[inline(never)]
+    fn supply(&self, call: &Call<'_>, missing: Missing, key: HashedKey, attempt: &mut Attempt) {
+        let window = self.window(self.time.latest_ms());
+        call.slot.note_call(window.now_ms);
         match missing {
-            Missing::Layer => self.grow(&call.slot, call.id, call.window, attempt),
+            Missing::Layer => self.grow(&call.slot, call.id, window, attempt),
             Missing::Page => {
                 let is_missing =
                     |state: &State<'_>| matches!(state.plan(key, call.ask, attempt), Err(Missing::Page));
                 attempt.has_no_page = !self.make_room(call.id, key, is_missing);
             }
             Missing::SourceCounts => {
-                self.add_sources(call.id, call.window.now_ms);
+                self.add_sources(call.id, window.now_ms);
                 attempt.has_asked_for_source_counts = true;
             }
             Missing::SecondSource(source) => {
@@ -144,11 +146,10 @@ impl Engine {
     pub(super) fn end<'a>(
         &self,
         load: impl Fn() -> Option<(PrincipalId, SlotRef<'a>, Loaded)>,
-        key: u64,
+        key: HashedKey,
         now_ms: u64,
     ) -> bool {
         let window = self.window(self.time.advance(now_ms));
-        let key = self.hashed(key);
         loop {
             let Some((id, slot, loaded)) = load() else { return false };
             let Some(view) = self.view_of(&slot, &loaded, id, window) else { return false };

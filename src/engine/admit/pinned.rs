@@ -95,7 +95,7 @@ impl<'a> Pinned<'a> {
         call.window.now_ms = self.engine.time.latest_ms();
         self.loaded = load_unless_stale(&call);
         self.call = Some(call);
-        self.engine.decision(outcome, key)
+        self.engine.decision(outcome, key.hash.spread())
     }
 }
 

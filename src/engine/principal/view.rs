@@ -32,7 +32,7 @@ use super::head::{Finished, Head, Write, CLOSED};
 use super::plan::Record;
 use super::state::State;
 use super::{Principal, PrincipalId};
-use crate::ring::{HashedKey, Window};
+use crate::ring::{vector, HashedKey, Window};
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{fence, step, Arc, AtomicU128, Guard, Swap};
 use crate::time::EngineTime;
@@ -79,6 +79,22 @@ impl Published {
     #[inline(always)]
     pub(crate) fn prefetch(&self, key: HashedKey) {
         self.principal.keys.prefetch(key.hash);
+    }
+
+    #[inline(always)]
+    pub(crate) fn prefetch_layers(&self, key: HashedKey) {
+        self.principal.keys.ring.prefetch(key.hash);
+    }
+
+    /// Among many tenants, each part is a cache miss. Fetched together, they take the time of two.
+    #[inline(always)]
+    pub(crate) fn prefetch_all(&self, key: HashedKey) {
+        vector::prefetch_value(self);
+        if let Some(name) = self.principal.name.as_bytes().first() {
+            vector::prefetch_value(name);
+        }
+        vector::prefetch_value(&self.principal.shared.throttled);
+        self.prefetch(key);
     }
 
     /// Carries out the change that follows `before`.

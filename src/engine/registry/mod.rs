@@ -22,6 +22,7 @@ pub(crate) use slot::Slot;
 use super::principal::{Loaded, Principal, PrincipalId, Published};
 use crate::config::Config;
 use crate::memory::NameMemory;
+use crate::ring::HashedKey;
 use crate::sync::{AtomicU32, OnceLock, Ordering::Relaxed};
 use crossbeam_utils::CachePadded;
 use free::FreeSlots;
@@ -185,18 +186,31 @@ impl Registry {
 
     /// The principal of a slot, if it has this name.
     #[inline(always)]
-    fn load_at(&self, number: usize, name: &str) -> Option<(PrincipalId, SlotRef<'_>, Loaded)> {
+    fn load_at(
+        &self,
+        number: usize,
+        name: &str,
+        key: Option<HashedKey>,
+    ) -> Option<(PrincipalId, SlotRef<'_>, Loaded)> {
         let slot = self.slot_at(number)?;
         let loaded = slot.load();
-        let id = loaded.as_deref().filter(|principal| **principal.name() == *name)?.id();
+        let principal = loaded.as_deref()?;
+        if let Some(key) = key {
+            principal.prefetch_all(key);
+        }
+        let id = (**principal.name() == *name).then_some(principal.id())?;
         Some((id, slot, loaded))
     }
 
-    /// The listed principal of a name. Wait-free.
+    /// The listed principal of a name. It prefetches what a call about `key` will read. Wait-free.
     #[inline(always)]
-    pub(crate) fn load(&self, name: &str) -> Option<(PrincipalId, SlotRef<'_>, Loaded)> {
+    pub(crate) fn load(
+        &self,
+        name: &str,
+        key: Option<HashedKey>,
+    ) -> Option<(PrincipalId, SlotRef<'_>, Loaded)> {
         for number in self.search(name) {
-            match self.load_at(number, name) {
+            match self.load_at(number, name, key) {
                 Some((id, slot, loaded)) if slot.is_listed(id) => return Some((id, slot, loaded)),
                 _ => {}
             }
@@ -213,7 +227,7 @@ impl Registry {
     fn find_or_search(&self, name: &str) -> Result<PrincipalId, Search<'_>> {
         loop {
             let mut search = self.search(name);
-            match search.find_map(|number| self.load_at(number, name)) {
+            match search.find_map(|number| self.load_at(number, name, None)) {
                 None => return Err(search),
                 Some((id, ..)) if search.is_current() => return Ok(id),
                 Some(_) => {}

@@ -21,7 +21,7 @@ pub(super) use saved::SavedTable;
 pub(crate) use saved::SLICES;
 
 use crate::memory::Reservation;
-use crate::ring::{Cohort, KeyHash, Window, GROUP};
+use crate::ring::{vector, Cohort, KeyHash, Window, GROUP};
 use crate::sync::Arc;
 use page::{Entry, FINGERPRINTS};
 use periods::{Counts, Grid};
@@ -105,17 +105,13 @@ impl Table {
         self.cohorts(window).next().is_none()
     }
 
-    /// The quick test. It misses keys whose word is not written yet, or not in its first bucket.
+    /// The quick test. It misses keys whose word is not written yet, or far from its first bucket.
     #[inline(always)]
     pub(super) fn is_recent(&self, hash: KeyHash, window: Window) -> bool {
         let fingerprint = fingerprint_of(hash);
         let page = self.pages.of(fingerprint);
-        if page.is_at_home(Entry { fingerprint, period: self.grid.current(window) }) {
-            return true;
-        }
-        // The whole search follows, and would wait for one bucket after the other.
-        page.prefetch(fingerprint, 1..4);
-        false
+        let entry = Entry { fingerprint, period: self.grid.current(window) };
+        page.is_at_home(entry) || page.is_next_to_home(entry)
     }
 
     /// How many of the first keys are written, and were recorded in this period.
@@ -151,7 +147,10 @@ impl Table {
     #[inline]
     pub(super) fn prefetch(&self, hash: KeyHash) {
         let fingerprint = fingerprint_of(hash);
-        self.pages.of(fingerprint).prefetch(fingerprint, 0..1);
+        let page: &Page = self.pages.of(fingerprint);
+        vector::prefetch_value(page);
+        self.counts.prefetch();
+        page.prefetch(fingerprint, 0..1);
     }
 
     #[inline(always)]

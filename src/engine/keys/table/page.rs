@@ -237,8 +237,11 @@ impl Page {
     /// Lets the processor fetch these steps of a key's path.
     #[inline(always)]
     pub(super) fn prefetch(&self, fingerprint: u64, steps: Range<usize>) {
-        for number in self.path_of(fingerprint).take(steps.end).skip(steps.start) {
-            vector::prefetch(Block(self.bucket(number)));
+        let Buckets::Many(buckets) = &self.buckets else { return };
+        for (step, number) in (0..steps.end).zip(self.path_of(fingerprint)) {
+            if step >= steps.start {
+                vector::prefetch(Block(&buckets[number].0));
+            }
         }
     }
 
@@ -251,9 +254,21 @@ impl Page {
     /// Whether the key is in the first bucket of its path, and was last recorded in just this period.
     #[inline(always)]
     pub(super) fn is_at_home(&self, entry: Entry) -> bool {
+        self.is_in(self.home_of(entry.fingerprint), entry)
+    }
+
+    /// The same for the second bucket. The whole search may follow, so this fetches two more.
+    #[inline(never)]
+    pub(super) fn is_next_to_home(&self, entry: Entry) -> bool {
+        self.prefetch(entry.fingerprint, 2..4);
+        self.path_of(entry.fingerprint).nth(1).is_some_and(|second| self.is_in(second, entry))
+    }
+
+    #[inline(always)]
+    fn is_in(&self, number: usize, entry: Entry) -> bool {
         let Some(wanted) = self.bits_of(entry) else { return false };
         // Without a branch for each word, because nobody can predict which one it is.
-        let words = self.read(self.home_of(entry.fingerprint));
+        let words = self.read(number);
         words.into_iter().map(|bits| u8::from(bits & !self.turn_mask() == wanted)).sum::<u8>() > 0
     }
 

@@ -9,7 +9,7 @@
 //!
 //! Several threads may count the same change. Its number lets only the first of them have an effect.
 
-use crate::ring::{Cohort, Window};
+use crate::ring::{vector, Cohort, Window};
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Relaxed, Release};
 use std::ops::Range;
@@ -80,6 +80,12 @@ impl Counts {
     #[inline(always)]
     fn word_of(&self, period: u64) -> &AtomicU64 {
         &self.words[period as usize & (self.words.len() - 1)]
+    }
+
+    #[inline(always)]
+    pub(super) fn prefetch(&self) {
+        vector::prefetch_value(self.word_of(0));
+        vector::prefetch_value(self.word_of(u64::MAX));
     }
 
     #[inline(always)]
