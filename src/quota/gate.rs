@@ -257,6 +257,11 @@ impl Gate {
         self.meter.as_ref().filter(|_| self.is_in_force)
     }
 
+    #[inline]
+    pub(crate) fn is_windowed(&self) -> bool {
+        matches!(self.meter(), Some(Meter::Window(_)))
+    }
+
     /// What one new key would take. `count` is what the key's source brought within
     /// [`period_ms`](Self::period_ms), if the call names a source. `spent` is gone already.
     #[inline(always)]

@@ -84,6 +84,12 @@ impl Record {
 }
 
 impl Principal {
+    /// `false` if each of its changes takes a swap.
+    #[inline(always)]
+    pub(super) fn can_use_head(&self) -> bool {
+        self.keys.table().is_some() || !(self.keys.ring.is_empty() || self.gate.is_windowed())
+    }
+
     /// Makes all changes of a record in this copy, except the `write` that its head will name.
     #[inline(always)]
     pub(crate) fn apply(&mut self, record: &Record, write: Write, window: Window) {

@@ -57,7 +57,9 @@ impl Published {
 
     #[inline(always)]
     fn with_head(principal: Principal, since_ms: u64, head: Head) -> Self {
-        Self { principal, since_ms, head: AtomicU128::new(head.0), finished: AtomicU128::new(0) }
+        // A head that can take no change begins closed, which saves the next swap a locked write.
+        let head = if principal.can_use_head() { head.0 } else { head.0 | CLOSED };
+        Self { principal, since_ms, head: AtomicU128::new(head), finished: AtomicU128::new(0) }
     }
 
     #[inline(always)]
@@ -156,8 +158,11 @@ impl<'a> View<'a> {
         step();
         // The head names only the last change. The view must see the earlier ones finished.
         let head = Head(published.head.load(Acquire));
-        // Whoever finds a change finished must see what it has written.
-        let mut finished = Finished::unpack(published.finished.load(Acquire));
+        let mut finished = Finished::default();
+        if head.number() > 0 {
+            // Whoever finds a change finished must see what it has written.
+            finished = Finished::unpack(published.finished.load(Acquire));
+        }
         if finished.number < head.number() {
             finished = published.finish_for_another_call(finished, head);
         }
@@ -241,17 +246,21 @@ impl<'a> View<'a> {
     /// Relaxed, because it succeeds only on the head that the view has acquired.
     fn close(&self) -> bool {
         step();
-        self.published.head.fetch_or(CLOSED, Relaxed) | CLOSED == self.head.0 | CLOSED
+        self.head.is_closed()
+            || self.published.head.fetch_or(CLOSED, Relaxed) | CLOSED == self.head.0 | CLOSED
     }
 
     #[inline(always)]
     fn swap(&self, next: Principal, write: Write) -> bool {
-        let head = Head::default().next(write, None).expect("a first change fits");
+        let has_write = !matches!(write, Write::Pending) || !next.keys.pending().is_empty();
+        let head = Head::default().next(write, None).filter(|_| has_write).unwrap_or_default();
         let next = Arc::new(Published::with_head(next, self.window.now_ms, head));
         if !self.close() || !self.cell.replace(self.loaded, Some(Arc::clone(&next))) {
             return false;
         }
-        next.finish(Finished::default(), write, None);
+        if has_write {
+            next.finish(Finished::default(), write, None);
+        }
         true
     }
 }
