@@ -159,9 +159,9 @@ fn two_calls_move_one_id_and_it_counts_once() {
     });
 }
 
-/// Under a key limit, a table grows for its third, fifth and seventh ID.
-fn model_with_table(pids: std::ops::Range<u64>) -> Arc<Model> {
-    let config = config(1).limiter(Limiter::Windowed).default_quota(quota(100));
+/// Under a key limit, a table grows for its third and seventh ID.
+fn model_with_table(limiter: Limiter, pids: std::ops::Range<u64>) -> Arc<Model> {
+    let config = config(1).limiter(limiter).default_quota(quota(100));
     let engine = Engine::new(config.default_key_limit(Some(20)).build().unwrap());
     let id = engine.intern("alice", 0);
     pids.for_each(|pid| assert_eq!(engine.track(id, pid, 0), Admitted));
@@ -172,7 +172,7 @@ fn model_with_table(pids: std::ops::Range<u64>) -> Arc<Model> {
 #[test]
 fn racers_on_one_new_id_in_a_table() {
     explore(2, || {
-        let model = model_with_table(1..4);
+        let model = model_with_table(Limiter::Windowed, 1..4);
         let decisions = race(
             &model,
             [|model| [Known, model.track(7, 0)], |model| [model.track(8, 0), model.track(7, 0)]],
@@ -182,11 +182,13 @@ fn racers_on_one_new_id_in_a_table() {
     });
 }
 
-/// An ID is recorded again in a page that another call is copying.
+/// An ID is recorded again in a page that another call is copying. Both calls may copy it, which
+/// gives too many interleavings for a second preemption. The search has any number of them.
 #[test]
 fn a_re_record_against_a_rebuild() {
-    explore(2, || {
-        let model = model_with_table(1..7);
+    explore(1, || {
+        let model = model_with_table(Limiter::TokenBucket, 1..7);
+        assert_eq!(model.touch(9, PERIOD), Touch::New);
         let fill_before = model.stats(0).fill;
         let decisions = race(&model, [|model| model.track(5, PERIOD), |model| model.track(9, PERIOD)]);
         assert_eq!(decisions, [Known, Admitted]);
@@ -200,7 +202,7 @@ fn a_re_record_against_a_rebuild() {
 #[test]
 fn an_end_against_a_rebuild() {
     explore(2, || {
-        let model = model_with_table(1..7);
+        let model = model_with_table(Limiter::TokenBucket, 1..7);
         let answers =
             race(&model, [|model| model.0.forget(model.1, 5, 0), |model| model.track(9, 0) == Admitted]);
         assert_eq!(answers, [true, true]);
@@ -212,7 +214,7 @@ fn an_end_against_a_rebuild() {
 #[test]
 fn a_late_write_revives_no_id_that_has_ended() {
     explore(2, || {
-        let model = model_with_table(1..4);
+        let model = model_with_table(Limiter::Windowed, 1..4);
         let forget = |model: &Model| {
             let has_ended = model.0.forget(model.1, 7, 0);
             // The next value no longer names the end.

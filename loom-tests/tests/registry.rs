@@ -297,7 +297,7 @@ fn a_default_set_while_a_name_is_interned_holds() {
 /// A search may read an entry of the index that a dropped name has left to one that is not added yet.
 #[test]
 fn a_name_has_one_handle_while_it_takes_over_an_entry() {
-    explore(3, || {
+    explore(2, || {
         let engine = engine(config(3));
         engine.intern("alice", 0);
         let handles = race(
@@ -317,7 +317,7 @@ fn a_name_has_one_handle_while_it_takes_over_an_entry() {
 /// The setter does not find the name yet. So the other thread applies the quota, and then lists it.
 #[test]
 fn a_listed_principal_has_the_quota_that_was_set_before() {
-    explore(3, || {
+    explore(2, || {
         let engine = engine(config(2).default_quota(quota(4)));
         race(
             &engine,

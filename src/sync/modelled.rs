@@ -74,28 +74,32 @@ impl<T> Swap<T> {
 }
 
 /// The checkers have no atomic of 128 bits. This one holds the number of its value, and passes the
-/// caller's orderings on.
+/// caller's orderings on. The top bit stands beside that number, so that one step can set it.
 pub(crate) struct AtomicU128 {
     current: AtomicU64,
     /// Each once, so that equal values have one number.
     values: Mutex<Vec<u128>>,
 }
 
+const TOP_BIT: u128 = 1 << 127;
+
 impl AtomicU128 {
     pub(crate) fn new(value: u128) -> Self {
-        Self { current: AtomicU64::new(0), values: Mutex::new(vec![value]) }
+        Self { current: AtomicU64::new((value >> 127) as u64), values: Mutex::new(vec![value & !TOP_BIT]) }
     }
 
     fn number_of(&self, value: u128) -> u64 {
+        let top_bit = (value >> 127) as u64;
+        let value = value & !TOP_BIT;
         let mut values = self.values.lock().unwrap();
         if !values.contains(&value) {
             values.push(value);
         }
-        values.iter().take_while(|&&held| held != value).count() as u64
+        values.iter().take_while(|&&held| held != value).count() as u64 * 2 + top_bit
     }
 
     fn value_of(&self, number: u64) -> u128 {
-        self.values.lock().unwrap()[number as usize]
+        self.values.lock().unwrap()[number as usize / 2] | u128::from(number % 2) << 127
     }
 
     pub(crate) fn load(&self, order: Ordering) -> u128 {
@@ -115,11 +119,8 @@ impl AtomicU128 {
     }
 
     pub(crate) fn fetch_or(&self, bits: u128, order: Ordering) -> u128 {
-        let mut old = self.load(Ordering::Relaxed);
-        while let Err(held) = self.compare_exchange(old, old | bits, order, Ordering::Relaxed) {
-            old = held;
-        }
-        old
+        assert_eq!(bits & !TOP_BIT, 0);
+        self.value_of(self.current.fetch_or((bits >> 127) as u64, order))
     }
 }
 

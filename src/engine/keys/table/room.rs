@@ -19,7 +19,7 @@ pub(super) const MOST_KEYS_OF_A_PAGE: u64 = 4096;
 #[cfg(tollgate_loom)]
 pub(super) const MOST_KEYS_OF_A_PAGE: u64 = 12;
 /// A table that outgrows its first keys gets room for so many, and shrinks no further.
-const LEAST_KEYS: u64 = 2 * SMALL_CAPACITY as u64;
+const LEAST_KEYS: u64 = if cfg!(tollgate_loom) { 6 } else { 128 };
 /// When memory is short, a table grows by at most so many keys at a time.
 const SMALL_STEP_KEYS: u64 = 1024;
 
