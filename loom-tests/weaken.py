@@ -12,7 +12,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 COPY = ROOT / "target/weakened"
-TESTS = ["filter", "orderings", "head", "registry", "rates"]
+TESTS = ["filter", "orderings", "head", "registry", "index", "rates"]
 
 # What is weakened, the file under src/, a pattern, its replacement, and the models that must fail.
 ROWS: list[tuple[str, str, str, str, str]] = [
@@ -161,9 +161,12 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      "two_callers_intern_one_name"),
     ("an entry of the index is read relaxed", "engine/registry/index.rs",
      r"entry.load\(Acquire\)", "entry.load(Relaxed)",
-     "a_name_has_one_handle_while_it_takes_over_an_entry"),
+     "a_search_trusts_no_entry_that_has_changed_hands"),
     ("an entry of the index is freed relaxed", "engine/registry/index.rs",
      r"EMPTY, Release", "EMPTY, Relaxed",
+     "a_search_trusts_no_entry_that_has_changed_hands"),
+    ("an entry of the index is trusted without a check", "engine/registry/mod.rs",
+     r" if search.is_current\(\) => return", " => return",
      "a_name_has_one_handle_while_it_takes_over_an_entry"),
     ("a principal is listed relaxed", "engine/registry/slot.rs",
      r"LISTED, Release", "LISTED, Relaxed",
