@@ -139,7 +139,7 @@ impl Engine {
     pub fn refusal(&self, id: PrincipalId, source: Option<u64>, key: u64, now_ms: u64) -> Option<Refusal> {
         let key = self.hashed(key);
         self.retry(id, self.time.at(now_ms), |view| {
-            if view.contains(key) {
+            if view.contains(key, view.window) {
                 return Some(None);
             }
             let refusal = view.refusal(source).or_else(|| self.refusal_for_memory(view, key));
@@ -158,7 +158,8 @@ impl Engine {
     /// [Progress](crate::engine_guide#progress).
     #[must_use]
     pub fn contains(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
-        self.retry(id, self.time.at(now_ms), |view| Some(view.contains(self.hashed(key)))) == Some(true)
+        let window = self.window(self.time.at(now_ms));
+        self.view(id, |view| view.contains(self.hashed(key), window)) == Some(true)
     }
 
     /// Returns the milliseconds until [`track`](Self::track) would admit a new key.

@@ -63,7 +63,7 @@ impl Engine {
         let window = self.window(self.time.at(now_ms));
         let key = self.hashed(key);
         let Some((id, slot, loaded)) = self.registry.load(name, Some(key)) else { return false };
-        self.view_of(&slot, &loaded, id, window).is_some_and(|view| view.contains(key))
+        self.view_of(&slot, &loaded, id, window).is_some_and(|view| view.contains(key, window))
     }
 
     /// Drops the principal of a name. That closes its head, so a racing call has either changed it

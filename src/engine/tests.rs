@@ -274,6 +274,23 @@ fn a_stopped_logout_or_login_leaves_the_limit_exact() {
     }
 }
 
+/// The call stops for two windows, in which the key keeps coming and its page is replaced.
+#[test]
+fn a_call_that_is_stopped_finds_a_key_that_was_always_active() {
+    for call in [Engine::contains, Engine::forget] {
+        let stops_at = |&stop: &u32| {
+            let config = Config::builder().seed(7).monotonic_clock(true).default_key_limit(Some(100));
+            let engine = Arc::new(Engine::new(config.build().unwrap()));
+            let alice = engine.intern("alice", 0);
+            assert_eq!(engine.track(alice, 0, 0), Decision::Admitted);
+            let shared = Arc::clone(&engine);
+            let others = move || (0..160).for_each(|n| _ = shared.track(alice, n % 20, n / 20 * HOUR / 4));
+            overtake(stop, || assert!(call(&engine, alice, 0, 0), "step {stop}"), others)
+        };
+        assert!((0..).take_while(stops_at).count() >= 2);
+    }
+}
+
 fn swaps_of(calls: impl FnOnce()) -> u64 {
     let before = SWAPS.get();
     calls();

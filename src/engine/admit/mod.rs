@@ -154,7 +154,8 @@ impl Engine {
             let Some((id, slot, loaded)) = load() else { return false };
             let Some(view) = self.view_of(&slot, &loaded, id, window) else { return false };
             let has_ended = match view.plan_end(key) {
-                Ok(End::Impossible) => return false,
+                Ok(End::Impossible) if view.is_consistent() => return false,
+                Ok(End::Impossible) => false,
                 Ok(End::InTable(write)) => view.write(write),
                 Ok(End::InSet) => {
                     let mut next = view.copy();

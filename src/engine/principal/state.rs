@@ -75,8 +75,10 @@ impl<'a> State<'a> {
         !self.principal.keys.pending().is_empty()
     }
 
-    pub(crate) fn contains(&self, key: HashedKey) -> bool {
-        self.principal.keys.find(key, self.window).found != Found::Absent
+    /// A call that does not check its view must pass a time from before its load. By a later one, a
+    /// key may have expired here that was renewed in a newer value.
+    pub(crate) fn contains(&self, key: HashedKey, window: Window) -> bool {
+        self.principal.keys.find(key, window).found != Found::Absent
     }
 
     /// How many of the first keys are recent for sure.
