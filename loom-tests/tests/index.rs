@@ -1,4 +1,5 @@
-//! The index of names by itself. In a whole engine, this race takes three threads and too many steps.
+//! The index of names by itself. In a whole engine, this race takes three threads and too many
+//! steps.
 #![cfg(all(tollgate_loom, not(tollgate_shuttle)))]
 
 #[path = "../../src/engine/registry/index.rs"]

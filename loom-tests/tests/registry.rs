@@ -294,7 +294,8 @@ fn a_default_set_while_a_name_is_interned_holds() {
     });
 }
 
-/// A search may read an entry of the index that a dropped name has left to one that is not added yet.
+/// A search may read an entry of the index that a dropped name has left to one that is not added
+/// yet.
 #[test]
 fn a_name_has_one_handle_while_it_takes_over_an_entry() {
     explore(2, || {

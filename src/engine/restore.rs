@@ -1,7 +1,7 @@
 //! Saves an engine to a snapshot and restores it. src/snapshot.rs has the format.
 //!
-//! Principals are saved one by one while calls go on, and a restore builds them without a swap.
-//! It gives slots to all names first. Then it shares out the memory that is left in rounds: the newest
+//! Principals are saved one by one while calls go on, and a restore builds them without a swap. It
+//! gives slots to all names first. Then it shares out the memory that is left in rounds: the newest
 //! layer of each principal, then the next of each, and so on. Within a round, the principal that
 //! has least comes first.
 

@@ -1,8 +1,8 @@
 //! One cache line of a Bloom filter. A key has one bit in each of its eight words.
 //!
 //! Bits are read and set relaxed. Whoever publishes a value or a claim has set the bits of all
-//! earlier keys, and does so with release (src/engine/registry/slot.rs, claims.rs). So whoever reads it with
-//! acquire sees these bits.
+//! earlier keys, and does so with release (src/engine/registry/slot.rs, claims.rs). So whoever
+//! reads it with acquire sees these bits.
 
 use super::vector;
 use crate::sync::{AtomicU64, Ordering::Relaxed};

@@ -171,7 +171,8 @@ fn errors_name_the_setting() {
     assert!(limited().max_memory_bytes(1 << 20).build().is_ok());
 }
 
-/// That holds for the first 64 keys, also under a limit that was raised, and while keys come and go.
+/// That holds for the first 64 keys, also under a limit that was raised, and while keys come and
+/// go.
 #[test]
 fn a_small_tenant_is_not_refused_for_memory_that_a_large_one_has_taken() {
     for (default, own) in [(5, 5), (8, 8), (9, 9), (64, 64), (1_000, 1_000), (1, 50), (1, 1_000)] {

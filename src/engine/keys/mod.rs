@@ -4,7 +4,7 @@
 //! |---|---|
 //! | under a key limit | its table. Keys from before the limit move there when they come again |
 //! | with up to 64 live keys | its exact set, or the table that a removed limit has left |
-//! | with more, or with a live layer | the newest layer. Keys of the set move there, but not those of a table |
+//! | with more, or with a live layer | the newest layer. Keys of the set move there |
 
 mod growth;
 mod live;

@@ -1,8 +1,8 @@
 //! The two words of 128 bits through which a principal changes. view.rs has the protocol.
 //!
 //! ```text
-//! head       | closed: 1 | number: 15 | milliseconds: 31 | charged: 1 | kind: 2 | what to write: 78 |
-//! finished   | number: 16 | keys in the newest layer: 16 | admitted keys: 16 | spent ticks: 64 |
+//! head     | closed: 1 | number: 15 | milliseconds: 31 | charged: 1 | kind: 2 | write: 78 |
+//! finished | number: 16 | keys in the newest layer: 16 | admitted keys: 16 | spent ticks: 64 |
 //! ```
 //!
 //! The number, the time and the sums all count from when the value was published.

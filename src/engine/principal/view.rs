@@ -1,9 +1,9 @@
 //! How threads change one principal: whoever reads it finishes the last change.
 //!
 //! A principal is an immutable value in an arc-swap cell. But a swap scans all threads, and most
-//! changes are small: one token, and one word of the table or the bits of one key. So each published
-//! value has a *head*, one atomic word that describes its last change (head.rs). A call goes like
-//! this:
+//! changes are small: one token, and one word of the table or the bits of one key. So each
+//! published value has a *head*, one atomic word that describes its last change (head.rs). A call
+//! goes like this:
 //!
 //! 1. It reads the head, and finishes that change if nobody has. Then it reads the time. The result
 //!    is a [`View`], which is the only way to the counts and tokens of a published value.

@@ -81,7 +81,8 @@ impl Iterator for Search<'_> {
 }
 
 impl Search<'_> {
-    /// Whether no name has come or gone. If one has, the search may have read an entry of no member.
+    /// Whether no name has come or gone. If one has, the search may have read an entry of no
+    /// member.
     pub(super) fn is_current(&self) -> bool {
         self.bucket.members.load(Relaxed) == self.members
     }

@@ -73,8 +73,8 @@ impl Engine {
         page.next()
     }
 
-    /// Resizes a table and replaces a page by a copy of its live keys, with one swap. `more` has the
-    /// bytes that the resize wants. `None` if another call was faster.
+    /// Resizes a table and replaces a page by a copy of its live keys, with one swap. `more` has
+    /// the bytes that the resize wants. `None` if another call was faster.
     fn rebuild(
         &self,
         id: PrincipalId,

@@ -251,7 +251,8 @@ impl Page {
         self.bucket(number).each_ref().map(|held| held.load(Relaxed))
     }
 
-    /// Whether the key is in the first bucket of its path, and was last recorded in just this period.
+    /// Whether the key is in the first bucket of its path, and was last recorded in just this
+    /// period.
     #[inline(always)]
     pub(super) fn is_at_home(&self, entry: Entry) -> bool {
         self.is_in(self.home_of(entry.fingerprint), entry)

@@ -7,7 +7,8 @@
 //! | number of the last change: 15 bits | period, counted from `base`: 12 bits | keys: 37 bits |
 //! ```
 //!
-//! Several threads may count the same change. Its number lets only the first of them have an effect.
+//! Several threads may count the same change. Its number lets only the first of them have an
+//! effect.
 
 use crate::ring::{vector, Cohort, Window};
 use crate::sync::AtomicU64;

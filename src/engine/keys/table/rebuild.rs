@@ -108,7 +108,8 @@ impl Table {
         self.parts(page, &live, resize.to).into_iter().map(build).collect()
     }
 
-    /// `None` if other calls have done all of it, changed the room, or taken the bytes for the copy.
+    /// `None` if other calls have done all of it, changed the room, or taken the bytes for the
+    /// copy.
     pub(crate) fn prepare(
         &self,
         resize: Resize,
