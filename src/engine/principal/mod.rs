@@ -24,7 +24,7 @@ use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
 /// next may grow, or a snapshot would not fit into the memory that held it.
 const BYTES_OF_A_PRINCIPAL: u64 = 472;
 /// An exact set, or a table of as many keys with the counts of up to eight periods.
-const BYTES_OF_FIRST_KEYS: u64 = if cfg!(tollgate_loom) { 32 } else { 976 };
+const BYTES_OF_FIRST_KEYS: u64 = 976;
 
 #[cfg(not(tollgate_loom))]
 const _: () =
