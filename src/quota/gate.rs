@@ -235,12 +235,13 @@ impl Gate {
         writer.list(taken.iter().map(|taken| [taken.last_ms, taken.count.into()]), Writer::numbers);
     }
 
-    /// What a restore has set aside, if it is exactly what the name would have without the restart.
+    /// The saved balance, as long as it is exact: the snapshot named its quota, and no key has been
+    /// charged since the restore. Such a balance never expires.
     fn untouched(&self) -> Option<&SavedBalance> {
         self.restored.as_deref().filter(|saved| self.charged == 0 && !saved.lacks_its_quota())
     }
 
-    /// What a restore has set aside, if it still counts.
+    /// The saved balance. One that is no longer exact expires a window after the restore.
     fn set_aside(&self, now_ms: u64) -> Option<&SavedBalance> {
         self.untouched().or(self.restored.as_deref().filter(|saved| now_ms < saved.until_ms))
     }
