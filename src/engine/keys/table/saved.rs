@@ -180,3 +180,55 @@ impl<'a> SavedTable<'a> {
         Some(table)
     }
 }
+
+#[cfg(all(test, not(tollgate_loom)))]
+mod tests {
+    use super::super::fingerprint_of;
+    use super::*;
+    use crate::ring::KeyHash;
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 20_000, rng_seed: RngSeed::Fixed(1), ..Default::default() })]
+
+        /// Each period has one key, which may have come at any moment of it.
+        #[test]
+        fn keys_of_periods_with_gaps_expire_not_too_soon_and_at_most_a_period_late(
+            window_ms in 20..60_u64,
+            layers in 3..9_u64,
+            gaps_ms in prop::collection::vec(0..12_u64, 1..12),
+            idle_ms in 0..20_u64,
+            down_ms in 0..20_u64,
+        ) {
+            let period_ms = window_ms.div_ceil(layers);
+            let mut starts_ms = Vec::new();
+            for gap_ms in gaps_ms {
+                starts_ms.insert(0, starts_ms.first().map_or(0, |last_ms| last_ms + period_ms) + gap_ms);
+            }
+            let hash = |age: u64| KeyHash::new(age, 0);
+            let word = |age| (age << FINGERPRINT_BITS | fingerprint_of(hash(age))).to_le_bytes();
+            let words: Vec<_> = (0..starts_ms.len() as u64).map(word).collect();
+            let saved = SavedTable { starts_ms, pages: vec![SavedPage { first: 0, end: FINGERPRINTS, words: &words }] };
+
+            let taken_ms = saved.starts_ms[0] + idle_ms;
+            let restored = Window { now_ms: taken_ms + down_ms, window_ms, period_ms };
+            let table = saved.restore(saved.live_slices(restored), 64, taken_ms, restored);
+            for now_ms in restored.now_ms..taken_ms + 2 * window_ms {
+                let window = restored.at(now_ms);
+                let mut live_keys = 0;
+                for (age, &start_ms) in (0..).zip(&saved.starts_ms) {
+                    let held = table.as_ref().and_then(|table| table.find(hash(age), window));
+                    if held.is_some_and(|held| window.is_live(held.recorded_ms)) {
+                        prop_assert!(now_ms < start_ms + window_ms + period_ms, "too late");
+                        live_keys += 1;
+                    } else {
+                        let last_use_ms = taken_ms.min(start_ms + period_ms - 1);
+                        prop_assert!(now_ms > last_use_ms + window_ms - period_ms, "too soon");
+                    }
+                }
+                prop_assert_eq!(table.as_ref().map_or(0, |table| table.live_count(window)), live_keys);
+            }
+        }
+    }
+}
