@@ -98,9 +98,7 @@ fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
     });
     let directory = report_after("chart", "simple.json", &[round.clone(), round]);
     let chart = fs::read_to_string(directory.join("bench/benchmarks.svg")).unwrap();
-    for text in ["32.0 bits", "governor with DashMap", "Measured in 2 rounds"] {
-        assert!(chart.contains(text), "the chart lacks {text}");
-    }
+    assert!(chart.contains("governor with DashMap"));
     let bar = |colour: &str, attribute: &str| -> f64 {
         let line = chart.lines().find(|line| line.contains(colour)).unwrap();
         line.split_once(attribute).unwrap().1.split('"').nth(1).unwrap().parse().unwrap()
@@ -113,7 +111,9 @@ fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
     assert_eq!(bar(">2</text>", " x="), bar(orange, "x") + bar(orange, "width"));
     assert!(!directory.join("docs").exists(), "rows are missing");
     let all_rows = fs::read_to_string(directory.join("bench/report.md")).unwrap();
-    assert!(all_rows.contains("777 ns") && !chart.contains("777 ns"), "a row that is not on the page");
+    for text in ["32.0 bits", "777 ns", "up to the 64th", "Measured in 2 rounds"] {
+        assert!(all_rows.contains(text) && !chart.contains(text), "only the report has {text}");
+    }
 
     let report: Value =
         serde_json::from_slice(&fs::read(directory.join("bench/report.json")).unwrap()).unwrap();

@@ -1,18 +1,16 @@
 //! Draws the main rows as bars from the ratio 1: wins to the left, and losses to the right.
 //!
-//! The scale is logarithmic, so half the time and twice the time have bars of the same length.
+//! The scale is logarithmic, so half the time and twice the time have bars of the same length. The
+//! figures stand only in the table.
 
-use super::{rounded, Measured};
+use super::Measured;
 
-const WIDTH: f64 = 1040.0;
+const WIDTH: f64 = 900.0;
 const MARGIN: f64 = 16.0;
 const ROW_HEIGHT: f64 = 22.0;
 const HEAD_Y: f64 = 78.0;
 const PEER_X: f64 = 362.0;
-const OUR_FIGURE_X: f64 = 590.0;
-const PEERS_FIGURE_X: f64 = 660.0;
-const RATIO_X: f64 = 716.0;
-const BARS_X: f64 = 736.0;
+const BARS_X: f64 = 556.0;
 const TICK_DISTANCE: f64 = 36.0;
 const WIN_COLOUR: &str = "#0072B2";
 const LOSS_COLOUR: &str = "#D55E00";
@@ -55,21 +53,15 @@ fn rectangle(from_x: f64, to_x: f64, y: f64, height: f64, colour: &str) -> Strin
     format!(r#"<rect x="{left:.1}" y="{top}" width="{width:.1}" height="{height}" fill="{colour}"/>"#)
 }
 
-fn cells(y: f64, [name, peer, ours, peers, ratio]: [&str; 5]) -> [String; 5] {
-    [
-        text(MARGIN, y, "start", name),
-        text(PEER_X, y, "start", peer),
-        text(OUR_FIGURE_X, y, "end", ours),
-        text(PEERS_FIGURE_X, y, "end", peers),
-        text(RATIO_X, y, "end", ratio),
-    ]
+fn labels(y: f64, name: &str, peer: &str) -> String {
+    text(MARGIN, y, "start", name) + &text(PEER_X, y, "start", peer)
 }
 
-pub fn svg(rows: &[Measured], machine: &str) -> String {
+pub fn svg(rows: &[Measured]) -> String {
     let scale = Scale::of(rows);
     let tie_x = scale.x(1.0);
     let row_y = |index: usize| HEAD_Y + ROW_HEIGHT * (index + 1) as f64;
-    let height = row_y(rows.len() + 2) + MARGIN;
+    let height = row_y(rows.len()) + MARGIN;
     let mut parts = vec![
         format!(r#"<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" viewBox="0 0 {WIDTH} {height}""#),
         format!(r#"font-family="sans-serif" font-size="12"><style>{DARK_MODE}</style>"#),
@@ -82,12 +74,12 @@ pub fn svg(rows: &[Measured], machine: &str) -> String {
             "Time or memory for one key. The bars show the ratio on a logarithmic scale.",
         ),
         r#"<g font-weight="bold">"#.to_owned(),
-        cells(HEAD_Y, ["what", "peer", "Tollgate", "peer's", "ratio"]).concat(),
+        labels(HEAD_Y, "what", "peer"),
         text(tie_x - 6.0, HEAD_Y, "end", "wins"),
         text(tie_x + 6.0, HEAD_Y, "start", "loses"),
         "</g>".to_owned(),
     ];
-    for (index, Measured { row, ours, peers, ratio }) in rows.iter().enumerate() {
+    for (index, Measured { row, ratio, .. }) in rows.iter().enumerate() {
         let y = row_y(index);
         if index % 2 == 0 {
             parts.push(rectangle(0.0, WIDTH, y, ROW_HEIGHT, "#F3F4F6"));
@@ -96,8 +88,7 @@ pub fn svg(rows: &[Measured], machine: &str) -> String {
             parts.push(rectangle(x - 0.5, x + 0.5, y, ROW_HEIGHT, "#D1D9E0"));
         }
         let ratio = ratio.of_best;
-        let [ours, peers] = [ours, peers].map(|&figure| format!("{} {}", rounded(figure), row.unit));
-        parts.extend(cells(y, [row.name, row.peer, &ours, &peers, &format!("{ratio:.2}")]));
+        parts.push(labels(y, row.name, row.peer));
         let colour = if ratio <= 1.0 { WIN_COLOUR } else { LOSS_COLOUR };
         parts.push(rectangle(tie_x, scale.x(ratio), y, 14.0, colour));
         parts.push(rectangle(tie_x - 0.5, tie_x + 0.5, y, ROW_HEIGHT, "#59636E"));
@@ -105,6 +96,5 @@ pub fn svg(rows: &[Measured], machine: &str) -> String {
     for tick in scale.ticks() {
         parts.push(text(scale.x(tick), row_y(rows.len()), "middle", &tick.to_string()));
     }
-    parts.push(text(MARGIN, height - ROW_HEIGHT, "start", machine));
     parts.join("\n") + "\n</svg>\n"
 }

@@ -126,7 +126,7 @@ pub fn write() -> Result<(), String> {
     output::write(&crate::target_dir().join("bench/report.json"), &format!("{:#}\n", json!(targets)))?;
 
     let machine = machine::describe(results.rounds(), results.jvm());
-    let chart = chart::svg(&on_page, &machine);
+    let chart = chart::svg(&on_page);
     output::write(&crate::target_dir().join("bench/benchmarks.svg"), &chart)?;
     let missing = all_rows.len() - measured.len();
     // A quick run only shows that the benchmarks work. Its numbers are not good enough for the
