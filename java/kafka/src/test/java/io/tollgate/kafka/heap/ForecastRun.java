@@ -63,8 +63,10 @@ final class ForecastRun implements AutoCloseable {
             boolean levelsOff = random.nextBoolean();
             Event event = Event.values()[random.nextInt(Event.values().length)];
             long fillMs = (long) (HOUR * Math.pow(140, random.nextDouble()));
+            // Kafka checks only now and then. This run rounds arrivals and checks to its steps.
+            double overdue = (double) CHECK_MS / fillMs + 2.0 / STEPS;
             // As heap.md says, a peak beyond two thirds may raise an alarm.
-            double highest = 2.0 / 3 - (event == Event.BURST ? BURST : 0) - (double) CHECK_MS / fillMs;
+            double highest = 2.0 / 3 - (event == Event.BURST ? BURST : 0) - overdue;
             return new Drawn(
                     Habit.values()[random.nextInt(Habit.values().length)],
                     random.nextBoolean() ? "enforce" : "pack",
