@@ -91,4 +91,26 @@ class FastCopyTest extends Simulation {
         assertEquals(QUIET, quiet.entries());
         assertEquals(0, broker.jmx("ForgottenEarly"));
     }
+
+    /** No copy exceeds its fair share, and the fullest topic has no writer that could cut it. */
+    @Test
+    void copies_beside_a_full_topic_stay_bounded_between_ticks_and_a_small_one_loses_nothing() {
+        FakeLog quiet = quietTopic();
+        fillTheRoom(List.of(newReplica("full")));
+        idle(2 * SECOND);
+        for (FakeLog leak : List.of(newReplica("clicks"), newReplica("events"))) {
+            for (int producer = 0; producer < 3 * BUDGET / 4; producer++) {
+                copyOldProducer(leak);
+                assertTrue(broker.stateBytes() < 3.25 * BUDGET_BYTES, () -> broker.stateBytes() + " bytes");
+            }
+        }
+        FakeLog small = newReplica("orders");
+        LongStream.range(0, QUIET).forEach(id -> copyOldProducer(small));
+        assertTrue(budget.usage.packed() > 3 * BUDGET_BYTES, "the small copy must meet the limit");
+
+        idle(2 * SECOND);
+        assertTrue(budget.usage.packed() <= 2.5 * BUDGET_BYTES);
+        assertEquals(List.of(QUIET, QUIET), List.of(quiet.entries(), small.entries()));
+        assertEquals(0, broker.jmx("ForgottenEarly"));
+    }
 }

@@ -48,6 +48,9 @@ final class FloodRun implements AutoCloseable {
      */
     private static final double ABOUT = 0.25;
 
+    /** A copy gives way so far above step 3, even if other topics are to blame. */
+    private static final double FAST_COPY = 0.5;
+
     private static final double RESERVE = STEP_3 - STEP_2;
     /** The part of the reserve that clients get. */
     private static final double POOLS = RESERVE * 9 / 10;
@@ -114,6 +117,9 @@ final class FloodRun implements AutoCloseable {
     private long lostControlMs = Long.MIN_VALUE;
     /** The most that could be neither packed nor forgotten at such a time. */
     private long inheritedBytes;
+
+    /** The latest step in which a copy has outrun the cuts. */
+    private long outrunStep = -1;
 
     /** The latest step in which a refusal had a cause. */
     private long dangerStep = Long.MIN_VALUE;
@@ -369,7 +375,19 @@ final class FloodRun implements AutoCloseable {
 
     private void catchUp(FakeLog log, List<PackedEntry> records) {
         copied.put(log, records);
+        broker.afterArrivals = this::noteWhetherTheCopyOutrunsTheCuts;
         broker.catchUp(log, records);
+        broker.afterArrivals = () -> {};
+    }
+
+    private void noteWhetherTheCopyOutrunsTheCuts() {
+        double state = broker.stateBytes() / budgetBytes;
+        if (state > STEP_3) {
+            outrunStep = step;
+        }
+        if (state > STEP_3 + FAST_COPY - STALE) {
+            allowLastResort(FloodExcuse.COPY_OUTRUNS_THE_CUTS, nowMs());
+        }
     }
 
     /** The quiet topic has lost an entry, so no fuller one may have history left to give. */
@@ -474,6 +492,10 @@ final class FloodRun implements AutoCloseable {
         double fixed = broker.fixedBytes() / budgetBytes;
         double sensors = sensors();
         peakBudgets = Math.max(peakBudgets, inheritedBytes > STEP_2 * budgetBytes ? 0 : state);
+        if (step == outrunStep && state > Math.max(STEP_3, fixed + LEAST_PACKED) + ABOUT) {
+            excuses.add(FloodExcuse.COPY_OUTRUNS_THE_CUTS);
+            state -= FAST_COPY;
+        }
         if (fixed > STEP_3 || state > STEP_3 + ABOUT) {
             boolean isInherited = fixed <= reserveBegins() + RESERVE && state <= fixed + LEAST_PACKED + ABOUT;
             excuse(FloodExcuse.INHERITED_STATE_BEYOND_STEP_3, isInherited, "the state has " + state + " budgets");

@@ -46,6 +46,8 @@ final class SimulatedBroker implements AutoCloseable {
     int lag = Integer.MAX_VALUE;
     /** A fetcher appends so many batches after each slice that the budget's thread forgets. */
     int fetchedDuringCut;
+    /** Runs after each such group of batches. */
+    Runnable afterArrivals = () -> {};
     /** The time of the records that clients write, as an offset from the broker's. */
     long recordsAheadMs;
     /** Hears of each write, just before it. */
@@ -147,6 +149,7 @@ final class SimulatedBroker implements AutoCloseable {
         machine.duringPause = () -> {
             if (forgotten() > seen.get()) {
                 arrivals.run();
+                afterArrivals.run();
                 seen.set(forgotten());
             }
         };

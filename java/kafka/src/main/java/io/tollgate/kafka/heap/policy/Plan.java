@@ -54,6 +54,8 @@ public record Plan(
     private static final double STEP = 1.0 / 64;
     /** In budgets. Other threads that load get so long to cut their own logs. */
     private static final double PATIENCE_OF_LOADS = 1.0 / 4;
+    /** The same for the budget's thread, which has all open logs to cut. */
+    private static final double PATIENCE_OF_COPIES = 1.0 / 2;
 
     /**
      * In budgets, what the packed entries keep however much fixed state there is. Unpacked, so many
@@ -257,6 +259,13 @@ public record Plan(
     public long mostWhileLoading() {
         return lastResort().bytes()
                 + part(PATIENCE_OF_LOADS, policy.forForgetting().budget());
+    }
+
+    /** The same for a replica that catches up. One of a small topic never gives way. */
+    public long mostWhileCopying(long topicBytes) {
+        long budget = policy.forForgetting().budget();
+        boolean isSmall = topicBytes <= part(SLACK, budget);
+        return isSmall ? Long.MAX_VALUE : lastResort().bytes() + part(PATIENCE_OF_COPIES, budget);
     }
 
     /** A change of so many bytes needs a new plan. */

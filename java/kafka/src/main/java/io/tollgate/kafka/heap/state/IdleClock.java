@@ -94,6 +94,10 @@ public final class IdleClock {
         isCatchingUp = isBehind;
     }
 
+    boolean isCatchingUp() {
+        return isCatchingUp;
+    }
+
     /** The mark that leaves the smallest gap for its age. Marks within the least idle time stay. */
     private int leastNeeded(long minIdleMs) {
         if (age(1) > Math.max(LONGEST_MS, minIdleMs)) {

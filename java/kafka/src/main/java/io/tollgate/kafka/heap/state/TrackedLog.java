@@ -293,6 +293,13 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
         }
     }
 
+    /** As last observed. */
+    public boolean isCatchingUp() {
+        synchronized (lock) {
+            return clock.isCatchingUp();
+        }
+    }
+
     /** Kafka has added an entry to the open log. A replica can catch up between two marks. */
     public void observeSyncIfDue(Brokers brokers, Jvm jvm) {
         if (addedWhileOpen++ % ADDED_BETWEEN_SYNC_CHECKS == 0) {

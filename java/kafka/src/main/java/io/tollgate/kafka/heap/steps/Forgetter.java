@@ -145,13 +145,21 @@ public final class Forgetter {
                 cut(plan.policy(), new Rung(scope, true, plan.lastResort()), topics, packed, isMine);
             }
         }
-        // Nobody can touch what other threads are loading.
-        long excess = usage.packed() - plan.mostWhileLoading();
-        if (own.isLoading() && excess > 0) {
+        // Nobody can touch what other threads are loading, and a fetcher can touch no other log.
+        long most = own.isLoading() ? plan.mostWhileLoading() : plan.mostWhileCopying(topicBytes(own, topics));
+        long excess = usage.packed() - most;
+        if (excess > 0 && (own.isLoading() || own.isCatchingUp())) {
             long held = own.size().packedBytes();
             long keepBytes = Math.max(held / 2, held - excess);
             report(plan.policy(), usage.all(), forget(own, keepBytes, Scope.ACTIVE, plan.policy()));
         }
+    }
+
+    private static long topicBytes(TrackedLog log, List<Topic> topics) {
+        return topics.stream()
+                .filter(topic -> topic.logs().contains(log))
+                .mapToLong(Topic::sum)
+                .sum();
     }
 
     /** @param isMine whether this thread holds a log's lock, or may take it */
