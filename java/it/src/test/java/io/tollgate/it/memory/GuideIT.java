@@ -144,10 +144,14 @@ class GuideIT {
         }
     }
 
-    /** The page has the numbers of a larger broker, and breaks long lines. */
+    /**
+     * The page has the numbers of a larger broker, and breaks long lines. A forecast needs minutes
+     * of history, which only a slow run has. DiagnosisTest checks its wording.
+     */
     private static String wording(String text) {
         return text.replace("localhost", "127.0.0.1")
                 .replaceAll("\\d[\\d.]*( (s|min|h)\\b)?", "N")
+                .replaceAll("; (limit|refusals) in about N", "")
                 .replaceAll("\\s+", " ")
                 .strip();
     }
