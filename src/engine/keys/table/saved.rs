@@ -190,7 +190,11 @@ mod tests {
     use proptest::test_runner::RngSeed;
 
     proptest! {
-        #![proptest_config(ProptestConfig { cases: 20_000, rng_seed: RngSeed::Fixed(1), ..Default::default() })]
+        #![proptest_config(ProptestConfig {
+            cases: 20_000,
+            rng_seed: RngSeed::Fixed(1),
+            ..Default::default()
+        })]
 
         /// Each period has one key, which may have come at any moment of it.
         #[test]
@@ -209,7 +213,10 @@ mod tests {
             let hash = |age: u64| KeyHash::new(age, 0);
             let word = |age| (age << FINGERPRINT_BITS | fingerprint_of(hash(age))).to_le_bytes();
             let words: Vec<_> = (0..starts_ms.len() as u64).map(word).collect();
-            let saved = SavedTable { starts_ms, pages: vec![SavedPage { first: 0, end: FINGERPRINTS, words: &words }] };
+            let saved = SavedTable {
+                starts_ms,
+                pages: vec![SavedPage { first: 0, end: FINGERPRINTS, words: &words }]
+            };
 
             let taken_ms = saved.starts_ms[0] + idle_ms;
             let restored = Window { now_ms: taken_ms + down_ms, window_ms, period_ms };
