@@ -13,7 +13,7 @@ enum FloodExcuse {
     BEYOND_STEP_2_AFTER_A_CHANGE(7),
     INHERITED_STATE_IN_RESERVE(0.3),
 
-    // That, or there was too much state until the next tick:
+    // An active entry was forgotten, or there was too much state until the next tick:
     COPY_OUTRUNS_THE_CUTS(0.5),
 
     // There was too much state:

@@ -54,7 +54,7 @@ public record Plan(
     private static final double STEP = 1.0 / 64;
     /** In budgets. Other threads that load get so long to cut their own logs. */
     private static final double PATIENCE_OF_LOADS = 1.0 / 4;
-    /** The same for the budget's thread, which has all open logs to cut. */
+    /** In budgets. A copy may exceed the last resort by so much before it cuts its own log. */
     private static final double PATIENCE_OF_COPIES = 1.0 / 2;
 
     /**
@@ -261,7 +261,10 @@ public record Plan(
                 + part(PATIENCE_OF_LOADS, policy.forForgetting().budget());
     }
 
-    /** The same for a replica that catches up. One of a small topic never gives way. */
+    /**
+     * Above so many packed bytes, a replica that catches up forgets its own entries, even if other
+     * topics are fuller. A small topic has no such limit.
+     */
     public long mostWhileCopying(long topicBytes) {
         long budget = policy.forForgetting().budget();
         boolean isSmall = topicBytes <= part(SLACK, budget);

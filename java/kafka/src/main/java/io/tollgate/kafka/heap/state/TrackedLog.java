@@ -293,7 +293,7 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
         }
     }
 
-    /** As last observed. */
+    /** Whether this replica was catching up at the last {@link #observeSync}. */
     public boolean isCatchingUp() {
         synchronized (lock) {
             return clock.isCatchingUp();
