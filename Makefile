@@ -145,7 +145,7 @@ always:
 
 lint:
 	$(CARGO) fmt --all --check
-	$(CARGO) clippy --locked --workspace --exclude tollgate-benches --all-targets --features jni -- -D warnings
+	$(CARGO) clippy --locked --workspace --lib --bins --tests --examples --features jni -- -D warnings
 	$(CARGO) metadata --locked --format-version 1 --manifest-path fuzz/Cargo.toml > /dev/null
 	scripts/format-java --check
 	scripts/check-links
@@ -153,7 +153,7 @@ lint:
 
 # These three need libraries or tools that `make test` does not.
 lint-benches:
-	$(CARGO) clippy --locked -p tollgate-benches --all-targets -- -D warnings
+	$(CARGO) clippy --locked --workspace --benches --features jni -- -D warnings
 
 lint-scripts:
 	scripts/lint-scripts
@@ -161,8 +161,10 @@ lint-scripts:
 lint-clients:
 	scripts/lint-clients
 
+# With --examples, the dependencies have the same features as in `lint`, which has checked them.
 docs:
-	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --locked --workspace --no-deps --features jni
+	RUSTDOCFLAGS="-D warnings" $(CARGO) doc --locked --workspace --no-deps --features jni \
+		--lib --examples --bin tollgate-reports
 
 test-rust:
 	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni
