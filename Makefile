@@ -260,7 +260,7 @@ coverage-java: engine-jni broker-jars
 
 # These classes make the calls that differ between Kafka's versions. The other targets run them on
 # the two ends, and this one on the generations between them. kafka-versions.txt says which of those
-# also get the longer tests.
+# also gets the longer tests.
 EACH_GENERATION := EachVersionIT,TelemetryIT
 LONG_GENERATION := HeapVersionsIT,TransactionalIdsIT,LivesIT
 test-generations: engine-jni
