@@ -193,6 +193,8 @@ public final class BrokerProcess implements AutoCloseable {
     private void runStorageTool() throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(java(128));
         command.addAll(List.of(
+                // The tool ends before the second compiler pays.
+                "-XX:TieredStopAtLevel=1",
                 "kafka.tools.StorageTool",
                 "format",
                 "-t",
