@@ -22,6 +22,10 @@ set(library ${root}/target/c/release/libtollgate.a ${system_libraries})
 include_directories(${root}/include)
 add_compile_options(${warnings} -g1 $<IF:$<BOOL:${ALL}>,-O1,-O0>)
 add_link_options(-pthread)
+# Most of the compiler's time goes into the headers, so it gets the suite's files as one. main.cpp
+# stays apart: the link then fails if a function of tollgate.hpp is not inline.
+set(CMAKE_UNITY_BUILD ON)
+set_source_files_properties(cpp/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # The arguments after the standard are sources.
 function(program name standard)

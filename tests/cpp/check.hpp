@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <tollgate.hpp>
+#include <type_traits>
 
 inline std::atomic<int> checks{0};
 
@@ -24,3 +25,7 @@ T must(tollgate::Result<T> result) {
     CHECK(result.ok());
     return *std::move(result);
 }
+
+template <class T>
+constexpr bool moves_only = std::is_nothrow_move_constructible_v<T>&& std::is_nothrow_move_assignable_v<T> &&
+                            !std::is_copy_constructible_v<T> && !std::is_copy_assignable_v<T>;

@@ -15,10 +15,6 @@ using tollgate::Status;
 
 namespace {
 
-template <class T>
-constexpr bool moves_only = std::is_nothrow_move_constructible_v<T>&& std::is_nothrow_move_assignable_v<T> &&
-                            !std::is_copy_constructible_v<T> && !std::is_copy_assignable_v<T>;
-
 static_assert(moves_only<Engine> && moves_only<Snapshot>);
 static_assert(std::is_copy_constructible_v<Config> && !std::is_convertible_v<Config, Engine>);
 static_assert(sizeof(Engine) == sizeof(void*) && sizeof(Snapshot) == sizeof(void*));

@@ -2,7 +2,6 @@
 // limiters of an engine.
 #include <cmath>
 #include <string>
-#include <type_traits>
 #include <utility>
 
 #include "check.hpp"
@@ -19,10 +18,6 @@ using tollgate::TokenBucket;
 using tollgate::WindowedRate;
 
 namespace {
-
-template <class T>
-constexpr bool moves_only = std::is_nothrow_move_constructible_v<T>&& std::is_nothrow_move_assignable_v<T> &&
-                            !std::is_copy_constructible_v<T> && !std::is_copy_assignable_v<T>;
 
 static_assert(moves_only<WindowedRate> && moves_only<TokenBucket> && moves_only<Gcra> && moves_only<DispatchEstimator>);
 static_assert(sizeof(WindowedRate) == sizeof(void*) && sizeof(DispatchEstimator) == sizeof(void*));

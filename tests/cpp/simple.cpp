@@ -92,7 +92,7 @@ bool fails(const tollgate::Result<T>& result, Status status, const std::string& 
     return result.status() == status && result.failure().message().substr(0, start.size()) == start;
 }
 
-void settings_are_refused_with_their_names() {
+void filter_and_limiter_name_a_refused_setting() {
     const Status range = Status::OutOfRange;
     CHECK(fails(LayeredBloomFilter::try_make(1, -1h, 0.01), range, "window = 0"));
     CHECK(fails(LayeredBloomFilter::try_make(1, 1h, 2), range, "false_positive_rate = 2:"));
@@ -263,7 +263,7 @@ void filter_and_limiter() {
     a_filter_forgets_after_its_window();
     each_refusal_has_its_reason_and_time();
     a_clock_lives_as_long_as_its_owner();
-    settings_are_refused_with_their_names();
+    filter_and_limiter_name_a_refused_setting();
     a_file_may_be_missing_but_not_damaged(path);
     many_keys_of_each_type();
     a_tenant_has_its_own_limits();
