@@ -103,6 +103,8 @@ final class FloodRun implements AutoCloseable {
     /** The records that each log has copied since the latest start. */
     private final Map<FakeLog, List<PackedEntry>> copied = new HashMap<>();
 
+    private final Set<FakeLog> copiedInModeOff = new HashSet<>();
+
     private final Queue<Write> active = new ArrayDeque<>();
     private final Set<FloodExcuse> excuses = EnumSet.noneOf(FloodExcuse.class);
     /** Entries that were written before one of these times may go at step 3. */
@@ -375,6 +377,11 @@ final class FloodRun implements AutoCloseable {
 
     private void catchUp(FakeLog log, List<PackedEntry> records) {
         copied.put(log, records);
+        if ("off".equals(settings.get(MODE))) {
+            copiedInModeOff.add(log);
+        } else {
+            copiedInModeOff.remove(log);
+        }
         broker.afterArrivals = this::noteWhetherTheCopyOutrunsTheCuts;
         broker.catchUp(log, records);
         broker.afterArrivals = () -> {};
@@ -398,7 +405,12 @@ final class FloodRun implements AutoCloseable {
             long history = log.packedEntries()
                     .filter(entry -> ofLeader.contains(entry) && entry.lastTimeMs() < idleBeforeMs)
                     .count();
-            assertTrue(history <= quiet.get(0).added, "a quiet topic pays for " + history + " entries of history");
+            if (history > quiet.get(0).added) {
+                excuse(
+                        FloodExcuse.COPIED_IN_MODE_OFF,
+                        copiedInModeOff.contains(log),
+                        "a quiet topic pays for " + history + " entries of history");
+            }
         });
     }
 
