@@ -79,6 +79,24 @@ class FastCopyTest extends Simulation {
     }
 
     @Test
+    void a_writer_that_meets_a_fast_copy_forgets_active_entries_only_in_its_own_full_topic() {
+        FakeLog quiet = quietTopic();
+        FakeLog busy = log("busy");
+        fill(busy, 0, 7 * BUDGET / 4);
+        FakeLog copy = newReplica("clicks");
+        while (budget.usage.packed() <= 2.7 * BUDGET_BYTES) {
+            copyOldProducer(copy);
+        }
+        write(quiet, newProducerId());
+        assertEquals(0, broker.forgotten());
+
+        write(busy, newProducerId());
+        assertTrue(budget.usage.packed() <= 2.5 * BUDGET_BYTES);
+        assertEquals(QUIET + 1, quiet.entries());
+        assertEquals(busy.added - busy.entries(), broker.jmx("ForgottenEarly"));
+    }
+
+    @Test
     void the_heap_stays_bounded_when_the_fetchers_are_faster_than_the_cuts() {
         FakeLog quiet = quietTopic();
         List<FakeLog> leaks = List.of(newReplica("clicks"), newReplica("clicks"), newReplica("events"));

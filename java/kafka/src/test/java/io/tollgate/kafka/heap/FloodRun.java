@@ -122,6 +122,8 @@ final class FloodRun implements AutoCloseable {
 
     /** The latest step in which a copy has outrun the cuts. */
     private long outrunStep = -1;
+    /** When a flood last wrote to each log while such a copy kept the state beyond step 3. */
+    private final Map<FakeLog, Long> metFastCopyMs = new HashMap<>();
 
     /** The latest step in which a refusal had a cause. */
     private long dangerStep = Long.MIN_VALUE;
@@ -148,7 +150,7 @@ final class FloodRun implements AutoCloseable {
                 new FakeMachine(scenario.heapBytes(), random::nextLong), Simulation.settings(settings));
         broker.lag = scenario.lag();
         broker.fetchedDuringCut = scenario.fetchedDuringCut();
-        broker.beforeWrite = (log, id) -> active.add(new Write(log, id, nowMs(), nowMs() + minIdleMs));
+        broker.beforeWrite = this::noteWrite;
         broker.afterRefusal = this::checkThatRefusalHasCause;
         quiet = broker.addPartition("quiet", 1);
         quiet.get(0).afterRemoval = id -> checkThatHistoryWentFirst();
@@ -387,6 +389,13 @@ final class FloodRun implements AutoCloseable {
         broker.afterArrivals = () -> {};
     }
 
+    private void noteWrite(FakeLog log, long producerId) {
+        active.add(new Write(log, producerId, nowMs(), nowMs() + minIdleMs));
+        if (step == outrunStep && !quiet.contains(log) && broker.stateBytes() > STEP_3 * budgetBytes) {
+            metFastCopyMs.put(log, nowMs());
+        }
+    }
+
     private void noteWhetherTheCopyOutrunsTheCuts() {
         double state = broker.stateBytes() / budgetBytes;
         if (state > STEP_3) {
@@ -545,10 +554,16 @@ final class FloodRun implements AutoCloseable {
             Write write = active.remove();
             if (write.idleMs > nowMs() && !write.log.has(write.producerId)) {
                 forgottenActive++;
-                excuses.add(lastResortUntilMs.keySet().stream()
+                boolean metFastCopy = write.timeMs <= metFastCopyMs.getOrDefault(write.log, Long.MIN_VALUE);
+                lastResortUntilMs.keySet().stream()
                         .filter(excuse -> write.timeMs <= lastResortUntilMs.get(excuse))
                         .findFirst()
-                        .orElseThrow(() -> new AssertionError("an active entry was forgotten")));
+                        .ifPresentOrElse(
+                                excuses::add,
+                                () -> excuse(
+                                        FloodExcuse.WRITER_MEETS_A_FAST_COPY,
+                                        metFastCopy,
+                                        "an active entry was forgotten"));
             }
         }
     }
@@ -568,7 +583,9 @@ final class FloodRun implements AutoCloseable {
         assertEquals(broker.refused(), broker.jmx("RefusedForHeap"), "RefusedForHeap");
         assertEquals(forgotten, broker.jmx("Forgotten"), "Forgotten");
         assertTrue(early > 0 || forgottenActive == 0 || linesBefore > 0, "ForgottenEarly");
-        assertTrue(early == 0 || !lastResortUntilMs.isEmpty(), "the last resort has no cause");
+        if (early > 0 && lastResortUntilMs.isEmpty()) {
+            excuse(FloodExcuse.WRITER_MEETS_A_FAST_COPY, !metFastCopyMs.isEmpty(), "the last resort has no cause");
+        }
         assertEquals(broker.refused() > 0, count("Tollgate refuses new producers") > 0, "a line about refusals");
         assertEquals(early > 0, count("Tollgate forgets active") > 0, "a line about the last resort");
         assertEquals(forgotten > 0, count("Tollgate forgets") > 0, "a line about forgetting");
