@@ -242,6 +242,8 @@ public final class LogEvents implements TrackedLog.Listener {
         assert log.mayChange();
         if (log.isOpen() && planner.policy().isOn()) {
             countTransactions(log);
+            log.observeSyncIfDue(brokers, jvm);
+            forgetter.help(planner.latest(), log);
         }
     }
 

@@ -11,6 +11,6 @@
  *
  * <p>Locks: a thread that holds a log's lock takes no other log's. No thread waits for a log's lock
  * while it holds a lock of these packages. Assertions check that each change of a log has its lock,
- * except the expiry of packed entries, which needs none.
+ * except that any thread may expire or forget packed entries.
  */
 package io.tollgate.kafka.heap;

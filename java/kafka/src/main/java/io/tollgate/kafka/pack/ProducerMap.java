@@ -442,7 +442,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         }
 
         /**
-         * A stream must not rely on the size, because packed entries expire without the log's lock.
+         * A stream must not rely on the size, because packed entries can go without the log's lock.
          */
         @Override
         public Spliterator<T> spliterator() {

@@ -3,9 +3,18 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Fetchers go on while the agent forgets. What they add must not lead to a harsher rung. */
 class FastCopyTest extends Simulation {
@@ -26,8 +35,16 @@ class FastCopyTest extends Simulation {
     }
 
     private void copyOldProducer(FakeLog log) {
-        long id = newProducerId();
+        copyOld(log, newProducerId());
+    }
+
+    private void copyOld(FakeLog log, long id) {
         write(log, id, () -> log.append(id, machine.wallMs() - HOUR));
+    }
+
+    private void assertBounded() {
+        double budgets = (double) broker.stateBytes() / BUDGET_BYTES;
+        assertTrue(budgets < 2.75, () -> budgets + " budgets");
     }
 
     /** Stops just above the last resort, where no fetcher helps yet. */
@@ -79,21 +96,38 @@ class FastCopyTest extends Simulation {
     }
 
     @Test
-    void a_writer_that_meets_a_fast_copy_forgets_active_entries_only_in_its_own_full_topic() {
+    void a_writer_to_the_fullest_topic_forgets_the_history_of_a_copy_before_its_own_active_entries() {
         FakeLog quiet = quietTopic();
         FakeLog busy = log("busy");
         fill(busy, 0, 7 * BUDGET / 4);
         FakeLog copy = newReplica("clicks");
-        while (budget.usage.packed() <= 2.7 * BUDGET_BYTES) {
-            copyOldProducer(copy);
+        fillTheRoom(List.of(copy));
+        while (broker.forgotten() == 0) {
+            write(busy, newProducerId());
         }
-        write(quiet, newProducerId());
-        assertEquals(0, broker.forgotten());
-
-        write(busy, newProducerId());
         assertTrue(budget.usage.packed() <= 2.5 * BUDGET_BYTES);
-        assertEquals(QUIET + 1, quiet.entries());
-        assertEquals(busy.added - busy.entries(), broker.jmx("ForgottenEarly"));
+        assertEquals(broker.forgotten(), copy.added - copy.entries());
+        assertEquals(QUIET, quiet.entries());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void copied_open_transactions_displace_the_history_of_another_topic_between_ticks(boolean areKnown) {
+        FakeLog quiet = quietTopic();
+        FakeLog payments = newReplica("payments");
+        payments.isCatchingUp = false;
+        fill(payments, 0, areKnown ? UNPACKED : 0);
+        fillTheRoom(List.of(newReplica("clicks")));
+        idle(2 * SECOND);
+
+        payments.isCatchingUp = true;
+        for (long id = 0; id < UNPACKED; id++) {
+            broker.beginTransaction(payments, id);
+            assertBounded();
+        }
+        assertTrue(broker.fixedBytes() > BUDGET_BYTES);
+        assertEquals(List.of(QUIET, UNPACKED), List.of(quiet.entries(), payments.entries()));
+        assertEquals(0, broker.jmx("ForgottenEarly"));
     }
 
     @Test
@@ -104,7 +138,7 @@ class FastCopyTest extends Simulation {
         broker.fetchedDuringCut = BUDGET / 4;
         broker.fetch(10 * BUDGET, () -> {
             leaks.forEach(this::copyOldProducer);
-            assertTrue(broker.stateBytes() < 2.75 * BUDGET_BYTES, () -> broker.stateBytes() + " bytes");
+            assertBounded();
         });
         assertEquals(QUIET, quiet.entries());
         assertEquals(0, broker.jmx("ForgottenEarly"));
@@ -112,23 +146,44 @@ class FastCopyTest extends Simulation {
 
     /** No copy exceeds its fair share, and the fullest topic has no writer that could cut it. */
     @Test
-    void copies_beside_a_full_topic_stay_bounded_between_ticks_and_a_small_one_loses_nothing() {
+    void small_copies_beside_a_full_topic_stay_bounded_between_ticks_and_lose_nothing() {
         FakeLog quiet = quietTopic();
         fillTheRoom(List.of(newReplica("full")));
         idle(2 * SECOND);
-        for (FakeLog leak : List.of(newReplica("clicks"), newReplica("events"))) {
-            for (int producer = 0; producer < 3 * BUDGET / 4; producer++) {
-                copyOldProducer(leak);
-                assertTrue(broker.stateBytes() < 3.25 * BUDGET_BYTES, () -> broker.stateBytes() + " bytes");
-            }
+        List<FakeLog> copies =
+                IntStream.range(0, 20).mapToObj(i -> newReplica("small-" + i)).toList();
+        for (int producer = 0; producer < QUIET; producer++) {
+            copies.forEach(this::copyOldProducer);
+            assertBounded();
         }
-        FakeLog small = newReplica("orders");
-        LongStream.range(0, QUIET).forEach(id -> copyOldProducer(small));
-        assertTrue(budget.usage.packed() > 3 * BUDGET_BYTES, "the small copy must meet the limit");
-
-        idle(2 * SECOND);
-        assertTrue(budget.usage.packed() <= 2.5 * BUDGET_BYTES);
-        assertEquals(List.of(QUIET, QUIET), List.of(quiet.entries(), small.entries()));
+        copies.forEach(copy -> assertEquals(QUIET, copy.entries()));
+        assertEquals(QUIET, quiet.entries());
         assertEquals(0, broker.jmx("ForgottenEarly"));
+    }
+
+    @Test
+    @Timeout(120)
+    void fetchers_on_real_threads_cut_the_logs_of_each_other_and_forget_only_history() throws Exception {
+        FakeLog quiet = quietTopic();
+        FakeLog busy = log("busy");
+        fill(busy, 0, 3 * BUDGET / 2);
+        idle(2 * SECOND);
+        List<Callable<Object>> fetchers = new ArrayList<>();
+        for (int i = 0; i < 8; i++) {
+            FakeLog copy = newReplica("clicks-" + i % 2);
+            copy.afterRemoval = null;
+            fetchers.add(Executors.callable(() -> LongStream.range(0, BUDGET).forEach(id -> copyOld(copy, id))));
+        }
+        ExecutorService threads = Executors.newFixedThreadPool(fetchers.size());
+        try {
+            for (Future<Object> fetcher : threads.invokeAll(fetchers)) {
+                fetcher.get();
+            }
+        } finally {
+            threads.shutdown();
+        }
+        assertBounded();
+        assertEquals(List.of(QUIET, 3 * BUDGET / 2), List.of(quiet.entries(), busy.entries()));
+        assertEquals(broker.forgotten(), broker.jmx("Forgotten"));
     }
 }

@@ -15,10 +15,6 @@ enum FloodExcuse {
     UNGUARDED_LEADER(6),
     BEYOND_STEP_2_AFTER_A_CHANGE(7),
     INHERITED_STATE_IN_RESERVE(0.3),
-    WRITER_MEETS_A_FAST_COPY(0.1),
-
-    // An active entry was forgotten, or there was too much state until the next tick:
-    COPY_OUTRUNS_THE_CUTS(0.5),
 
     // There was too much state:
     INHERITED_STATE_BEYOND_STEP_3(5),

@@ -48,9 +48,6 @@ final class FloodRun implements AutoCloseable {
      */
     private static final double ABOUT = 0.25;
 
-    /** A copy gives way so far above step 3, even if other topics are to blame. */
-    private static final double FAST_COPY = 0.5;
-
     private static final double RESERVE = STEP_3 - STEP_2;
     /** The part of the reserve that clients get. */
     private static final double POOLS = RESERVE * 9 / 10;
@@ -120,11 +117,6 @@ final class FloodRun implements AutoCloseable {
     /** The most that could be neither packed nor forgotten at such a time. */
     private long inheritedBytes;
 
-    /** The latest step in which a copy has outrun the cuts. */
-    private long outrunStep = -1;
-    /** When a flood last wrote to each log while such a copy kept the state beyond step 3. */
-    private final Map<FakeLog, Long> metFastCopyMs = new HashMap<>();
-
     /** The latest step in which a refusal had a cause. */
     private long dangerStep = Long.MIN_VALUE;
 
@@ -150,7 +142,7 @@ final class FloodRun implements AutoCloseable {
                 new FakeMachine(scenario.heapBytes(), random::nextLong), Simulation.settings(settings));
         broker.lag = scenario.lag();
         broker.fetchedDuringCut = scenario.fetchedDuringCut();
-        broker.beforeWrite = this::noteWrite;
+        broker.beforeWrite = (log, id) -> active.add(new Write(log, id, nowMs(), nowMs() + minIdleMs));
         broker.afterRefusal = this::checkThatRefusalHasCause;
         quiet = broker.addPartition("quiet", 1);
         quiet.get(0).afterRemoval = id -> checkThatHistoryWentFirst();
@@ -384,26 +376,16 @@ final class FloodRun implements AutoCloseable {
         } else {
             copiedInModeOff.remove(log);
         }
-        broker.afterArrivals = this::noteWhetherTheCopyOutrunsTheCuts;
+        broker.afterArrivals = this::checkThatTheCopyIsBounded;
         broker.catchUp(log, records);
         broker.afterArrivals = () -> {};
     }
 
-    private void noteWrite(FakeLog log, long producerId) {
-        active.add(new Write(log, producerId, nowMs(), nowMs() + minIdleMs));
-        if (step == outrunStep && !quiet.contains(log) && broker.stateBytes() > STEP_3 * budgetBytes) {
-            metFastCopyMs.put(log, nowMs());
-        }
-    }
-
-    private void noteWhetherTheCopyOutrunsTheCuts() {
+    /** The end of the step would be too late: the next tick hides the peak. */
+    private void checkThatTheCopyIsBounded() {
         double state = broker.stateBytes() / budgetBytes;
-        if (state > STEP_3) {
-            outrunStep = step;
-        }
-        if (state > STEP_3 + FAST_COPY - STALE) {
-            allowLastResort(FloodExcuse.COPY_OUTRUNS_THE_CUTS, nowMs());
-        }
+        double most = Math.max(STEP_3, broker.fixedBytes() / budgetBytes + LEAST_PACKED) + ABOUT;
+        assertTrue(state <= most, "a copy has brought the state to " + state + " budgets");
     }
 
     /** The quiet topic has lost an entry, so no fuller one may have history left to give. */
@@ -513,10 +495,6 @@ final class FloodRun implements AutoCloseable {
         double fixed = broker.fixedBytes() / budgetBytes;
         double sensors = sensors();
         peakBudgets = Math.max(peakBudgets, inheritedBytes > STEP_2 * budgetBytes ? 0 : state);
-        if (step == outrunStep && state > Math.max(STEP_3, fixed + LEAST_PACKED) + ABOUT) {
-            excuses.add(FloodExcuse.COPY_OUTRUNS_THE_CUTS);
-            state -= FAST_COPY;
-        }
         if (fixed > STEP_3 || state > STEP_3 + ABOUT) {
             boolean isInherited = fixed <= reserveBegins() + RESERVE && state <= fixed + LEAST_PACKED + ABOUT;
             excuse(FloodExcuse.INHERITED_STATE_BEYOND_STEP_3, isInherited, "the state has " + state + " budgets");
@@ -554,16 +532,10 @@ final class FloodRun implements AutoCloseable {
             Write write = active.remove();
             if (write.idleMs > nowMs() && !write.log.has(write.producerId)) {
                 forgottenActive++;
-                boolean metFastCopy = write.timeMs <= metFastCopyMs.getOrDefault(write.log, Long.MIN_VALUE);
-                lastResortUntilMs.keySet().stream()
+                excuses.add(lastResortUntilMs.keySet().stream()
                         .filter(excuse -> write.timeMs <= lastResortUntilMs.get(excuse))
                         .findFirst()
-                        .ifPresentOrElse(
-                                excuses::add,
-                                () -> excuse(
-                                        FloodExcuse.WRITER_MEETS_A_FAST_COPY,
-                                        metFastCopy,
-                                        "an active entry was forgotten"));
+                        .orElseThrow(() -> new AssertionError("an active entry was forgotten")));
             }
         }
     }
@@ -583,9 +555,7 @@ final class FloodRun implements AutoCloseable {
         assertEquals(broker.refused(), broker.jmx("RefusedForHeap"), "RefusedForHeap");
         assertEquals(forgotten, broker.jmx("Forgotten"), "Forgotten");
         assertTrue(early > 0 || forgottenActive == 0 || linesBefore > 0, "ForgottenEarly");
-        if (early > 0 && lastResortUntilMs.isEmpty()) {
-            excuse(FloodExcuse.WRITER_MEETS_A_FAST_COPY, !metFastCopyMs.isEmpty(), "the last resort has no cause");
-        }
+        assertTrue(early == 0 || !lastResortUntilMs.isEmpty(), "the last resort has no cause");
         assertEquals(broker.refused() > 0, count("Tollgate refuses new producers") > 0, "a line about refusals");
         assertEquals(early > 0, count("Tollgate forgets active") > 0, "a line about the last resort");
         assertEquals(forgotten > 0, count("Tollgate forgets") > 0, "a line about forgetting");

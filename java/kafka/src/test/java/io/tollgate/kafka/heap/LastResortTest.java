@@ -67,6 +67,23 @@ class LastResortTest extends Simulation {
     }
 
     @Test
+    void a_writer_leaves_most_of_a_large_cut_to_the_budgets_thread_and_a_small_topic_leaves_all() {
+        FakeLog quiet = log("quiet");
+        fill(quiet, 0, BUDGET / 10);
+        List<FakeLog> full = topic("full", 20);
+        full.forEach(log -> fill(log, 0, BUDGET / 10));
+        idle(MINUTE);
+        change(settings(Map.of("producer.id.quota.heap.share", "0.1")));
+
+        write(quiet, newProducerId());
+        assertEquals(0, broker.forgotten());
+        write(full.get(0), newProducerId());
+        assertEquals(BUDGET / 10, broker.forgotten(), BUDGET / 20);
+        idle(MINUTE);
+        assertTrue(broker.forgotten() > BUDGET);
+    }
+
+    @Test
     void a_writer_forgets_nothing_for_transactions_that_have_ended_since_the_last_tick() {
         FakeLog committed = log("committed");
         LongStream.range(0, UNPACKED).forEach(id -> write(committed, id, () -> committed.beginTransaction(id)));

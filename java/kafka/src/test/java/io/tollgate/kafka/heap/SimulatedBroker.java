@@ -147,7 +147,9 @@ final class SimulatedBroker implements AutoCloseable {
     void tickWithArrivals(Runnable arrivals) {
         AtomicLong seen = new AtomicLong(forgotten());
         machine.duringPause = () -> {
-            if (forgotten() > seen.get()) {
+            // A fetcher that helps pauses, too, but cannot append meanwhile.
+            boolean isFetcher = logs.stream().anyMatch(Thread::holdsLock);
+            if (!isFetcher && forgotten() > seen.get()) {
                 arrivals.run();
                 afterArrivals.run();
                 seen.set(forgotten());
@@ -281,12 +283,7 @@ final class SimulatedBroker implements AutoCloseable {
         }
         for (FakeLog led : partitions) {
             led.verifications.remove(producerId);
-            for (FakeLog log : replicas.get(led)) {
-                write(log, producerId, () -> log.beginTransaction(producerId));
-                synchronized (log) {
-                    budget.events().began(log.in(budget));
-                }
-            }
+            replicas.get(led).forEach(log -> beginTransaction(log, producerId));
         }
         atTimeout(() -> commit(producerId, partitions));
         return true;
@@ -359,6 +356,14 @@ final class SimulatedBroker implements AutoCloseable {
     /** A batch that the guard does not see. */
     void append(FakeLog log, long producerId) {
         write(log, producerId, () -> log.append(producerId, machine.wallMs() + recordsAheadMs));
+    }
+
+    /** The same for the first batch of a transaction. */
+    void beginTransaction(FakeLog log, long producerId) {
+        synchronized (log) {
+            write(log, producerId, () -> log.beginTransaction(producerId));
+            budget.events().began(log.in(budget));
+        }
     }
 
     /** @param change returns whether it has added an entry */

@@ -54,8 +54,6 @@ public record Plan(
     private static final double STEP = 1.0 / 64;
     /** In budgets. Other threads that load get so long to cut their own logs. */
     private static final double PATIENCE_OF_LOADS = 1.0 / 4;
-    /** In budgets. A copy may exceed the last resort by so much before it cuts its own log. */
-    private static final double PATIENCE_OF_COPIES = 1.0 / 2;
 
     /**
      * In budgets, what the packed entries keep however much fixed state there is. Unpacked, so many
@@ -261,14 +259,13 @@ public record Plan(
                 + part(PATIENCE_OF_LOADS, policy.forForgetting().budget());
     }
 
-    /**
-     * Above so many packed bytes, a replica that catches up forgets its own entries, even if other
-     * topics are fuller. A small topic has no such limit.
-     */
-    public long mostWhileCopying(long topicBytes) {
-        long budget = policy.forForgetting().budget();
-        boolean isSmall = topicBytes <= part(SLACK, budget);
-        return isSmall ? Long.MAX_VALUE : lastResort().bytes() + part(PATIENCE_OF_COPIES, budget);
+    /** The same rungs for a writer. Each has the room of the last resort, or this one if larger. */
+    public List<Rung> ladderForWriter(long leastBytes) {
+        long slack = part(SLACK, policy.forForgetting().budget());
+        Room room = Room.of(Math.max(lastResort().bytes(), leastBytes), slack);
+        return ladder.stream()
+                .map(rung -> new Rung(rung.scope(), rung.sparesSmallTopics(), room))
+                .toList();
     }
 
     /** A change of so many bytes needs a new plan. */

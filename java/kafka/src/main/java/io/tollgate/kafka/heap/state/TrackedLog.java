@@ -31,7 +31,8 @@ import java.util.function.LongSupplier;
 /**
  * All that the agent keeps for one log. It is made with the log's map of entries and owns that map,
  * so Kafka's own objects lead to it. It is also the only code that packs or removes something in
- * the log. The log's writers need the same lock, so it holds that for one slice at a time.
+ * the log. The log's writers need the same locks, so it holds them for one slice at a time. Their
+ * order is the log's lock, this object's monitor, and the map's monitor.
  */
 public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Tidying.Log {
     /** Only a log that is loading or open counts against the budget. */
@@ -101,7 +102,7 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
     /** Null unless the log is loading. */
     private volatile Thread loader;
 
-    /** Guarded by the lock. */
+    /** Guarded by this object's monitor. A change also needs the lock, which guards the offsets. */
     private final IdleClock clock = new IdleClock();
 
     /**
@@ -228,10 +229,8 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
     }
 
     /** See {@link IdleClock#idleMs}. */
-    public long idleMs(PackedEntry entry) {
-        synchronized (lock) {
-            return clock.idleMs(entry);
-        }
+    public synchronized long idleMs(PackedEntry entry) {
+        return clock.idleMs(entry);
     }
 
     public void withLock(Runnable action) {
@@ -249,7 +248,7 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
         };
     }
 
-    /** Each change of the state goes through here, except {@link #expire}. */
+    /** Each change of the state goes through here, except {@link #expire} and {@link #forget}. */
     private ProducerState stateToChange() {
         assert mayChange() : "needs the log's lock, or the thread that loads it";
         return state;
@@ -289,18 +288,19 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
     /** See {@link IdleClock#observeSync}. */
     public void observeSync(Brokers brokers, long wallMs) {
         synchronized (lock) {
-            clock.observeSync(brokers.isCatchingUp(state), state.endOffset(), wallMs);
+            boolean isBehind = brokers.isCatchingUp(state);
+            synchronized (this) {
+                clock.observeSync(isBehind, state.endOffset(), wallMs);
+            }
         }
     }
 
     /** Whether this replica was catching up at the last {@link #observeSync}. */
-    public boolean isCatchingUp() {
-        synchronized (lock) {
-            return clock.isCatchingUp();
-        }
+    public synchronized boolean isCatchingUp() {
+        return clock.isCatchingUp();
     }
 
-    /** Kafka has added an entry to the open log. A replica can catch up between two marks. */
+    /** The open log has a new entry or transaction. A replica can catch up between two marks. */
     public void observeSyncIfDue(Brokers brokers, Jvm jvm) {
         if (addedWhileOpen++ % ADDED_BETWEEN_SYNC_CHECKS == 0) {
             observeSync(brokers, jvm.wallMs());
@@ -310,9 +310,11 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
     /** See {@link IdleClock#observe}. */
     public void observe(long elapsedMs, int leaderEpoch, long wallMs, long minIdleMs) {
         synchronized (lock) {
-            clock.observe(elapsedMs, leaderEpoch, state.endOffset(), wallMs, minIdleMs);
-            if (count().all() == 0) {
-                clock.reset();
+            synchronized (this) {
+                clock.observe(elapsedMs, leaderEpoch, state.endOffset(), wallMs, minIdleMs);
+                if (count().all() == 0) {
+                    clock.reset();
+                }
             }
         }
     }
@@ -351,7 +353,9 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
     /** Kafka truncates the log, and may load an older state. */
     public void truncated(long endOffset) {
         synchronized (lock) {
-            clock.truncate(endOffset);
+            synchronized (this) {
+                clock.truncate(endOffset);
+            }
         }
     }
 
@@ -367,15 +371,20 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
             if (packed != Packed.NOTHING) {
                 pause();
             }
+            int slice = (int) Math.min(SLICE, Math.max(toPack - packed.entries, toVisit / SLICE));
             synchronized (lock) {
-                long before = state.producers().packed().heapBytes();
-                int slice = (int) Math.min(SLICE, Math.max(toPack - packed.entries, toVisit / SLICE));
-                int entries = stateToChange().producers().pack(slice);
-                packed = packed.and(new Packed(entries, count().packedBytes() - before));
-                toVisit -= slice;
+                packed = packed.and(packSlice(slice));
             }
+            toVisit -= slice;
         }
         return packed;
+    }
+
+    /** Synchronized, so that no count mixes these bytes with those that a cut frees meanwhile. */
+    private synchronized Packed packSlice(int slice) {
+        long before = state.producers().packed().heapBytes();
+        int entries = stateToChange().producers().pack(slice);
+        return new Packed(entries, count().packedBytes() - before);
     }
 
     private void pause() {
@@ -429,18 +438,21 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
     }
 
     /**
-     * Forgets the oldest packed entries within the scope, until they take no more than they may.
+     * Forgets the oldest packed entries within the scope, until no excess is left.
+     * Like {@link #expire}, it does not need the log's lock, so the writer of another log may call it.
      *
+     * @param excessBytes is read again for each cut, because other threads may forget, too
      * @param gone gets each producer ID just before it goes
      */
-    public Forgotten forget(long keepBytes, Scope scope, long minIdleMs, LongSupplier wallMs, LongConsumer gone) {
+    public Forgotten forget(
+            LongSupplier excessBytes, Scope scope, long minIdleMs, LongSupplier wallMs, LongConsumer gone) {
         // The cleaner keeps a producer's last batch only while the producer has an entry.
         if (scope == Scope.IDLE_PLAIN && (isLoading() || isCompacted.getAsBoolean())) {
             return Forgotten.NOTHING;
         }
-        Pass pass = new Pass(keepBytes, scope, minIdleMs, wallMs, gone);
+        Pass pass = new Pass(excessBytes, scope, minIdleMs, wallMs, gone);
         int cuts = 0;
-        while (cuts < MOST_CUTS && size.packedBytes() > keepBytes && pass.cut()) {
+        while (cuts < MOST_CUTS && pass.cut()) {
             cuts++;
         }
         return pass.forgotten;
@@ -448,7 +460,7 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
 
     /** One call of {@link #forget}. */
     private final class Pass {
-        private final long keepBytes;
+        private final LongSupplier excessBytes;
         private final Scope scope;
         private final long minIdleMs;
         private final LongSupplier wallMs;
@@ -460,33 +472,37 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
 
         private Forgotten forgotten = Forgotten.NOTHING;
 
-        Pass(long keepBytes, Scope scope, long minIdleMs, LongSupplier wallMs, LongConsumer gone) {
-            this.keepBytes = keepBytes;
+        Pass(LongSupplier excessBytes, Scope scope, long minIdleMs, LongSupplier wallMs, LongConsumer gone) {
+            this.excessBytes = excessBytes;
             this.scope = scope;
             this.minIdleMs = minIdleMs;
             this.wallMs = wallMs;
             this.gone = gone;
         }
 
-        /** @return whether an entry has gone */
+        /** @return whether it found entries, even if another thread removed them first */
         boolean cut() {
-            synchronized (lock) {
+            PackedEntries packed;
+            long excess;
+            // Read together, so that no slice of another thread falls between entries and excess.
+            synchronized (TrackedLog.this) {
                 readClock();
+                packed = state.producers().packed();
+                excess = Math.min(packed.heapBytes(), excessBytes.getAsLong());
             }
-            PackedEntries packed = state.producers().packed();
-            if (packed.heapBytes() <= keepBytes || scope != Scope.ACTIVE && idle == null && history == null) {
+            if (excess <= 0 || scope != Scope.ACTIVE && idle == null && history == null) {
                 return false;
             }
             List<Block> blocks = packed.blocks().stream().filter(this::mayGo).toList();
-            double share = (double) (packed.heapBytes() - keepBytes) / packed.heapBytes();
+            double share = (double) excess / packed.heapBytes();
             Cut cut = Cut.of(scope, Ranks.of(blocks, List.of(), this::mayGo), (long) Math.ceil(share * packed.count()));
 
-            long before = forgotten.entries();
-            for (Range range : packed.ranges(cut::touches)) {
+            List<Range> ranges = packed.ranges(cut::touches);
+            for (Range range : ranges) {
                 remove(range, cut);
                 pause();
             }
-            return forgotten.entries() > before;
+            return !ranges.isEmpty();
         }
 
         private void readClock() {
@@ -495,9 +511,9 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
         }
 
         private void remove(Range range, Cut cut) {
-            synchronized (lock) {
+            synchronized (TrackedLog.this) {
                 readClock();
-                stateToChange().producers().removePacked(range, entry -> {
+                state.producers().removePacked(range, entry -> {
                     boolean goes = cut.takes(entry) && mayGo(entry);
                     if (goes) {
                         state.producers().noteForgetting();
@@ -506,7 +522,7 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
                     }
                     return goes;
                 });
-                stateToChange().publishCount();
+                state.publishCount();
                 packedBytesAtHelp.accumulateAndGet(count().packedBytes(), Math::min);
             }
         }

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.policy.Cut.Scope;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Plan.Room;
@@ -74,21 +75,24 @@ public final class Forgetter {
         this.gone = gone;
     }
 
-    /** The caller must hold no log's lock. */
     public void tick(Plan plan) {
         if (!plan.policy().allows(Capability.FORGET)) {
             sayWhatIsDue(plan);
             return;
         }
-        LongSupplier packed = usage.packedWithoutArrivals();
-        if (packed.getAsLong() > plan.ladder().get(0).room().bytes()) {
+        if (usage.packed() > plan.ladder().get(0).room().bytes()) {
             expire();
+            climb(plan.policy(), Phase.RUNNING, plan.ladder(), log -> !log.isLoading());
         }
-        for (Rung rung : plan.ladder()) {
+    }
+
+    private void climb(Policy policy, Phase phase, List<Rung> ladder, Predicate<TrackedLog> mayCut) {
+        LongSupplier packed = usage.packedWithoutArrivals();
+        for (Rung rung : ladder) {
             // The settings may change during each rung.
-            if (plan.policy() == planner.policy()
+            if (policy == planner.latest(phase).policy()
                     && packed.getAsLong() > rung.room().bytes()) {
-                cut(plan.policy(), rung, fullestFirst(), packed, log -> !log.isLoading());
+                cut(policy, rung, packed, mayCut);
             }
         }
     }
@@ -108,12 +112,11 @@ public final class Forgetter {
     }
 
     /**
-     * A thread that adds entries takes the last resort itself, if the budget's thread lags. A
-     * writer cuts only its own log. A thread that loads holds no lock, so it cuts the open logs,
-     * too.
+     * A thread that adds state climbs the ladder itself, if the budget's thread lags. It adds
+     * nothing meanwhile, so a replica cannot catch up faster than entries go.
      */
     public void help(Plan plan, TrackedLog own) {
-        if (!isOverdue(plan) || !own.tryBeginHelp()) {
+        if (!isOverdue(plan) || !(own.isCatchingUp() || own.tryBeginHelp())) {
             return;
         }
         // Kafka does not report the end of a transaction, so the plan may still leave room for it.
@@ -135,48 +138,49 @@ public final class Forgetter {
 
     private void takeLastResort(Plan plan, TrackedLog own) {
         expire();
-        LongSupplier packed = usage.packedWithoutArrivals();
-        // Read once, so that arrivals in other logs do not lower the level for a harsher scope.
-        List<Topic> topics = fullestFirst();
-        Predicate<TrackedLog> isMine = log -> log == own || own.isLoading() && !log.isLoading();
-        for (Scope scope : Scope.values()) {
-            if (packed.getAsLong() > plan.lastResort().bytes()) {
-                // A small topic must not pay for the logs that this thread cannot reach.
-                cut(plan.policy(), new Rung(scope, true, plan.lastResort()), topics, packed, isMine);
-            }
+        Predicate<TrackedLog> mayCut = log -> log == own || !log.isLoading();
+        if (own.isLoading() || own.isCatchingUp()) {
+            climb(plan.policy(), own.phase(), plan.ladderForWriter(0), mayCut);
+        } else if (isOfFullestTopics(own, plan.lastResort())) {
+            // Clients wait for this thread, so it frees little more than its own log holds.
+            long ofOthers = usage.packed() - own.size().packedBytes();
+            climb(plan.policy(), own.phase(), plan.ladderForWriter(ofOthers), mayCut);
         }
-        // Nobody can touch what other threads are loading, and a fetcher can touch no other log.
-        long most = own.isLoading() ? plan.mostWhileLoading() : plan.mostWhileCopying(topicBytes(own, topics));
-        long excess = usage.packed() - most;
-        if (excess > 0 && (own.isLoading() || own.isCatchingUp())) {
+        // Nobody can touch what other threads are loading.
+        long excess = usage.packed() - plan.mostWhileLoading();
+        if (excess > 0 && own.isLoading()) {
             long held = own.size().packedBytes();
             long keepBytes = Math.max(held / 2, held - excess);
-            report(plan.policy(), usage.all(), forget(own, keepBytes, Scope.ACTIVE, plan.policy()));
+            LongSupplier ownExcess = () -> own.size().packedBytes() - keepBytes;
+            report(plan.policy(), usage.all(), forget(own, ownExcess, Scope.ACTIVE, plan.policy()));
         }
     }
 
-    private static long topicBytes(TrackedLog log, List<Topic> topics) {
+    private boolean isOfFullestTopics(TrackedLog log, Room room) {
+        List<Topic> topics = fullestFirst();
+        long level = levelOf(topics, room);
         return topics.stream()
-                .filter(topic -> topic.logs().contains(log))
-                .mapToLong(Topic::sum)
-                .sum();
+                .anyMatch(topic -> topic.sum() > level && topic.logs().contains(log));
     }
 
-    /** @param isMine whether this thread holds a log's lock, or may take it */
-    private void cut(Policy policy, Rung rung, List<Topic> topics, LongSupplier packed, Predicate<TrackedLog> isMine) {
+    private static long levelOf(List<Topic> topics, Room room) {
+        return WaterLevel.of(topics.stream().mapToLong(Topic::sum).toArray(), room.target());
+    }
+
+    private void cut(Policy policy, Rung rung, LongSupplier packed, Predicate<TrackedLog> mayCut) {
         Room room = rung.room();
         long usedBytes = usage.all();
-        long[] ofTopics = topics.stream().mapToLong(Topic::sum).toArray();
-        long forEachTopic = rung.sparesSmallTopics() ? WaterLevel.of(ofTopics, room.target()) : 0;
+        List<Topic> topics = fullestFirst();
+        long forEachTopic = rung.sparesSmallTopics() ? levelOf(topics, room) : 0;
 
         Forgotten forgotten = Forgotten.NOTHING;
         for (Topic topic : topics) {
             long level = WaterLevel.of(topic.bytes(), forEachTopic);
             for (TrackedLog log : topic.logs()) {
-                long held = log.size().packedBytes();
-                long keepBytes = Math.max(level, held - (packed.getAsLong() - room.target()));
-                if (held > keepBytes && isMine.test(log)) {
-                    forgotten = forgotten.and(forget(log, keepBytes, rung.scope(), policy));
+                LongSupplier excess =
+                        () -> Math.min(log.size().packedBytes() - level, packed.getAsLong() - room.target());
+                if (excess.getAsLong() > 0 && mayCut.test(log)) {
+                    forgotten = forgotten.and(forget(log, excess, rung.scope(), policy));
                 }
             }
         }
@@ -202,8 +206,8 @@ public final class Forgetter {
         }
     }
 
-    private Forgotten forget(TrackedLog log, long keepBytes, Scope scope, Policy policy) {
-        return log.forget(keepBytes, scope, policy.minIdleMs(), jvm::wallMs, id -> gone.accept(log, id));
+    private Forgotten forget(TrackedLog log, LongSupplier excessBytes, Scope scope, Policy policy) {
+        return log.forget(excessBytes, scope, policy.minIdleMs(), jvm::wallMs, id -> gone.accept(log, id));
     }
 
     /** A verification that is idle belongs to a request that has long ended. */
