@@ -100,7 +100,8 @@ final class FloodRun implements AutoCloseable {
     /** The records that each log has copied since the latest start. */
     private final Map<FakeLog, List<PackedEntry>> copied = new HashMap<>();
 
-    private final Set<FakeLog> copiedInModeOff = new HashSet<>();
+    /** When the broker left mode off, for each log that was copied in it. */
+    private final Map<FakeLog, Long> copiedInModeOff = new HashMap<>();
 
     private final Queue<Write> active = new ArrayDeque<>();
     private final Set<FloodExcuse> excuses = EnumSet.noneOf(FloodExcuse.class);
@@ -301,6 +302,7 @@ final class FloodRun implements AutoCloseable {
 
     private void endPause() {
         pausedUntil = -1;
+        copiedInModeOff.replaceAll((log, never) -> nowMs());
         change(MODE, "enforce");
         loseControl();
     }
@@ -372,7 +374,7 @@ final class FloodRun implements AutoCloseable {
     private void catchUp(FakeLog log, List<PackedEntry> records) {
         copied.put(log, records);
         if ("off".equals(settings.get(MODE))) {
-            copiedInModeOff.add(log);
+            copiedInModeOff.put(log, Long.MAX_VALUE);
         } else {
             copiedInModeOff.remove(log);
         }
@@ -399,7 +401,7 @@ final class FloodRun implements AutoCloseable {
             if (history > quiet.get(0).added) {
                 excuse(
                         FloodExcuse.COPIED_IN_MODE_OFF,
-                        copiedInModeOff.contains(log),
+                        copiedInModeOff.getOrDefault(log, Long.MIN_VALUE) > nowMs() - minIdleMs * 5 / 4,
                         "a quiet topic pays for " + history + " entries of history");
             }
         });
