@@ -90,6 +90,8 @@ final class Tick {
             counter.countTheRest(planner.latest(), nowMs);
             markIfDue(planner.renew(), nowMs);
             packer.tick(planner.current());
+            // What it has packed leaves the unpacked entries less room, and forgetting can take long.
+            packer.tick(planner.current());
             forgetter.tick(planner.current());
         }
         Plan plan = planner.renew();

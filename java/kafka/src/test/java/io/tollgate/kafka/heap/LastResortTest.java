@@ -84,6 +84,16 @@ class LastResortTest extends Simulation {
     }
 
     @Test
+    void the_first_tick_after_mode_off_brings_the_state_below_the_last_resort() {
+        change(settings(Map.of("producer.id.quota.mode", "off")));
+        fill(log("followed"), 0, 22 * BUDGET / 10);
+        change(settings(Map.of()));
+        broker.advance(0);
+        assertTrue(broker.stateBytes() < 2.5 * BUDGET_BYTES, broker.stateBytes() + " bytes");
+        assertEquals(0, broker.forgotten());
+    }
+
+    @Test
     void a_writer_forgets_nothing_for_transactions_that_have_ended_since_the_last_tick() {
         FakeLog committed = log("committed");
         LongStream.range(0, UNPACKED).forEach(id -> write(committed, id, () -> committed.beginTransaction(id)));
