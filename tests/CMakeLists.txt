@@ -22,9 +22,7 @@ set(library ${root}/target/c/release/libtollgate.a ${system_libraries})
 include_directories(${root}/include)
 add_compile_options(${warnings} -g1 $<IF:$<BOOL:${ALL}>,-O1,-O0>)
 add_link_options(-pthread)
-# Most of the compiler's time goes into the headers, so it gets the suite's files as one. main.cpp
-# stays apart: the link then fails if a function of tollgate.hpp is not inline.
-set(CMAKE_UNITY_BUILD ON)
+# main.cpp is compiled apart: the link then fails if a function of tollgate.hpp is not inline.
 set_source_files_properties(cpp/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # The arguments after the standard are sources.
@@ -32,6 +30,10 @@ function(program name standard)
   add_executable(${name} ${ARGN})
   target_compile_options(${name} PRIVATE -std=${standard})
   target_link_libraries(${name} ${library})
+  # Most of the compiler's time goes into the headers, so it gets the suite's files as one.
+  if("${ARGN}" STREQUAL "${suite}")
+    set_target_properties(${name} PROPERTIES UNITY_BUILD ON)
+  endif()
 endfunction()
 
 # A program that is a test, too.
