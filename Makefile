@@ -315,7 +315,7 @@ test-cluster: engine-jni
 	$(IT) '-Dit.test=$(or $(TEST),**/cluster/*)' -Djunit.jupiter.execution.parallel.enabled=false \
 		$(if $(QUICK),$(if $(TEST),,-Dit.tags=ci),-Dit.long=true -Dit.test.timeout.s=3000) \
 		$(if $(KAFKA),-Dtollgate.cluster.version=$(KAFKA))
-	@grep -h '^ *[0-9]* s: ' java/it/target/failsafe-reports/*.cluster.$(or $(TEST),*)-output.txt
+	@sed -n '/^ *[0-9]* s: /p' java/it/target/failsafe-reports/*.cluster.$(or $(TEST),*)-output.txt
 
 test-cluster-ci:
 	@$(MAKE) --no-print-directory test-cluster QUICK=1
