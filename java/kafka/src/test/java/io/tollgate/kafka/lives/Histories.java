@@ -115,9 +115,17 @@ final class Histories {
 
     /** A leader stores any negative time as -1, so here even the lowest one expires. */
     private static boolean hasExpiredLaterBatch(History one, Entry entry) {
-        return !entry.batches().isEmpty()
-                && one.writes.stream()
-                        .anyMatch(write -> write.offset > entry.lastOffset() && write.timeMs <= one.expiredUpToMs);
+        long offset = entry.batches().isEmpty() ? offsetOfMarker(one, entry) : entry.lastOffset();
+        return one.writes.stream().anyMatch(write -> write.offset > offset && write.timeMs <= one.expiredUpToMs);
+    }
+
+    /** A marker leaves only its time in an entry. The highest offset with that time excuses least. */
+    private static long offsetOfMarker(History one, Entry entry) {
+        return one.writes.stream()
+                .filter(write -> write.timeMs == entry.timeMs())
+                .mapToLong(Write::offset)
+                .max()
+                .orElse(Long.MAX_VALUE);
     }
 
     /** Kafka's own cleaner fails on those. */
