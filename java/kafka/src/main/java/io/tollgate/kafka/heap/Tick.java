@@ -90,7 +90,8 @@ final class Tick {
             counter.countTheRest(planner.latest(), nowMs);
             markIfDue(planner.renew(), nowMs);
             packer.tick(planner.current());
-            // What it has packed leaves the unpacked entries less room, and forgetting can take long.
+            // The newly packed entries leave less room for unpacked ones, so more may be due.
+            // That must not wait for the next tick, because forgetting can take long.
             packer.tick(planner.current());
             forgetter.tick(planner.current());
         }

@@ -119,7 +119,10 @@ final class Histories {
         return one.writes.stream().anyMatch(write -> write.offset > offset && write.timeMs <= one.expiredUpToMs);
     }
 
-    /** A marker leaves only its time in an entry. The highest offset with that time excuses least. */
+    /**
+     * An entry has a marker's time, but not its offset. If several writes have that time, this
+     * takes the highest offset, so that the fewest writes count as later.
+     */
     private static long offsetOfMarker(History one, Entry entry) {
         return one.writes.stream()
                 .filter(write -> write.timeMs == entry.timeMs())

@@ -259,7 +259,10 @@ public record Plan(
                 + part(PATIENCE_OF_LOADS, policy.forForgetting().budget());
     }
 
-    /** The same rungs for a writer. Each has the room of the last resort, or this one if larger. */
+    /**
+     * The ladder for a writer that helps to forget. All its rungs have the same room: that of the
+     * last resort, or {@code leastBytes} if that is more.
+     */
     public List<Rung> ladderForWriter(long leastBytes) {
         long slack = part(SLACK, policy.forForgetting().budget());
         Room room = Room.of(Math.max(lastResort().bytes(), leastBytes), slack);

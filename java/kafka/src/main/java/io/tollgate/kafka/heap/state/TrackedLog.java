@@ -438,8 +438,8 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
     }
 
     /**
-     * Forgets the oldest packed entries within the scope, until no excess is left.
-     * Like {@link #expire}, it does not need the log's lock, so the writer of another log may call it.
+     * Forgets the oldest packed entries within the scope, until no excess is left. Like {@link
+     * #expire}, it does not need the log's lock, so the writer of another log may call it.
      *
      * @param excessBytes is read again for each cut, because other threads may forget, too
      * @param gone gets each producer ID just before it goes
@@ -484,7 +484,7 @@ public final class TrackedLog implements ProducerMap.Owner, OldProducers.Log, Ti
         boolean cut() {
             PackedEntries packed;
             long excess;
-            // Read together, so that no slice of another thread falls between entries and excess.
+            // The monitor keeps other threads from forgetting in this log between these reads.
             synchronized (TrackedLog.this) {
                 readClock();
                 packed = state.producers().packed();
