@@ -16,9 +16,9 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 TEST_COMPUTES := test-rust
 TEST_WAITS := test-java
 CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients test-rust-long test-loom test-search test-c-all
-CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-demo
+CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-schedules test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
-ALL_WAITS := test-java-all test-demo test-deploy test-kafka-suite
+ALL_WAITS := test-java-all test-schedules test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
 # All targets are commands, except the files that are built.
@@ -284,6 +284,10 @@ test-policy: engine-jni
 	scripts/maven test -am -pl kafka $(ANY_TESTS) -Dtest=RandomFloodsTest -Dunit.jvm=-XX:+UseSerialGC \
 		-Dunit.timeout.s=0 -Dfloods.seed=$(or $(SEED),$$(date +%s)00000) -Dfloods.seeds=$(or $(SEEDS),300)
 	@grep -h ' excuses ' java/kafka/target/surefire-reports/*.RandomFloodsTest-output.txt
+
+# The agent's races, under a scheduler that draws the order of their threads.
+test-schedules: engine-jni
+	scripts/check-schedules
 
 # The alerts in simulated weeks from 1,000 fresh seeds, in about a minute. SEEDS and SEED as above.
 test-weeks: engine-jni

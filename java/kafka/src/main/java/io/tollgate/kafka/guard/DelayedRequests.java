@@ -192,7 +192,7 @@ final class DelayedRequests implements AutoCloseable {
         return !resubmitted.isEmpty() && resubmitted.remove(request);
     }
 
-    private void run() {
+    void run() {
         while (true) {
             try {
                 if (!awaitDue()) {

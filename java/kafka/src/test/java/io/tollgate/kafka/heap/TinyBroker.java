@@ -1,0 +1,129 @@
+package io.tollgate.kafka.heap;
+
+import static io.tollgate.kafka.heap.Simulation.HOUR;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
+import io.tollgate.kafka.heap.state.Size;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.pack.PackedEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** The real budget around a few {@link FakeLog}s. It is small, because each schedule builds one. */
+final class TinyBroker {
+    /** In packed entries. The last resort begins at 2.5 times as many. */
+    static final int BUDGET = 100;
+
+    static final int QUIET = 10;
+    static final Settings SETTINGS = Simulation.settings(Map.of());
+
+    private static final long FAR = 1L << 60;
+
+    final FakeMachine machine = new FakeMachine(4L * BUDGET * FakeLog.PACKED_BYTES, () -> 1);
+    final HeapBudget budget = machine.budget();
+    final List<FakeLog> logs = new ArrayList<>();
+    /** Its few entries have been idle for an hour. */
+    final FakeLog quiet;
+
+    TinyBroker() {
+        budget.join(new GuardedBroker(machine, user -> ""));
+        budget.configure(SETTINGS);
+        quiet = log("quiet");
+        addPacked(quiet, QUIET, HOUR);
+        tracked(quiet).observe(0, 1, machine.wallMs() - HOUR, Simulation.MIN_IDLE);
+        tracked(quiet).observe(HOUR, 1, machine.wallMs(), Simulation.MIN_IDLE);
+    }
+
+    TrackedLog tracked(FakeLog log) {
+        return log.in(budget);
+    }
+
+    FakeLog log(String topic) {
+        FakeLog log = new FakeLog(topic, logs.size());
+        log.beforeUnpacking = same -> budget.events().willUnpack(tracked(log));
+        logs.add(log);
+        budget.events().opened(tracked(log), log, () -> false);
+        return log;
+    }
+
+    /** A replica that catches up, and has copied so many old producers. */
+    FakeLog copy(String topic, int entries) {
+        FakeLog log = log(topic);
+        log.replicas = 0;
+        log.isCatchingUp = true;
+        // This event makes the budget ask whether the replica is behind.
+        synchronized (log) {
+            budget.events().began(tracked(log));
+        }
+        addPacked(log, entries, HOUR);
+        return log;
+    }
+
+    /** In one step, which the scheduler passes far sooner than so many appends. */
+    void addPacked(FakeLog log, int count, long ageMs) {
+        long timeMs = machine.wallMs() - ageMs;
+        List<PackedEntry> entries = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            long[] batches = {0, FAR, 0, FAR, 1, log.endOffset++, 0, timeMs};
+            entries.add(new PackedEntry(log.added++, (short) 0, PackedEntry.NONE, timeMs, PackedEntry.NONE, batches));
+        }
+        synchronized (log) {
+            tracked(log).addLoaded(List.of(), entries, List.of());
+        }
+    }
+
+    void write(FakeLog log, long producerId, long ageMs) {
+        synchronized (log) {
+            if (log.append(producerId, machine.wallMs() - ageMs)) {
+                budget.events().added(tracked(log), producerId);
+            }
+        }
+    }
+
+    /** As the hook on truncateFullyAndStartAt, and then Kafka. */
+    void truncate(FakeLog log) {
+        synchronized (log) {
+            budget.events().truncated(tracked(log), 0);
+            log.clear();
+            log.endOffset = 0;
+        }
+    }
+
+    void tick() {
+        budget.tick.run();
+    }
+
+    /** A further count cannot repair the usage, because it adds only a difference. */
+    void assertUsageIsTheSum() {
+        assertEquals(0, budget.faults.count(), "faults");
+        long bytes = 0;
+        long packed = 0;
+        for (FakeLog log : logs) {
+            if (tracked(log).isOpen()) {
+                tracked(log).count();
+                Size size = Size.of(log);
+                bytes += size.all();
+                packed += size.packedEntries();
+            }
+        }
+        assertEquals(bytes, budget.usage.all(), "bytes in Usage");
+        assertEquals(packed, budget.usage.packedEntries(), "packed entries in Usage");
+    }
+
+    void assertFoundOrCounted() {
+        long missing = 0;
+        for (FakeLog log : logs) {
+            assertEquals(log.producerIds().size(), log.entries(), "distinct entries");
+            missing += log.added - log.entries();
+        }
+        assertEquals(missing, budget.forgetter.entries(), "entries counted as forgotten");
+    }
+
+    void assertNoHarm() {
+        assertEquals(0, budget.forgetter.early(), "active entries forgotten");
+        assertEquals(QUIET, quiet.entries(), "entries of the quiet topic");
+    }
+}
