@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReadWriteLock;
-import kafka.server.KafkaApis;
 import org.apache.kafka.common.TopicPartition;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -28,9 +27,10 @@ public final class KafkaCoordinator implements Coordinator {
     /** A string and the header of its array. */
     private static final int STRING_BYTES = 48;
 
-    private final KafkaApis apis;
+    private final Object apis;
 
-    KafkaCoordinator(KafkaApis apis) {
+    /** @param apis the broker's KafkaApis */
+    KafkaCoordinator(Object apis) {
         this.apis = apis;
     }
 
@@ -45,8 +45,10 @@ public final class KafkaCoordinator implements Coordinator {
     private List<Map<?, ?>> partitions() throws ReflectiveOperationException {
         Object manager = Reflection.get(Reflection.call(apis, "txnCoordinator"), "txnManager");
         Lock lock = ((ReadWriteLock) Reflection.get(manager, "stateLock")).readLock();
-        Map<?, ?> cache = CollectionConverters.asJava(
-                (scala.collection.Map<?, ?>) Reflection.get(manager, "transactionMetadataCache"));
+        Object anyMap = Reflection.get(manager, "transactionMetadataCache");
+        Map<?, ?> cache = anyMap instanceof Map<?, ?> java
+                ? java
+                : CollectionConverters.asJava((scala.collection.Map<?, ?>) anyMap);
         List<Map<?, ?>> partitions = new ArrayList<>();
         lock.lock();
         try {
