@@ -68,7 +68,7 @@ final class Counter {
         for (TrackedLog log : logs.open()) {
             log.observeSync(brokers, jvm.wallMs());
             log.observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), policy.minIdleMs());
-            log.endReverifications(nowMs - policy.verificationMs());
+            log.verifications().endRequestsBefore(nowMs - policy.verificationMs());
         }
     }
 

@@ -232,7 +232,7 @@ public final class LogEvents implements TrackedLog.Listener {
         if (isNew) {
             refuser.chargeVerification(log, producerId);
         } else {
-            log.reverified(producerId, jvm.nowMs());
+            log.verifications().reuse(producerId, jvm.nowMs());
         }
         countTransactions(log);
     }
