@@ -24,6 +24,11 @@ public record Census(
         return Math.max(0, expected.all() - held.all());
     }
 
+    /** Without a failover and the collector's reading. Only this may decide what is forgotten. */
+    Census withoutEstimates() {
+        return new Census(held, held, unpackings, admittedEntryBytes, replicas, false, hasHeavyTransactions);
+    }
+
     Census with(Amounts otherHeld, Amounts otherExpected) {
         return new Census(
                 otherHeld,

@@ -133,20 +133,24 @@ public final class Ledger {
 
     /** @return null if the client needs a turn */
     private Account poolFor(Applicant who, Amounts amounts, Plan plan, long nowMs) {
+        Account pool = poolIfLittle(who, amounts, plan, nowMs);
+        if (pool != null || !who.isTransactional()) {
+            return pool;
+        }
+        // A heavy producer lowers two rungs, so no estimate may make it one.
+        Plan exact = Plan.of(plan.policy(), plan.census().withoutEstimates());
+        hasHeavyTransactions |= poolIfLittle(who, amounts, exact, nowMs) == null;
+        long spent = spent(poolOfTransactions, plan, nowMs);
+        return spent + amounts.of(plan.limited()) <= plan.poolBytes() ? poolOfTransactions : null;
+    }
+
+    private Account poolIfLittle(Applicant who, Amounts amounts, Plan plan, long nowMs) {
         User user = user(who.user());
         if (plan.isLittle(heldWith(amounts, user.account, plan, nowMs), spent(poolOfUsers, plan, nowMs))) {
             return poolOfUsers;
         }
-        Account address = address(user, who.source());
-        if (plan.isLittleForAddress(heldWith(amounts, address, plan, nowMs), spent(poolOfAddresses, plan, nowMs))) {
-            return poolOfAddresses;
-        }
-        if (!who.isTransactional()) {
-            return null;
-        }
-        hasHeavyTransactions = true;
-        long spent = spent(poolOfTransactions, plan, nowMs);
-        return spent + amounts.of(plan.limited()) <= plan.poolBytes() ? poolOfTransactions : null;
+        long ofAddress = heldWith(amounts, address(user, who.source()), plan, nowMs);
+        return plan.isLittleForAddress(ofAddress, spent(poolOfAddresses, plan, nowMs)) ? poolOfAddresses : null;
     }
 
     private static long heldWith(Amounts amounts, Account account, Plan plan, long nowMs) {
