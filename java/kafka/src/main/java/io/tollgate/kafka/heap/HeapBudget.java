@@ -101,8 +101,7 @@ public final class HeapBudget {
                 this::wake,
                 faults);
         snapshots = new Snapshots(jvm, planner, logs, usage, shares, disks, space);
-        loads = new SnapshotLoads(
-                logs, usage, shares, disks, planner, packer, forgetter, oldProducers, cleanerBuffer::hold);
+        loads = new SnapshotLoads(logs, usage, shares, disks, packer, forgetter, oldProducers, cleanerBuffer::hold);
         removal = new Removal(planner, logs, shares, snapshots);
         tick = new Tick(
                 jvm,

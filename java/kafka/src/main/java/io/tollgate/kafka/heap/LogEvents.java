@@ -148,8 +148,8 @@ public final class LogEvents implements TrackedLog.Listener {
             log.observeSyncIfDue(brokers, jvm);
         }
         refuser.chargeEntry(log, producerId);
-        packer.help(plan, log);
-        forgetter.help(plan, log);
+        long packedBytes = packer.help(plan, log);
+        forgetter.help(log, packedBytes);
         if (log.isLoading()) {
             cleanerBuffer.hold();
         }
@@ -243,7 +243,7 @@ public final class LogEvents implements TrackedLog.Listener {
         if (log.isOpen() && planner.policy().isOn()) {
             countTransactions(log);
             log.observeSyncIfDue(brokers, jvm);
-            forgetter.help(planner.latest(), log);
+            forgetter.help(log, log.addBegun());
         }
     }
 

@@ -9,8 +9,6 @@
  * {@link HeapGuard} for requests. {@link HeapBudget} puts all this together, and {@link
  * BudgetMember} joins a broker to it.
  *
- * <p>Locks: a thread that holds a log's lock takes no other log's. No thread waits for a log's lock
- * while it holds a lock of these packages. Assertions check that each change of a log has its lock,
- * except that any thread may expire or forget packed entries.
+ * <p>{@link io.tollgate.kafka.heap.steps.Forgetter} explains the locks.
  */
 package io.tollgate.kafka.heap;

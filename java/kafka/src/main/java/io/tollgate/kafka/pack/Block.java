@@ -2,11 +2,8 @@ package io.tollgate.kafka.pack;
 
 import java.util.List;
 
-/**
- * Up to {@value BlockFormat#MOST_ENTRIES} packed entries with neighbouring IDs. It never changes.
- * Its summary lets a search pass it by without decoding it.
- */
-public final class Block {
+/** Up to {@value BlockFormat#MOST_ENTRIES} entries with neighbouring IDs. It never changes. */
+public final class Block implements Summary {
     /** This object, its array's header and its place in a page, without compressed pointers. */
     private static final int OVERHEAD_BYTES = 88 + 16 + 8;
 
@@ -20,9 +17,9 @@ public final class Block {
     private final int transactionalCount;
     private final long oldestTimeMs;
     private final long newestTimeMs;
-    private final long lowestPlainRank;
+    final long lowestPlainRank;
     private final long highestPlainRank;
-    private final long lowestTransactionalRank;
+    final long lowestTransactionalRank;
 
     /** @param entries sorted by their IDs */
     Block(List<PackedEntry> entries) {
@@ -100,7 +97,7 @@ public final class Block {
         return hasChanged ? new Block(entries) : new Block(entries, bytes);
     }
 
-    static long forExpiry(long timeMs) {
+    public static long forExpiry(long timeMs) {
         return timeMs < FAR_PAST_MS ? Long.MAX_VALUE : timeMs;
     }
 
@@ -113,8 +110,8 @@ public final class Block {
         return newestTimeMs <= nowMs - expirationMs;
     }
 
-    /** A time in the far past counts as the end of time, here and in {@link #newestTimeMs}. */
-    long oldestTimeMs() {
+    @Override
+    public long oldestTimeMs() {
         return oldestTimeMs;
     }
 
@@ -132,14 +129,12 @@ public final class Block {
         return producerId > lastId ? -1 : BlockFormat.indexOf(bytes, producerId);
     }
 
-    /**
-     * Whether it has an entry without transactions whose {@link PackedEntry#rank} is at most this.
-     */
+    @Override
     public boolean hasPlainUpTo(long rank) {
         return transactionalCount < count && lowestPlainRank <= rank;
     }
 
-    /** The same for entries of transactional producers. */
+    @Override
     public boolean hasTransactionalUpTo(long rank) {
         return transactionalCount > 0 && lowestTransactionalRank <= rank;
     }
@@ -156,7 +151,7 @@ public final class Block {
         return bytes;
     }
 
-    long heapBytes() {
+    public long heapBytes() {
         return OVERHEAD_BYTES + ((bytes.length + 7) & ~7);
     }
 
@@ -168,7 +163,7 @@ public final class Block {
         return lastId;
     }
 
-    int count() {
+    public int count() {
         return count;
     }
 

@@ -62,11 +62,24 @@ public final class PackedEntries {
         return heapBytes;
     }
 
+    /** The part of that which no block takes. */
+    public long indexBytes() {
+        return (long) pages.size() * Page.OVERHEAD_BYTES;
+    }
+
     /** A new list, in the order of the IDs. */
     public List<Block> blocks() {
         List<Block> blocks = new ArrayList<>();
         pages.forEach(page -> blocks.addAll(page.blocks()));
         return blocks;
+    }
+
+    public List<Block> blocksWith(Predicate<Summary> matches) {
+        return pages.stream()
+                .filter(matches)
+                .flatMap(page -> page.blocks().stream())
+                .filter(matches)
+                .toList();
     }
 
     public boolean contains(long producerId) {
@@ -161,14 +174,12 @@ public final class PackedEntries {
         return ranges(page -> true, matches);
     }
 
-    /**
-     * The same for the blocks with an entry of this time or older. It is quick if there is none.
-     */
-    List<Range> rangesUpTo(long timeMs) {
-        return ranges(page -> page.oldestTimeMs() <= timeMs, block -> block.oldestTimeMs() <= timeMs);
+    /** The same, but it skips each page that does not match. */
+    public List<Range> rangesWith(Predicate<Summary> matches) {
+        return ranges(matches, matches);
     }
 
-    private List<Range> ranges(Predicate<Page> mayMatch, Predicate<Block> matches) {
+    private List<Range> ranges(Predicate<Summary> mayMatch, Predicate<? super Block> matches) {
         List<Range> ranges = new ArrayList<>();
         int blocksInLast = BLOCKS_IN_RANGE;
         for (Page page : pages) {

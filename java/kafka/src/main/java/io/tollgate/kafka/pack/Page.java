@@ -5,25 +5,54 @@ import java.util.List;
 /**
  * Neighbouring blocks. It never changes. Pages keep a change from copying the list of all blocks.
  */
-record Page(List<Block> blocks, long firstId, long count, long heapBytes, long oldestTimeMs) {
+record Page(
+        List<Block> blocks,
+        long firstId,
+        long count,
+        long heapBytes,
+        long oldestTimeMs,
+        long lowestPlainRank,
+        long lowestTransactionalRank)
+        implements Summary {
     static final int MOST_BLOCKS = 128;
 
     /** This object, its list and its place in the run, without compressed pointers. */
-    private static final int OVERHEAD_BYTES = 56 + 32 + 16 + 8;
+    static final int OVERHEAD_BYTES = 72 + 32 + 16 + 8;
 
     static Page of(List<Block> blocks) {
         long count = 0;
         long heapBytes = OVERHEAD_BYTES;
         long oldestTimeMs = Long.MAX_VALUE;
+        long plainRank = Long.MAX_VALUE;
+        long transactionalRank = Long.MAX_VALUE;
         for (Block block : blocks) {
             count += block.count();
             heapBytes += block.heapBytes();
             oldestTimeMs = Math.min(oldestTimeMs, block.oldestTimeMs());
+            plainRank = Math.min(plainRank, block.lowestPlainRank);
+            transactionalRank = Math.min(transactionalRank, block.lowestTransactionalRank);
         }
-        return new Page(List.copyOf(blocks), blocks.get(0).firstId(), count, heapBytes, oldestTimeMs);
+        return new Page(
+                List.copyOf(blocks),
+                blocks.get(0).firstId(),
+                count,
+                heapBytes,
+                oldestTimeMs,
+                plainRank,
+                transactionalRank);
     }
 
     long lastId() {
         return blocks.get(blocks.size() - 1).lastId();
+    }
+
+    @Override
+    public boolean hasPlainUpTo(long rank) {
+        return lowestPlainRank <= rank;
+    }
+
+    @Override
+    public boolean hasTransactionalUpTo(long rank) {
+        return lowestTransactionalRank <= rank;
     }
 }

@@ -17,7 +17,6 @@ import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 
 /**
@@ -298,28 +297,6 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
             }
             return isRemoved;
         });
-    }
-
-    /**
-     * Removes packed entries that have expired, before Kafka's next check. It needs no lock of the
-     * log: Kafka holds on to no packed entry, and its check could have come just before its
-     * look-up.
-     *
-     * @param gone gets each producer ID just before it goes
-     * @return whether it found any
-     */
-    public boolean expirePacked(long nowMs, long expirationMs, LongConsumer gone) {
-        List<Range> ranges = packed.rangesUpTo(nowMs - expirationMs);
-        for (Range range : ranges) {
-            removePacked(range, entry -> {
-                boolean goes = entry.isExpired(nowMs, expirationMs);
-                if (goes) {
-                    gone.accept(entry.producerId());
-                }
-                return goes;
-            });
-        }
-        return !ranges.isEmpty();
     }
 
     /**

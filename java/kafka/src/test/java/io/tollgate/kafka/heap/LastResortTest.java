@@ -67,23 +67,6 @@ class LastResortTest extends Simulation {
     }
 
     @Test
-    void a_writer_leaves_most_of_a_large_cut_to_the_budgets_thread_and_a_small_topic_leaves_all() {
-        FakeLog quiet = log("quiet");
-        fill(quiet, 0, BUDGET / 10);
-        List<FakeLog> full = topic("full", 20);
-        full.forEach(log -> fill(log, 0, BUDGET / 10));
-        idle(MINUTE);
-        change(settings(Map.of("producer.id.quota.heap.share", "0.1")));
-
-        write(quiet, newProducerId());
-        assertEquals(0, broker.forgotten());
-        write(full.get(0), newProducerId());
-        assertEquals(BUDGET / 10, broker.forgotten(), BUDGET / 20);
-        idle(MINUTE);
-        assertTrue(broker.forgotten() > BUDGET);
-    }
-
-    @Test
     void the_first_tick_after_mode_off_brings_the_state_below_the_last_resort() {
         change(settings(Map.of("producer.id.quota.mode", "off")));
         fill(log("followed"), 0, 22 * BUDGET / 10);
@@ -300,7 +283,7 @@ class LastResortTest extends Simulation {
     }
 
     @Test
-    void loads_that_stand_still_leave_the_next_one_only_the_rest() throws Exception {
+    void loads_that_stand_still_do_not_keep_the_next_one_from_its_newest_entries() throws Exception {
         // Each thread stays alive, and its log is never opened.
         ExecutorService threads = Executors.newFixedThreadPool(4);
         try {

@@ -51,7 +51,7 @@ class LimitsVectorsTest {
                         / entryBytes);
 
         Plan plan = inFlood(policy, idBytes, atRefusal);
-        assertEquals(atForgetting, plan.ladder().get(0).room().bytes());
+        assertEquals(atForgetting, plan.forgetIdle().bytes());
         assertEquals(atLastResort, plan.lastResort().bytes());
         assertTrue(plan.limited().contains(Kind.PACKED));
         assertFalse(inFlood(policy, idBytes, atRefusal - 1).limited().contains(Kind.PACKED));

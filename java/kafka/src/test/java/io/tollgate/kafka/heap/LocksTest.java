@@ -25,7 +25,10 @@ class LocksTest {
         assertThrows(AssertionError.class, () -> tracked.addLoaded(List.of(), Entries.plainOnes(0, 3), List.of()));
         assertEquals(0, log.entries());
         synchronized (log) {
-            assertEquals(3, tracked.addLoaded(List.of(), Entries.plainOnes(0, 3), List.of()));
+            assertEquals(
+                    3,
+                    tracked.addLoaded(List.of(), Entries.plainOnes(0, 3), List.of())
+                            .entries());
         }
     }
 

@@ -125,7 +125,7 @@ class PlanTest {
     void idle_entries_go_below_one_budget_only_if_refusals_are_near() {
         forEachSeed(drawn -> {
             long budget = drawn.limits().budget();
-            long first = drawn.plan.ladder().get(0).room().bytes();
+            long first = drawn.plan.forgetIdle().bytes();
             assertTrue(first == budget
                     || first + drawn.transactionBytes() >= drawn.limits().refuseAbove() - budget / 16);
         });

@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import static io.tollgate.kafka.heap.Simulation.HOUR;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.Size;
@@ -11,30 +12,43 @@ import io.tollgate.kafka.pack.PackedEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 
-/** The real budget around a few {@link FakeLog}s. It is small, because each schedule builds one. */
+/** The real budget around a few {@link FakeLog}s, without a guard. It is quick to build and fill. */
 final class TinyBroker {
-    /** In packed entries. The last resort begins at 2.5 times as many. */
-    static final int BUDGET = 100;
-
-    static final int QUIET = 10;
     static final Settings SETTINGS = Simulation.settings(Map.of());
 
+    private static final int QUIET = 10;
     private static final long FAR = 1L << 60;
 
-    final FakeMachine machine = new FakeMachine(4L * BUDGET * FakeLog.PACKED_BYTES, () -> 1);
-    final HeapBudget budget = machine.budget();
+    final FakeMachine machine;
+    final HeapBudget budget;
     final List<FakeLog> logs = new ArrayList<>();
     /** Its few entries have been idle for an hour. */
     final FakeLog quiet;
 
+    /** The last resort begins at about 250 packed entries. */
     TinyBroker() {
+        this(100);
+    }
+
+    TinyBroker(int entriesInBudget) {
+        machine = new FakeMachine(4L * entriesInBudget * FakeLog.PACKED_BYTES, new AtomicLong()::incrementAndGet);
+        budget = machine.budget();
         budget.join(new GuardedBroker(machine, user -> ""));
         budget.configure(SETTINGS);
         quiet = log("quiet");
         addPacked(quiet, QUIET, HOUR);
-        tracked(quiet).observe(0, 1, machine.wallMs() - HOUR, Simulation.MIN_IDLE);
-        tracked(quiet).observe(HOUR, 1, machine.wallMs(), Simulation.MIN_IDLE);
+        letBecomeIdle(quiet);
+    }
+
+    void letBecomeIdle(FakeLog log) {
+        tracked(log).observe(0, 1, machine.wallMs() - HOUR, Simulation.MIN_IDLE);
+        tracked(log).observe(HOUR, 1, machine.wallMs(), Simulation.MIN_IDLE);
+    }
+
+    void setMode(String mode) {
+        budget.configure(Simulation.settings(Map.of(Setting.MODE.key, mode)));
     }
 
     TrackedLog tracked(FakeLog log) {
@@ -89,11 +103,17 @@ final class TinyBroker {
             budget.events().truncated(tracked(log), 0);
             log.clear();
             log.endOffset = 0;
+            log.added = 0;
         }
     }
 
     void tick() {
         budget.tick.run();
+    }
+
+    /** Only that part of a tick. The fewer steps a race has, the sooner a scheduler finds its faults. */
+    void forget() {
+        budget.forgetter.tick(budget.planner.current());
     }
 
     /** A further count cannot repair the usage, because it adds only a difference. */

@@ -74,7 +74,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
         assertTrue(map.isEmpty());
 
         map.addPacked(List.of(Entries.committed(1, 100)));
-        assertTrue(map.expirePacked(110, 10, id -> {}));
+        map.removePacked(new PackedEntries.Range(1, 1), entry -> entry.isExpired(110, 10));
         assertFalse(map.isEmpty());
         map.clear();
         assertTrue(map.isEmpty());

@@ -3,6 +3,9 @@ package io.tollgate.kafka.heap.policy;
 import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.Ranks;
+import io.tollgate.kafka.pack.Summary;
+import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Which packed entries of a log go: the oldest of each kind, up to a rank.
@@ -13,8 +16,10 @@ import io.tollgate.kafka.pack.Ranks;
 public record Cut(long plainUpTo, long transactionalUpTo) {
     private static final long NONE = Long.MIN_VALUE;
 
-    /** Which entries may go, in the order of harm. Those with an open transaction never do. */
+    /** Which packed entries may go, in the order of harm. Each includes those before it. */
     public enum Scope {
+        /** Kafka itself checks only every ten minutes, and never while it replays a log. */
+        EXPIRED,
         /** Idle ones without transactions, unless their topic is compacted. */
         IDLE_PLAIN,
         /** Idle ones and the history that a replica has copied. Transactional producers go last. */
@@ -26,14 +31,20 @@ public record Cut(long plainUpTo, long transactionalUpTo) {
         ACTIVE
     }
 
-    /**
-     * @param ranks of the entries that may go
-     * @param entries how many have to go
-     */
-    public static Cut of(Scope scope, Ranks ranks, long entries) {
+    /** It rests on a sample of the blocks and on their mean size, so it frees about these bytes. */
+    public static Cut of(Scope scope, List<Block> blocks, Predicate<PackedEntry> evictable, long bytes) {
+        double share =
+                (double) bytes / blocks.stream().mapToLong(Block::heapBytes).sum();
+        long entries =
+                (long) Math.ceil(share * blocks.stream().mapToLong(Block::count).sum());
+        Ranks ranks = Ranks.of(blocks, List.of(), evictable);
         long[] plain = ranks.plain();
         long[] transactional = ranks.transactional();
         long excess = (entries + ranks.stride() - 1) / ranks.stride();
+        if (excess >= plain.length + transactional.length) {
+            // Also those that the sample has missed.
+            return new Cut(Long.MAX_VALUE, Long.MAX_VALUE);
+        }
         long ofPlain = Math.min(excess, plain.length);
         if (scope == Scope.ACTIVE) {
             long[] held = {plain.length, transactional.length};
@@ -45,11 +56,12 @@ public record Cut(long plainUpTo, long transactionalUpTo) {
     }
 
     private static long upTo(long[] ranks, long count) {
-        return count <= 0 ? NONE : ranks[(int) count - 1];
+        // A client can give a record the lowest time, and so an entry the rank NONE.
+        return count <= 0 ? NONE : Math.max(NONE + 1, ranks[(int) count - 1]);
     }
 
-    public boolean touches(Block block) {
-        return block.hasPlainUpTo(plainUpTo) || block.hasTransactionalUpTo(transactionalUpTo);
+    public boolean touches(Summary part) {
+        return part.hasPlainUpTo(plainUpTo) || part.hasTransactionalUpTo(transactionalUpTo);
     }
 
     public boolean takes(PackedEntry entry) {

@@ -2,7 +2,6 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Limits;
-import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
@@ -40,7 +39,6 @@ public final class SnapshotLoads {
     private final Usage usage;
     private final SnapshotShares shares;
     private final Disks disks;
-    private final Planner planner;
     private final Packer packer;
     private final Forgetter forgetter;
     private final OldProducers oldProducers;
@@ -55,7 +53,6 @@ public final class SnapshotLoads {
             Usage usage,
             SnapshotShares shares,
             Disks disks,
-            Planner planner,
             Packer packer,
             Forgetter forgetter,
             OldProducers oldProducers,
@@ -64,7 +61,6 @@ public final class SnapshotLoads {
         this.usage = usage;
         this.shares = shares;
         this.disks = disks;
-        this.planner = planner;
         this.packer = packer;
         this.forgetter = forgetter;
         this.oldProducers = oldProducers;
@@ -239,10 +235,10 @@ public final class SnapshotLoads {
 
         @Override
         public void flush() {
-            long entries = log.addLoaded(blocks, part, hidden);
+            TrackedLog.Packed added = log.addLoaded(blocks, part, hidden);
             clear();
-            usage.addEntries(entries);
-            forgetter.help(planner.current(log.phase()), log);
+            usage.addEntries(Math.max(0, added.entries()));
+            forgetter.help(log, added.bytes());
             afterPart.run();
         }
 

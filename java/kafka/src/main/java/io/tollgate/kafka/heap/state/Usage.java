@@ -8,7 +8,6 @@ import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.state.TrackedLog.Packed;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
-import java.util.function.LongSupplier;
 
 /**
  * The live sums of all state, from which any thread can take a {@link Census}. Each log reports its
@@ -40,7 +39,6 @@ public final class Usage {
     private final AtomicLongArray inCoordinator = new AtomicLongArray(Kind.ALL.size());
 
     private final AtomicLong packedEntries = new AtomicLong();
-    private final AtomicLong freedPackedBytes = new AtomicLong();
     private final AtomicLong addedEntries = new AtomicLong();
     private final AtomicLong unpackings = new AtomicLong();
     private volatile Findings findings = new Findings(0, 0, 1, 1, false, false);
@@ -58,17 +56,6 @@ public final class Usage {
         if (after.packedEntries() != before.packedEntries()) {
             packedEntries.addAndGet(after.packedEntries() - before.packedEntries());
         }
-        if (after.packedBytes() < before.packedBytes()) {
-            freedPackedBytes.addAndGet(before.packedBytes() - after.packedBytes());
-        }
-    }
-
-    /** The packed bytes of this moment, less all that any thread frees from now on. */
-    public LongSupplier packedWithoutArrivals() {
-        // In this order, a race with another thread can only make the result too low.
-        long freedBefore = freedPackedBytes.get();
-        long packedBefore = packed();
-        return () -> packedBefore - (freedPackedBytes.get() - freedBefore);
     }
 
     /** All request threads share the sums, and most changes touch only one. */

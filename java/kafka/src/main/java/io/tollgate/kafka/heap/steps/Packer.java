@@ -62,12 +62,13 @@ public final class Packer {
     /**
      * A thread that adds entries packs a slice of its own log, if the budget's thread lags behind
      * or cannot reach that log. A load waits until it has a whole slice, which is much faster.
+     *
+     * @return by how many bytes the packed entries have grown
      */
-    public void help(Plan plan, TrackedLog own) {
+    public long help(Plan plan, TrackedLog own) {
         long entries = own.size().unpackedEntries();
-        if (!own.isLoading() || entries >= TrackedLog.SLICE) {
-            help(plan, own, Math.max(0, entries - TrackedLog.SLICE));
-        }
+        boolean waits = own.isLoading() && entries < TrackedLog.SLICE;
+        return waits ? 0 : help(plan, own, Math.max(0, entries - TrackedLog.SLICE));
     }
 
     /** The same for a log that has just been loaded. A start may load thousands of small ones. */
@@ -75,11 +76,15 @@ public final class Packer {
         help(plan, own, 0);
     }
 
-    private void help(Plan plan, TrackedLog own, long keepEntries) {
-        if (plan.policy().allows(Capability.PACK)
-                && usage.held(Kind.UNPACKED) > plan.unpacked().overdue()) {
-            report(usage.all(), measured(own.pack(keepEntries)));
+    private long help(Plan plan, TrackedLog own, long keepEntries) {
+        if (!plan.policy().allows(Capability.PACK)
+                || usage.held(Kind.UNPACKED) <= plan.unpacked().overdue()) {
+            return 0;
         }
+        long usedBytes = usage.all();
+        Packed packed = own.pack(keepEntries);
+        report(usedBytes, measured(packed));
+        return packed.bytes();
     }
 
     /** Whether these bytes would take the unpacked entries over their limit, if it may pack. */

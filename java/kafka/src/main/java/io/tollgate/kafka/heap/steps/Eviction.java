@@ -1,0 +1,89 @@
+package io.tollgate.kafka.heap.steps;
+
+import io.tollgate.kafka.heap.policy.Plan.Rung;
+import io.tollgate.kafka.heap.policy.WaterLevel;
+import io.tollgate.kafka.heap.state.LogView;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * What one rung frees in one log.
+ *
+ * @param log an index into the views
+ * @param viewedBytes what the log's view had
+ * @param keptBytes what is left of that after this rung and the milder ones
+ */
+record Eviction(Rung rung, int log, long viewedBytes, long keptBytes) {
+    /**
+     * A pure function. It credits each rung with the most that it could free, so a harsher one gets
+     * only what the milder ones cannot free.
+     *
+     * <p>A rung that spares small topics cuts the fullest ones down to one level. The level depends
+     * only on what each topic holds, not on what is idle. So a quiet topic loses nothing, until its
+     * idle entries are all that stands between the flood and a greater harm.
+     *
+     * @return in the order of harm, and within a rung the fullest topics first
+     */
+    static List<Eviction> decide(List<LogView> views, List<Rung> ladder) {
+        long[] left =
+                views.stream().mapToLong(view -> view.packed().heapBytes()).toArray();
+        List<Eviction> evictions = new ArrayList<>();
+        for (Rung rung : ladder) {
+            if (Arrays.stream(left).sum() > rung.room().bytes()) {
+                evictions.addAll(ofRung(rung, views, left));
+            }
+        }
+        return evictions;
+    }
+
+    /** @param left the bytes of each log, from which this subtracts what the rung frees */
+    private static List<Eviction> ofRung(Rung rung, List<LogView> views, long[] left) {
+        List<Topic> topics = fullestFirst(views, left);
+        long[] topicBytes = topics.stream().mapToLong(Topic::bytes).toArray();
+        long topicLevel =
+                rung.sparesSmallTopics() ? WaterLevel.of(topicBytes, rung.room().target()) : 0;
+        long excess = Arrays.stream(left).sum() - rung.room().target();
+
+        List<Eviction> evictions = new ArrayList<>();
+        for (Topic topic : topics) {
+            long level = WaterLevel.of(
+                    topic.logs.stream().mapToLong(log -> left[log]).toArray(), topicLevel);
+            for (int log : topic.logs) {
+                long viewed = views.get(log).packed().heapBytes();
+                long kept = Math.max(level, left[log] - excess);
+                if (kept < left[log]) {
+                    kept = Math.max(kept, viewed - views.get(log).evictableBytes(rung.scope()));
+                }
+                if (kept < left[log]) {
+                    evictions.add(new Eviction(rung, log, viewed, kept));
+                    excess -= left[log] - kept;
+                    left[log] = kept;
+                }
+            }
+        }
+        return evictions;
+    }
+
+    private record Topic(List<Integer> logs, long bytes) {}
+
+    private static List<Topic> fullestFirst(List<LogView> views, long[] left) {
+        return IntStream.range(0, views.size())
+                .boxed()
+                .collect(Collectors.groupingBy(log -> views.get(log).topic()))
+                .values()
+                .stream()
+                .map(logs -> new Topic(
+                        logs, logs.stream().mapToLong(log -> left[log]).sum()))
+                .sorted(Comparator.comparingLong(Topic::bytes).reversed())
+                .toList();
+    }
+
+    /** What the log has lost since its view counts as freed. What it has gained adds nothing. */
+    long bytesToFree(LogView now) {
+        return Math.min(viewedBytes, now.packed().heapBytes()) - keptBytes;
+    }
+}

@@ -1,0 +1,197 @@
+package io.tollgate.kafka.heap.steps;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.heap.policy.Cut;
+import io.tollgate.kafka.heap.policy.Cut.Scope;
+import io.tollgate.kafka.heap.policy.Plan.Room;
+import io.tollgate.kafka.heap.policy.Plan.Rung;
+import io.tollgate.kafka.heap.state.IdleClock.History;
+import io.tollgate.kafka.heap.state.IdleClock.Mark;
+import io.tollgate.kafka.heap.state.LogView;
+import io.tollgate.kafka.pack.Entries;
+import io.tollgate.kafka.pack.PackedEntries;
+import io.tollgate.kafka.pack.PackedEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestInstance.Lifecycle;
+
+/** Drawn logs and limits. The checks look at each entry, and trust no summary of a block. */
+@TestInstance(Lifecycle.PER_CLASS)
+class EvictionTest {
+    private static final int SPAN = 1_000;
+
+    private record Drawn(long seed, List<LogView> views, List<Rung> ladder, List<Eviction> evictions) {}
+
+    private final List<Drawn> all =
+            LongStream.rangeClosed(1, 500).mapToObj(EvictionTest::draw).toList();
+
+    private static Drawn draw(long seed) {
+        Random random = new Random(new SplittableRandom(seed).nextLong());
+        List<LogView> views = Stream.generate(() -> anyLog(random))
+                .limit(1 + random.nextInt(6))
+                .toList();
+        long bytes = views.stream().mapToLong(view -> view.packed().heapBytes()).sum();
+        long[] limits = random.longs(3, 2_000, 2_001 + (bytes >> random.nextInt(3)))
+                .sorted()
+                .toArray();
+        List<Rung> ladder = List.of(
+                new Rung(Scope.EXPIRED, false, new Room(limits[0], 0, 0)),
+                new Rung(Scope.IDLE_PLAIN, true, room(limits[0])),
+                new Rung(Scope.IDLE, true, room(limits[1])),
+                new Rung(Scope.IDLE, false, room(limits[1])),
+                new Rung(Scope.ACTIVE, true, room(limits[2])));
+        return new Drawn(seed, views, ladder, Eviction.decide(views, ladder));
+    }
+
+    private static Room room(long bytes) {
+        return new Room(bytes, bytes - bytes / 16, 0);
+    }
+
+    private static LogView anyLog(Random random) {
+        int count = random.nextInt(SPAN) >> random.nextInt(4);
+        List<PackedEntry> entries = random.nextInt(10) == 0 ? Entries.extremeOnes(count, random) : flood(count, random);
+        return new LogView(
+                "topic-" + random.nextInt(3),
+                PackedEntries.EMPTY.with(entries),
+                random.nextInt(4) == 0,
+                random.nextInt(4) == 0 ? random.nextInt(SPAN) : -1,
+                random.nextBoolean() ? new Mark(0, random.nextInt(SPAN), random.nextInt(SPAN)) : null,
+                random.nextInt(3) == 0 ? new History(random.nextInt(SPAN), random.nextInt(SPAN)) : null);
+    }
+
+    private static List<PackedEntry> flood(int count, Random random) {
+        boolean hasScatteredIds = random.nextInt(3) == 0;
+        boolean hasFallingTimes = random.nextInt(3) == 0;
+        int transactionalPercent = 50 * random.nextInt(3);
+        List<PackedEntry> entries = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            long id = hasScatteredIds ? random.nextLong(1L << 40) : i;
+            long offset = i * SPAN / count;
+            long timeMs = hasFallingTimes ? SPAN - offset : offset;
+            int coordinatorEpoch = random.nextInt(100) < transactionalPercent ? 0 : PackedEntry.NONE;
+            long[] batch = {0, offset, 0, timeMs};
+            entries.add(new PackedEntry(id, (short) 0, coordinatorEpoch, timeMs, PackedEntry.NONE, batch));
+        }
+        return entries;
+    }
+
+    private void forEachSeed(Consumer<Drawn> check) {
+        for (Drawn drawn : all) {
+            try {
+                check.accept(drawn);
+            } catch (AssertionError e) {
+                throw new AssertionError("seed " + drawn.seed + ": " + e.getMessage(), e);
+            }
+        }
+    }
+
+    /** What the logs would take if all entries within the scope went. */
+    private static long bytesWithout(Scope scope, Drawn drawn) {
+        return drawn.views.stream()
+                .map(view -> Entries.of(view.packed()).stream()
+                        .filter(view.evictable(scope).negate())
+                        .toList())
+                .mapToLong(left -> PackedEntries.EMPTY.with(left).heapBytes())
+                .sum();
+    }
+
+    @Test
+    void the_seeds_reach_each_rung() {
+        for (int index = 0; index < all.get(0).ladder.size(); index++) {
+            int rung = index;
+            Predicate<Drawn> reaches =
+                    drawn -> drawn.evictions.stream().anyMatch(one -> one.rung() == drawn.ladder.get(rung));
+            assertTrue(all.stream().filter(reaches).count() >= 20, "rung " + rung);
+        }
+    }
+
+    @Test
+    void no_rung_acts_if_expired_entries_are_enough_and_no_active_entry_goes_if_idle_ones_are() {
+        forEachSeed(drawn -> drawn.evictions.stream()
+                .map(Eviction::rung)
+                .distinct()
+                .forEach(rung -> {
+                    Scope milder = rung.scope() == Scope.ACTIVE ? Scope.IDLE : Scope.EXPIRED;
+                    assertTrue(
+                            rung.scope() == Scope.EXPIRED
+                                    || bytesWithout(milder, drawn) > rung.room().bytes(),
+                            rung.toString());
+                }));
+    }
+
+    @Test
+    void the_rungs_come_in_order_and_none_frees_more_than_its_target_demands() {
+        forEachSeed(drawn -> {
+            long[] left = drawn.views.stream()
+                    .mapToLong(view -> view.packed().heapBytes())
+                    .toArray();
+            int reached = 0;
+            for (Eviction eviction : drawn.evictions) {
+                assertTrue(drawn.ladder.indexOf(eviction.rung()) >= reached);
+                reached = drawn.ladder.indexOf(eviction.rung());
+                left[eviction.log()] = eviction.keptBytes();
+                assertTrue(LongStream.of(left).sum() >= eviction.rung().room().target());
+            }
+        });
+    }
+
+    @Test
+    void a_topic_within_an_equal_share_is_spared_by_the_rungs_that_spare_small_topics() {
+        forEachSeed(drawn -> {
+            long topics = drawn.views.stream().map(LogView::topic).distinct().count();
+            for (Eviction eviction : drawn.evictions) {
+                long ofTopic = drawn.views.stream()
+                        .filter(view -> view.topic()
+                                .equals(drawn.views.get(eviction.log()).topic()))
+                        .mapToLong(view -> view.packed().heapBytes())
+                        .sum();
+                assertTrue(!eviction.rung().sparesSmallTopics()
+                        || ofTopic > eviction.rung().room().target() / topics);
+            }
+        });
+    }
+
+    /** So further rounds cannot get stuck above the last resort. */
+    @Test
+    void an_excess_leads_to_an_eviction_and_each_eviction_finds_an_entry() {
+        forEachSeed(drawn -> {
+            long bytes = drawn.views.stream()
+                    .mapToLong(view -> view.packed().heapBytes())
+                    .sum();
+            assertTrue(bytes <= drawn.ladder.get(4).room().bytes() || !drawn.evictions.isEmpty());
+            for (Eviction eviction : drawn.evictions) {
+                LogView view = drawn.views.get(eviction.log());
+                Scope scope = eviction.rung().scope();
+                Cut cut = Cut.of(scope, view.packed().blocks(), view.evictable(scope), 1);
+                assertTrue(Entries.of(view.packed()).stream()
+                        .anyMatch(view.evictable(scope).and(cut::takes)));
+            }
+        });
+    }
+
+    @Test
+    void no_summary_hides_an_entry_that_may_go() {
+        forEachSeed(drawn -> drawn.views.forEach(view -> {
+            for (Scope scope : Scope.values()) {
+                Stream<PackedEntry> found =
+                        view.packed().blocksWith(part -> view.mayHaveEvictable(scope, part)).stream()
+                                .flatMap(block -> block.entries().stream());
+                assertEquals(
+                        Entries.of(view.packed()).stream()
+                                .filter(view.evictable(scope))
+                                .count(),
+                        found.filter(view.evictable(scope)).count());
+            }
+        }));
+    }
+}
