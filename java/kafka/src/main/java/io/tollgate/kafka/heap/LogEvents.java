@@ -120,7 +120,7 @@ public final class LogEvents implements TrackedLog.Listener {
         oldProducers.closed(log);
     }
 
-    /** Kafka truncates a log. It holds the log's lock. */
+    /** Kafka has truncated a log. It holds the log's lock. */
     public void truncated(TrackedLog log, long endOffset) {
         if (log.isOpen()) {
             log.truncated(endOffset);

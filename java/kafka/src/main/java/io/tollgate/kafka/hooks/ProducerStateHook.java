@@ -156,15 +156,15 @@ final class ProducerStateHook implements Hook {
     }
 
     private static final class TruncateAdvice {
-        @Advice.OnMethodEnter(suppress = Throwable.class)
-        static void enter(@Advice.This Object manager, @Advice.Argument(1) long endOffset) {
+        @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
+        static void exit(@Advice.This Object manager, @Advice.Argument(1) long endOffset) {
             HeapCallbacks.truncated(manager, endOffset);
         }
     }
 
     private static final class TruncateFullyAdvice {
-        @Advice.OnMethodEnter(suppress = Throwable.class)
-        static void enter(@Advice.This Object manager) {
+        @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
+        static void exit(@Advice.This Object manager) {
             HeapCallbacks.truncated(manager, 0);
         }
     }

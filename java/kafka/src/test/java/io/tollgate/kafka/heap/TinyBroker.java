@@ -97,13 +97,13 @@ final class TinyBroker {
         }
     }
 
-    /** As the hook on truncateFullyAndStartAt, and then Kafka. */
+    /** As Kafka's truncateFullyAndStartAt, and then the hook. */
     void truncate(FakeLog log) {
         synchronized (log) {
-            budget.events().truncated(tracked(log), 0);
             log.clear();
             log.endOffset = 0;
             log.added = 0;
+            budget.events().truncated(tracked(log), 0);
         }
     }
 

@@ -8,6 +8,7 @@ import static io.tollgate.kafka.hooks.ProducerStateHook.ENTRY;
 import static io.tollgate.kafka.hooks.ProducerStateHook.MANAGER;
 import static io.tollgate.kafka.pack.PackedEntry.NONE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
@@ -17,6 +18,7 @@ import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
+import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.pack.Entries;
 import io.tollgate.kafka.pack.Frozen;
@@ -31,6 +33,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -155,6 +158,12 @@ class ChangedKafkaTest {
         assertEquals(List.of(), lines.soFar());
     }
 
+    /** If they looked active, a round would take the idle entries of other topics instead. */
+    @Test
+    void idle_entries_stay_idle_until_a_slow_truncation_has_removed_them() throws Exception {
+        new ChangedKafka(MANAGER, "truncateFullyAndStartAt", pause(1)).run(Inside.class, "truncateSlowly", folder);
+    }
+
     @Test
     void a_start_does_not_wait_for_a_disk_that_hangs() throws Exception {
         new ChangedKafka(MANAGER, "writeSnapshot", pause(60_000)).run(Inside.class, "proveImpatiently", folder);
@@ -242,6 +251,33 @@ class ChangedKafkaTest {
             manager.truncateAndReload(0, 1_000, NOW_MS);
             assertEquals(0, manager.firstUndecidedOffset().orElseThrow());
             assertEquals(1, manager.activeProducers().size());
+        }
+
+        static void truncateSlowly(Path folder) throws Exception {
+            ProducerStateManager manager = manager(folder);
+            TrackedLog log = Managers.logOf(manager);
+            PackedEntry entry = Entries.plain(1, 5);
+            log.state().producers().addPacked(List.of(entry));
+            manager.updateMapEndOffset(10);
+            log.open(manager, () -> false);
+            log.observe(0, 1, NOW_MS, 1_000);
+            log.observe(1_000, 1, NOW_MS, 1_000);
+
+            FutureTask<?> truncation = new FutureTask<>(() -> {
+                manager.truncateFullyAndStartAt(0);
+                return null;
+            });
+            Thread thread = new Thread(truncation);
+            synchronized (log.state().producers()) {
+                thread.start();
+                while (thread.isAlive() && thread.getState() != Thread.State.BLOCKED) {
+                    Thread.sleep(1);
+                }
+                assertTrue(log.view(1_000, NOW_MS).isIdle(entry));
+            }
+            truncation.get();
+            assertEquals(0, log.size().entries());
+            assertFalse(log.view(1_000, NOW_MS).isIdle(entry), "its offset will be used again");
         }
 
         static void packTwentyBatches(Path folder) throws IOException {
