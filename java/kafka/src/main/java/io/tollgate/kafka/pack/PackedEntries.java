@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -80,6 +81,18 @@ public final class PackedEntries {
                 .flatMap(page -> page.blocks().stream())
                 .filter(matches)
                 .toList();
+    }
+
+    /** The entry that expires last, or null. Of several, it is the one with the highest ID. */
+    public PackedEntry newest() {
+        return newest(pages, Page::newestTimeMs)
+                .flatMap(page -> newest(page.blocks(), Block::newestTimeMs))
+                .flatMap(block -> newest(block.entries(), entry -> Block.forExpiry(entry.lastTimeMs())))
+                .orElse(null);
+    }
+
+    private static <T> Optional<T> newest(List<T> items, ToLongFunction<T> timeMs) {
+        return items.stream().reduce((one, next) -> timeMs.applyAsLong(next) >= timeMs.applyAsLong(one) ? next : one);
     }
 
     public boolean contains(long producerId) {

@@ -11,24 +11,27 @@ record Page(
         long count,
         long heapBytes,
         long oldestTimeMs,
+        long newestTimeMs,
         long lowestPlainRank,
         long lowestTransactionalRank)
         implements Summary {
     static final int MOST_BLOCKS = 128;
 
     /** This object, its list and its place in the run, without compressed pointers. */
-    static final int OVERHEAD_BYTES = 72 + 32 + 16 + 8;
+    static final int OVERHEAD_BYTES = 80 + 32 + 16 + 8;
 
     static Page of(List<Block> blocks) {
         long count = 0;
         long heapBytes = OVERHEAD_BYTES;
         long oldestTimeMs = Long.MAX_VALUE;
+        long newestTimeMs = Long.MIN_VALUE;
         long plainRank = Long.MAX_VALUE;
         long transactionalRank = Long.MAX_VALUE;
         for (Block block : blocks) {
             count += block.count();
             heapBytes += block.heapBytes();
             oldestTimeMs = Math.min(oldestTimeMs, block.oldestTimeMs());
+            newestTimeMs = Math.max(newestTimeMs, block.newestTimeMs());
             plainRank = Math.min(plainRank, block.lowestPlainRank);
             transactionalRank = Math.min(transactionalRank, block.lowestTransactionalRank);
         }
@@ -38,6 +41,7 @@ record Page(
                 count,
                 heapBytes,
                 oldestTimeMs,
+                newestTimeMs,
                 plainRank,
                 transactionalRank);
     }

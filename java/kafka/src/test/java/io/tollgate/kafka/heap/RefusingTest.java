@@ -173,7 +173,7 @@ class RefusingTest extends Simulation {
                 HOUR,
                 second -> atRate(second, 4 * BUDGET, () -> {
                     if (!transact("flink", one)) {
-                        assertEquals(0, table.producers().packed().count());
+                        assertEquals(1, table.producers().packed().count(), "only the newest entry stays");
                         refused[0]++;
                     }
                 }));

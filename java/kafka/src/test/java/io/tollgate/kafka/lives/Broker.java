@@ -160,7 +160,6 @@ final class Broker {
         }
         twins.saw("loaded packed", agent == null ? 0 : agent.packedEntries());
         end(partitions, crash);
-        partitions.forEach(Partition::loaded);
         wasSafeToRemove = false;
     }
 
@@ -291,7 +290,6 @@ final class Broker {
         }
         partition.histories.willReplay();
         step(partition, log -> log.truncateTo(offset), crash);
-        partition.loaded();
     }
 
     void stop(Crash crash) throws Exception {

@@ -20,8 +20,6 @@ enum Excuse {
     FETCHED_REQUEST(25),
     /** The two cleaners would keep different batches. */
     NO_COMPACTION(7),
-    /** Only one twin has no entry, and would replay nothing. */
-    NO_TRUNCATION(4),
     /** Kafka cannot replay a hostile client's plain batch within its own open transaction. */
     NEITHER_STARTS(1),
     /** The cleaner fails on a torn segment before the log's start, which Kafka never recovers. */

@@ -543,10 +543,6 @@ final class Life {
 
     private void truncate(Partition partition, long offset, Crash crash) throws Exception {
         broker.story.add("  to " + offset);
-        if (!partition.canBeTruncated()) {
-            twins.excuses.use(Excuse.NO_TRUNCATION);
-            return;
-        }
         broker.truncate(partition, offset, crash);
     }
 

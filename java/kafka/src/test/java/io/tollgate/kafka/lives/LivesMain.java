@@ -1,10 +1,7 @@
 package io.tollgate.kafka.lives;
 
-import java.io.File;
 import java.io.PrintStream;
-import java.net.URL;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -20,15 +17,7 @@ public final class LivesMain {
     private LivesMain() {}
 
     public static void main(String[] arguments) throws Exception {
-        List<URL> classPath = new ArrayList<>();
-        for (String file : arguments[0].split(File.pathSeparator)) {
-            // Without a logger, Kafka is silent, and the agent writes to standard error.
-            if (!file.matches(".*(log4j-slf4j|slf4j-reload4j)[^/]*")) {
-                classPath.add(Path.of(file).toUri().toURL());
-            }
-        }
-        Twins twins =
-                new Twins(classPath.toArray(URL[]::new), Path.of(arguments[1]).toAbsolutePath());
+        Twins twins = new Twins(arguments[0], Path.of(arguments[1]).toAbsolutePath());
         System.setErr(new PrintStream(twins.log, true));
         long first = Long.parseLong(arguments[2]);
         long most = Long.parseLong(arguments[3]);

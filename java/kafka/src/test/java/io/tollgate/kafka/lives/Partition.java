@@ -40,8 +40,6 @@ final class Partition {
     private int countDifference;
     private boolean hasForgottenSince;
 
-    private boolean differedAtLoad;
-
     Partition(String name, Clients clients, Twins twins) throws IOException {
         this.name = name;
         this.clients = clients;
@@ -62,19 +60,6 @@ final class Partition {
     /** The cleaner keeps an empty batch for each entry, so a missing entry would part the logs. */
     boolean canBeCompacted() {
         return !histories.hasNegativeTimes() && !excuses.useIf(!cleanersAgree, Excuse.NO_COMPACTION);
-    }
-
-    /** Both twins have loaded a snapshot, and were compared. */
-    void loaded() {
-        differedAtLoad = !differing.isEmpty();
-    }
-
-    /**
-     * Kafka replays nothing if a truncation finds no entry. No snapshot tells of forgotten entries,
-     * so after a load that is a price of forgetting, which docs/heap.md names.
-     */
-    boolean canBeTruncated() {
-        return !differedAtLoad || (guarded.producerIdCount() == 0) == (stock.producerIdCount() == 0);
     }
 
     /** Whether the twins may give this producer different answers. */

@@ -1,10 +1,12 @@
 package io.tollgate.kafka.lives;
 
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.IOException;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,13 +28,25 @@ final class Twins {
 
     final Excuses excuses = new Excuses();
 
-    Twins(URL[] classPath, Path folder) throws ReflectiveOperationException, IOException {
+    Twins(String files, Path folder) throws ReflectiveOperationException, IOException {
+        URL[] classPath = withoutLoggers(files);
         KafkaLoader guarded = new KafkaLoader(classPath, true);
         guardedKafka = guarded.make("AnyLog$Opener", Log.Opener.class);
         agents = guarded.make("AgentRun$Starter", Agent.Starter.class);
         stockKafka = new KafkaLoader(classPath, false).make("AnyLog$Opener", Log.Opener.class);
         guardedDisk = new Disk(folder.resolve("guarded"), excuses);
         stockDisk = new Disk(folder.resolve("stock"), excuses);
+    }
+
+    /** Without a logger, Kafka is silent, and the agent writes to standard error. */
+    private static URL[] withoutLoggers(String classPath) throws IOException {
+        List<URL> urls = new ArrayList<>();
+        for (String file : classPath.split(File.pathSeparator)) {
+            if (!file.matches(".*(log4j-slf4j|slf4j-reload4j)[^/]*")) {
+                urls.add(Path.of(file).toUri().toURL());
+            }
+        }
+        return urls.toArray(URL[]::new);
     }
 
     void saw(String what, long times) {

@@ -6,6 +6,7 @@ import io.tollgate.kafka.heap.state.IdleClock.Mark;
 import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.pack.Summary;
 import java.util.List;
 import java.util.function.Predicate;
@@ -29,8 +30,10 @@ public record LogView(
         return idle != null && idle.covers(entry) || history != null && history.covers(entry);
     }
 
+    /** The newest entry stays, so that {@link ProducerMap#isEmpty} is right after a restart. */
     public Predicate<PackedEntry> evictable(Scope scope) {
-        return entry -> isExpired(entry) || isWithin(scope, entry);
+        PackedEntry newest = packed.newest();
+        return entry -> isExpired(entry) || isWithin(scope, entry) && !entry.equals(newest);
     }
 
     private boolean isWithin(Scope scope, PackedEntry entry) {

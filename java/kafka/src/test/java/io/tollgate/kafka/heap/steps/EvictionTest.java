@@ -10,6 +10,7 @@ import io.tollgate.kafka.heap.policy.Plan.Rung;
 import io.tollgate.kafka.heap.state.IdleClock.History;
 import io.tollgate.kafka.heap.state.IdleClock.Mark;
 import io.tollgate.kafka.heap.state.LogView;
+import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.Entries;
 import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;
@@ -191,6 +192,23 @@ class EvictionTest {
                                 .filter(view.evictable(scope))
                                 .count(),
                         found.filter(view.evictable(scope)).count());
+            }
+        }));
+    }
+
+    @Test
+    void each_log_keeps_just_one_entry_in_any_case_and_none_expires_later() {
+        forEachSeed(drawn -> drawn.views.forEach(view -> {
+            List<PackedEntry> living = Entries.of(view.packed()).stream()
+                    .filter(entry -> !view.isExpired(entry))
+                    .toList();
+            List<PackedEntry> kept = living.stream()
+                    .filter(view.evictable(Scope.ACTIVE).negate())
+                    .toList();
+            assertEquals(Math.min(1, living.size()), kept.size());
+            for (PackedEntry entry : living) {
+                assertTrue(Block.forExpiry(entry.lastTimeMs())
+                        <= Block.forExpiry(kept.get(0).lastTimeMs()));
             }
         }));
     }
