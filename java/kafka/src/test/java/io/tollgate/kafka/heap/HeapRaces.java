@@ -3,18 +3,29 @@ package io.tollgate.kafka.heap;
 import static io.tollgate.kafka.Threads.race;
 import static io.tollgate.kafka.heap.Simulation.DAY;
 import static io.tollgate.kafka.heap.Simulation.HOUR;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
+import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.function.Executable;
 
-/** Each scenario begins above the last resort, so that the tick and each writer want to forget. */
+/**
+ * The scenarios of {@code make test-schedules}. Each has more state than the last resort allows,
+ * and enough of it may go without harm. Keep them tiny, or a scheduler will not find the one bad
+ * order. Each needs a row in scripts/plant-faults.
+ */
 public final class HeapRaces {
     private static final long NEW = 1_000;
 
@@ -27,105 +38,186 @@ public final class HeapRaces {
         FakeLog events = broker.copy("events", 140);
         race(() -> fetch(broker, clicks), () -> fetch(broker, events), broker::tick);
         assertTrue(broker.budget.forgetter.entries() > 0);
-        broker.assertUsageIsTheSum();
-        broker.assertFoundOrCounted();
-        broker.assertNoHarm();
+        assertTrue(clicks.entries() + events.entries() >= 200, "several threads have freed the same excess");
+        broker.assertPromises();
     }
 
+    /** The second entry exceeds the room of unpacked ones, so the fetcher packs and then helps. */
     private static void fetch(TinyBroker broker, FakeLog log) {
-        for (int i = 0; i < 3; i++) {
-            broker.write(log, NEW + i, HOUR);
-        }
+        broker.write(log, NEW, HOUR);
+        broker.write(log, NEW + 1, HOUR);
+    }
+
+    /** A copy has just enough history for the excess, and more arrives during the round. */
+    public static void arrivals() {
+        TinyBroker broker = new TinyBroker();
+        broker.addPacked(broker.log("busy"), 210, 0);
+        FakeLog clicks = broker.copy("clicks", 30);
+        race(() -> broker.addPacked(clicks, 30, HOUR), broker::forget);
+        broker.assertPromises();
     }
 
     /** The oldest producer comes back while its entry is being forgotten. */
     public static void lookUp() {
         TinyBroker broker = new TinyBroker();
         FakeLog clicks = broker.copy("clicks", 280);
-        race(() -> broker.write(clicks, 0, 0), broker::tick);
+        race(() -> broker.write(clicks, 0, 0), broker::forget);
         assertTrue(clicks.has(0));
-        broker.assertUsageIsTheSum();
-        broker.assertFoundOrCounted();
-        broker.assertNoHarm();
+        broker.assertPromises();
     }
 
     /** The flooded topic is deleted or moves away. */
     public static void close() {
         TinyBroker broker = new TinyBroker();
         FakeLog clicks = broker.copy("clicks", 280);
-        race(() -> broker.budget.events().closed(broker.tracked(clicks)), broker::tick);
-        broker.assertUsageIsTheSum();
-        broker.assertFoundOrCounted();
-        broker.assertNoHarm();
+        race(() -> broker.budget.events().closed(broker.tracked(clicks)), broker::forget);
+        broker.assertPromises();
     }
 
-    /** Kafka empties the flooded log. A smaller topic has active producers. */
+    /** Kafka empties a log, and active producers get the offsets of its idle ones. */
     public static void truncation() {
         TinyBroker broker = new TinyBroker();
-        broker.addPacked(broker.log("busy"), 130, 0);
-        FakeLog clicks = broker.copy("clicks", 160);
-        race(() -> broker.truncate(clicks), broker::tick);
+        broker.addPacked(broker.log("busy"), 210, 0);
+        FakeLog clicks = broker.log("clicks");
+        broker.addPacked(clicks, 30, HOUR);
+        broker.letBecomeIdle(clicks);
+        Executable kafka = () -> {
+            broker.truncate(clicks);
+            broker.addPacked(clicks, 5, 0);
+        };
+        race(kafka, broker::forget);
+        assertEquals(5, clicks.entries(), "new entries");
         broker.assertUsageIsTheSum();
         broker.assertNoHarm();
     }
 
-    /** Enough has expired, so neither fetcher has to forget anything. */
+    /** Enough has expired, whether Kafka, a fetcher or the budget's thread removes it. */
     public static void expiry() {
         TinyBroker broker = new TinyBroker();
         FakeLog clicks = broker.copy("clicks", 1);
-        FakeLog events = broker.copy("events", 1);
         FakeLog busy = broker.log("busy");
         busy.expirationMs = DAY;
         broker.addPacked(busy, 60, 2 * DAY);
         broker.addPacked(busy, 200, 0);
-        race(() -> broker.write(clicks, NEW, HOUR), () -> broker.write(events, NEW, HOUR));
+        race(() -> broker.expire(busy), () -> fetch(broker, clicks), broker::forget);
+        assertEquals(200, busy.entries());
+        assertEquals(0, broker.budget.forgetter.entries(), "entries counted as forgotten");
         broker.assertUsageIsTheSum();
         broker.assertNoHarm();
     }
 
-    /** A segment rolls, while the tick and the fetcher of another log pack and forget. */
+    /** An operator stops the forgetting. Only a step that has begun may still remove entries. */
+    public static void mode() {
+        TinyBroker broker = new TinyBroker();
+        List<FakeLog> logs =
+                Stream.generate(() -> broker.copy("clicks", 90)).limit(3).toList();
+        LongSupplier cutLogs =
+                () -> logs.stream().filter(log -> log.entries() < log.added).count();
+        AtomicLong cutBefore = new AtomicLong();
+        Executable operator = () -> {
+            broker.budget.configure(TinyBroker.MODE_PACK);
+            cutBefore.set(cutLogs.getAsLong());
+        };
+        race(operator, broker::forget);
+        assertTrue(cutLogs.getAsLong() <= cutBefore.get() + 1, "forgotten in mode pack");
+        broker.assertPromises();
+    }
+
+    /** A segment rolls, while the tick packs and forgets. */
     public static void roll() throws IOException {
         TinyBroker broker = new TinyBroker();
-        FakeLog clicks = broker.copy("clicks", 200);
+        FakeLog clicks = broker.copy("clicks", 280);
         broker.write(clicks, NEW, HOUR);
-        broker.write(clicks, NEW + 1, HOUR);
-        FakeLog events = broker.copy("events", 80);
-        clicks.directory = Files.createTempDirectory("roll");
-        Path snapshot = clicks.directory.resolve("00000000000001000000.snapshot");
-        Set<Long> before = clicks.producerIds();
-        Set<Long> after = new HashSet<>();
-        try {
-            race(
-                    () -> {
-                        synchronized (clicks) {
-                            assertTrue(broker.budget.snapshots().write(broker.tracked(clicks), snapshot, false));
-                            after.addAll(clicks.producerIds());
-                        }
-                    },
-                    () -> broker.write(events, NEW, HOUR),
-                    broker::tick);
-            Set<Long> loaded = load(snapshot);
-            assertTrue(before.containsAll(loaded) && loaded.containsAll(after), "the snapshot is whole");
-        } finally {
-            for (File file : clicks.directory.toFile().listFiles()) {
-                Files.delete(file.toPath());
-            }
-            Files.delete(clicks.directory);
+        try (Folder folder = new Folder(broker, clicks)) {
+            Set<Long> before = clicks.producerIds();
+            Set<Long> after = new HashSet<>();
+            Executable kafka = () -> {
+                folder.roll(1_000);
+                after.addAll(clicks.producerIds());
+            };
+            race(kafka, broker::tick);
+            folder.assertLoads(1_000, after, before);
         }
-        broker.assertUsageIsTheSum();
-        broker.assertFoundOrCounted();
-        broker.assertNoHarm();
+        broker.assertPromises();
     }
 
-    private static Set<Long> load(Path snapshot) throws IOException {
-        HeapBudget next = new FakeMachine().budget();
-        next.configure(TinyBroker.SETTINGS);
-        FakeLog log = new FakeLog("clicks", 0);
-        log.directory = snapshot.getParent();
-        SnapshotLoads.Search search = next.loads().begin(log.in(next), 0);
-        assertEquals(0, search.read(snapshot).size());
-        search.end();
-        assertEquals(0, next.forgetter.entries(), "entries lost in the load");
-        return log.producerIds();
+    /** An older file shrinks to its difference from the next one, while entries are forgotten. */
+    public static void tidying() throws IOException {
+        TinyBroker broker = new TinyBroker();
+        broker.addPacked(broker.log("busy"), 200, 0);
+        FakeLog clicks = broker.copy("clicks", 60);
+        try (Folder folder = new Folder(broker, clicks)) {
+            Set<Long> before = clicks.producerIds();
+            folder.roll(1_000);
+            folder.roll(2_000);
+            // As after a truncation, Kafka writes the second snapshot anew.
+            race(broker.machine::runBackground, broker::forget, () -> folder.roll(2_000));
+            folder.assertLoads(1_000, clicks.producerIds(), before);
+            folder.assertLoads(2_000, clicks.producerIds(), before);
+        }
+        broker.assertPromises();
+    }
+
+    /** A log loads a snapshot and opens. Its entries count as active, so a copy has to give way. */
+    public static void load() throws IOException {
+        TinyBroker earlier = new TinyBroker();
+        FakeLog saved = earlier.copy("orders", 60);
+        TinyBroker broker = new TinyBroker();
+        broker.copy("clicks", 280);
+        FakeLog orders = new FakeLog("orders", 0);
+        orders.added = saved.added;
+        broker.logs.add(orders);
+        try (Folder folder = new Folder(earlier, saved)) {
+            folder.roll(1_000);
+            race(() -> folder.load(1_000, orders, broker.budget), broker::forget);
+        }
+        assertEquals(saved.producerIds(), orders.producerIds());
+        broker.assertPromises();
+    }
+
+    /** The directory of one log. */
+    private record Folder(TinyBroker broker, FakeLog log) implements Closeable {
+        Folder {
+            // Each schedule syncs several files.
+            Path memory = Path.of("/dev/shm");
+            Path parent = Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));
+            log.directory = assertDoesNotThrow(() -> Files.createTempDirectory(parent, "race"));
+        }
+
+        private Path snapshot(long offset) {
+            return log.directory.resolve("%020d.snapshot".formatted(offset));
+        }
+
+        void roll(long offset) throws IOException {
+            synchronized (log) {
+                Files.deleteIfExists(snapshot(offset));
+                assertTrue(broker.budget.snapshots().write(broker.tracked(log), snapshot(offset), true));
+            }
+        }
+
+        void load(long offset, FakeLog into, HeapBudget budget) throws IOException {
+            into.directory = log.directory;
+            SnapshotLoads.Search search = budget.loads().begin(into.in(budget), 0);
+            assertEquals(List.of(), search.read(snapshot(offset)));
+            search.end();
+            budget.events().opened(into.in(budget), into, () -> false);
+        }
+
+        void assertLoads(long offset, Set<Long> least, Set<Long> most) throws IOException {
+            HeapBudget next = new FakeMachine().budget();
+            FakeLog loaded = new FakeLog(log.topic(), 0);
+            load(offset, loaded, next);
+            assertEquals(0, next.forgetter.entries(), "entries lost in the load");
+            Set<Long> ids = loaded.producerIds();
+            assertTrue(ids.containsAll(least) && most.containsAll(ids), "the snapshot is not whole");
+        }
+
+        @Override
+        public void close() throws IOException {
+            for (File file : log.directory.toFile().listFiles()) {
+                Files.delete(file.toPath());
+            }
+            Files.delete(log.directory);
+        }
     }
 }

@@ -80,8 +80,7 @@ class RoundTest {
             assertTrue(log.entries() < before, "the writer has not helped");
         });
         assertEquals(BUDGET, log.entries(), BUDGET / 10);
-        broker.assertNoHarm();
-        broker.assertFoundOrCounted();
+        broker.assertPromises();
     }
 
     @Test
@@ -95,7 +94,7 @@ class RoundTest {
     @Test
     void a_round_stops_when_the_mode_no_longer_forgets() {
         addIdle(3 * BUDGET);
-        assertThatRoundStopsAfter(() -> broker.setMode("pack"));
+        assertThatRoundStopsAfter(() -> broker.budget.configure(TinyBroker.MODE_PACK));
     }
 
     private void assertThatRoundStopsAfter(Runnable change) {

@@ -14,10 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The real budget around a few {@link FakeLog}s, without a guard. It is quick to build and fill. */
+/** The real budget around a few {@link FakeLog}s, without a guard. It is quick to fill. */
 final class TinyBroker {
-    static final Settings SETTINGS = Simulation.settings(Map.of());
+    static final Settings MODE_PACK = Simulation.settings(Map.of(Setting.MODE.key, "pack"));
 
+    private static final Settings SETTINGS = Simulation.settings(Map.of());
     private static final int QUIET = 10;
     private static final long FAR = 1L << 60;
 
@@ -45,10 +46,6 @@ final class TinyBroker {
     void letBecomeIdle(FakeLog log) {
         tracked(log).observe(0, 1, machine.wallMs() - HOUR, Simulation.MIN_IDLE);
         tracked(log).observe(HOUR, 1, machine.wallMs(), Simulation.MIN_IDLE);
-    }
-
-    void setMode(String mode) {
-        budget.configure(Simulation.settings(Map.of(Setting.MODE.key, mode)));
     }
 
     TrackedLog tracked(FakeLog log) {
@@ -107,13 +104,28 @@ final class TinyBroker {
         }
     }
 
+    /** Kafka's own check. */
+    void expire(FakeLog log) {
+        synchronized (log) {
+            budget.events().willExpire(tracked(log), machine.wallMs());
+            log.expireUnpacked(machine.wallMs());
+            budget.events().hasExpired(tracked(log));
+        }
+    }
+
     void tick() {
         budget.tick.run();
     }
 
-    /** Only that part of a tick. The fewer steps a race has, the sooner a scheduler finds its faults. */
+    /** Only that part of a tick. A scheduler finds the faults of a short race sooner. */
     void forget() {
         budget.forgetter.tick(budget.planner.current());
+    }
+
+    void assertPromises() {
+        assertUsageIsTheSum();
+        assertFoundOrCounted();
+        assertNoHarm();
     }
 
     /** A further count cannot repair the usage, because it adds only a difference. */
@@ -133,7 +145,7 @@ final class TinyBroker {
         assertEquals(packed, budget.usage.packedEntries(), "packed entries in Usage");
     }
 
-    void assertFoundOrCounted() {
+    private void assertFoundOrCounted() {
         long missing = 0;
         for (FakeLog log : logs) {
             assertEquals(log.producerIds().size(), log.entries(), "distinct entries");
