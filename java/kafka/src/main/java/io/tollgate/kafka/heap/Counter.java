@@ -60,6 +60,10 @@ final class Counter {
             if (countsAll || log.size().transactionBytes() > 0) {
                 log.count();
             }
+            // Mode off sets no marks, which would notice the end of a copy.
+            if (!policy.isOn() && log.isCatchingUp()) {
+                log.observeSync(brokers, jvm.wallMs());
+            }
         }
     }
 

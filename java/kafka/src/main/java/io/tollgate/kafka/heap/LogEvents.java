@@ -133,6 +133,10 @@ public final class LogEvents implements TrackedLog.Listener {
      */
     public void added(TrackedLog log, long producerId) {
         assert log.mayChange();
+        // Also in mode off, or a later mode would take a day of copied producers for active ones.
+        if (log.isOpen()) {
+            log.observeSyncIfDue(brokers, jvm);
+        }
         Plan plan = planner.current(log.phase());
         if (!oldProducers.isOn() && !plan.policy().isOn()) {
             return;
@@ -144,9 +148,6 @@ public final class LogEvents implements TrackedLog.Listener {
             return;
         }
         usage.addEntries(entries);
-        if (log.isOpen()) {
-            log.observeSyncIfDue(brokers, jvm);
-        }
         refuser.chargeEntry(log, producerId);
         long packedBytes = packer.help(plan, log);
         forgetter.help(log, packedBytes);

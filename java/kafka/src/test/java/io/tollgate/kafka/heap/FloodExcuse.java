@@ -8,9 +8,6 @@ enum FloodExcuse {
     // Entries were forgotten below one budget:
     TRANSACTIONS_TAKE_THE_ROOM(11),
 
-    // A quiet topic lost an idle entry before another had lost its history:
-    COPIED_IN_MODE_OFF(0.1),
-
     // An active entry was forgotten:
     UNGUARDED_LEADER(6),
     BEYOND_STEP_2_AFTER_A_CHANGE(7),

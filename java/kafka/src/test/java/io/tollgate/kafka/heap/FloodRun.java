@@ -100,9 +100,6 @@ final class FloodRun implements AutoCloseable {
     /** The records that each log has copied since the latest start. */
     private final Map<FakeLog, List<PackedEntry>> copied = new HashMap<>();
 
-    /** When the broker left mode off, for each log that was copied in it. */
-    private final Map<FakeLog, Long> copiedInModeOff = new HashMap<>();
-
     private final Queue<Write> active = new ArrayDeque<>();
     private final Set<FloodExcuse> excuses = EnumSet.noneOf(FloodExcuse.class);
     /** Entries that were written before one of these times may go at step 3. */
@@ -302,7 +299,6 @@ final class FloodRun implements AutoCloseable {
 
     private void endPause() {
         pausedUntil = -1;
-        copiedInModeOff.replaceAll((log, never) -> nowMs());
         change(MODE, "enforce");
         loseControl();
     }
@@ -373,11 +369,6 @@ final class FloodRun implements AutoCloseable {
 
     private void catchUp(FakeLog log, List<PackedEntry> records) {
         copied.put(log, records);
-        if ("off".equals(settings.get(MODE))) {
-            copiedInModeOff.put(log, Long.MAX_VALUE);
-        } else {
-            copiedInModeOff.remove(log);
-        }
         broker.afterArrivals = this::checkThatTheCopyIsBounded;
         broker.catchUp(log, records);
         broker.afterArrivals = () -> {};
@@ -398,12 +389,7 @@ final class FloodRun implements AutoCloseable {
             long history = log.packedEntries()
                     .filter(entry -> ofLeader.contains(entry) && entry.lastTimeMs() < idleBeforeMs)
                     .count();
-            if (history > quiet.get(0).added) {
-                excuse(
-                        FloodExcuse.COPIED_IN_MODE_OFF,
-                        copiedInModeOff.getOrDefault(log, Long.MIN_VALUE) > nowMs() - minIdleMs * 5 / 4,
-                        "a quiet topic pays for " + history + " entries of history");
-            }
+            assertTrue(history <= quiet.get(0).added, "a quiet topic pays for " + history + " entries of history");
         });
     }
 

@@ -153,6 +153,29 @@ class LastResortTest extends Simulation {
     }
 
     @Test
+    void a_copy_in_mode_off_pays_for_its_history_but_not_with_what_came_after_it() {
+        FakeLog quiet = log("quiet");
+        fill(quiet, 0, BUDGET / 20);
+        idle(HOUR);
+        change(settings(Map.of("producer.id.quota.mode", "off")));
+        FakeLog moved = follower("moved");
+        broker.catchUp(moved, broker.history(3 * BUDGET, DAY, 1));
+        idle(MINUTE);
+        broker.recordsAheadMs = -DAY;
+        write(moved, 1);
+
+        change(settings(Map.of()));
+        idle(MINUTE);
+        assertEquals(BUDGET / 20, quiet.entries());
+        assertEquals(0, broker.jmx("ForgottenEarly"));
+        assertTrue(held() < 2.6 * BUDGET, "held " + held());
+
+        fill(log("busy"), 0, 3 * BUDGET);
+        idle(MINUTE);
+        assertTrue(moved.has(1), "a mirror that wrote after the copy");
+    }
+
+    @Test
     void old_record_times_forget_nothing_below_the_last_resort() {
         FakeLog moved = follower("moved");
         broker.catchUp(moved, broker.history(24 * BUDGET / 10, DAY, 1));
