@@ -55,6 +55,8 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     Predicate<FakeLog> beforeUnpacking = log -> true;
     /** Gets each producer ID that was forgotten, unless it is null. */
     LongConsumer afterRemoval;
+    /** Gets the bytes that each step of an eviction has freed. */
+    LongConsumer afterStep = bytes -> {};
 
     /** The budget of the latest start, and its object for this log. */
     private HeapBudget budget;
@@ -179,6 +181,10 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
         return entries.size();
     }
 
+    long packedBytes() {
+        return entries.packed().heapBytes();
+    }
+
     TreeSet<Long> producerIds() {
         TreeSet<Long> ids = new TreeSet<>();
         entries.freeze().unpacked().forEach(entry -> ids.add(entry.producerId()));
@@ -243,6 +249,7 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     @Override
     public void publishCount() {
+        afterStep.accept(beforeChange.heapBytes() - packedBytes());
         if (afterRemoval != null) {
             Set<Block> changed = new HashSet<>(beforeChange.blocks());
             entries.packed().blocks().forEach(changed::remove);

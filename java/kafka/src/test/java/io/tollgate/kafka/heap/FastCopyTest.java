@@ -44,7 +44,7 @@ class FastCopyTest extends Simulation {
 
     private void assertBounded() {
         double budgets = (double) broker.stateBytes() / BUDGET_BYTES;
-        assertTrue(budgets < 2.75, () -> budgets + " budgets");
+        assertTrue(budgets < Bound.BUDGETS, () -> budgets + " budgets");
     }
 
     /** Stops just above the last resort, where no fetcher helps yet. */

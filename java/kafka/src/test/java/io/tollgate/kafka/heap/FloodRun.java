@@ -43,10 +43,8 @@ final class FloodRun implements AutoCloseable {
     // In budgets, as heap.md has them:
     private static final double STEP_2 = 2;
     private static final double STEP_3 = 2.5;
-    /**
-     * What "about" leaves open: unpacked entries, and what comes until the budget's thread runs.
-     */
-    private static final double ABOUT = 0.25;
+    /** Unpacked entries, and what arrives until the budget's thread or a writer acts. */
+    private static final double BEYOND_STEP_3 = Bound.BUDGETS - STEP_3;
 
     private static final double RESERVE = STEP_3 - STEP_2;
     /** The part of the reserve that clients get. */
@@ -57,6 +55,8 @@ final class FloodRun implements AutoCloseable {
     private static final double LEAST_PACKED = 0.125;
     /** Beside fixed state, step 1 begins so far below step 2. */
     private static final double BEFORE_STEP_2 = 1.0 / 16;
+    /** A cut goes so far below its threshold. */
+    private static final double CUT_BELOW = 1.0 / 16;
     /** The plan follows each kind of state in steps of a 64th. */
     private static final double STALE = 3.0 / 64;
     /** A client adds little with at most this much in a window, divided by the replicas. */
@@ -72,6 +72,9 @@ final class FloodRun implements AutoCloseable {
 
     /** Its transactional ID, and its transaction in two windows that overlap. */
     static final int COMMITTER_BYTES = 1_700;
+
+    /** Its leader lacks the agent, so nobody refuses its flood. */
+    private static final String FOLLOWED = "followed";
 
     private static final String SHARE = "producer.id.quota.heap.share";
     private static final String MIN_IDLE = "producer.id.quota.min.idle.ms";
@@ -104,6 +107,11 @@ final class FloodRun implements AutoCloseable {
     private final Set<FloodExcuse> excuses = EnumSet.noneOf(FloodExcuse.class);
     /** Entries that were written before one of these times may go at step 3. */
     private final Map<FloodExcuse, Long> lastResortUntilMs = new EnumMap<>(FloodExcuse.class);
+
+    /** When each topic last lost entries while it had more than an equal share of the room. */
+    private final Map<String, Long> cutAsFullTopicMs = new HashMap<>();
+    /** When entries last went while the state exceeded step 3. */
+    private long cutBeyondStep3Ms = Long.MIN_VALUE;
 
     private long step;
     private long minIdleMs;
@@ -149,6 +157,7 @@ final class FloodRun implements AutoCloseable {
             broker.addLoneBroker(scenario.onLoneBroker());
         }
         addFloods();
+        broker.logs.forEach(this::watchCuts);
         if (scenario.has(Change.REPLACEMENT)) {
             broker.logs.forEach(log -> log.records = new ArrayList<>());
         }
@@ -170,10 +179,8 @@ final class FloodRun implements AutoCloseable {
         for (Flood flood : scenario.floods()) {
             List<List<FakeLog>> partitions = topics.get(flood.topic()).subList(0, flood.width());
             if (flood.habit() == Habit.WRITES_TO_UNGUARDED_LEADER) {
-                partitions = List.of(broker.addPartition("followed", 1));
+                partitions = List.of(broker.addPartition(FOLLOWED, 1));
                 partitions.get(0).get(0).replicas = 0;
-                // Nobody here can refuse it.
-                allowLastResort(FloodExcuse.UNGUARDED_LEADER, Long.MAX_VALUE);
             }
             if (flood.habit() == Habit.NUMBERS_ITS_CLIENT_ID) {
                 broker.machine.sensors.bytesEach = (int) (budgetBytes / 1_000);
@@ -207,6 +214,7 @@ final class FloodRun implements AutoCloseable {
                 checkThatTheStepWasTaken();
                 allowLastResortInInheritedReserve();
                 broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
+                checkThatTheTickHasCut();
             }
             checkThatForgettingHasCause();
             checkOrderOfHarm(nowMs());
@@ -244,9 +252,19 @@ final class FloodRun implements AutoCloseable {
 
     private void noteDanger() {
         fixedByStep.merge(step, broker.fixedBytes(), Math::max);
-        if (broker.stateBytesAfterTakeover() >= (STEP_2 - STALE) * budgetBytes || sensors() >= LEAST_SENSORS) {
+        double refuseAbove = isHeapFull() ? 1 : STEP_2;
+        if (broker.stateBytesAfterTakeover() >= (refuseAbove - STALE) * budgetBytes || sensors() >= LEAST_SENSORS) {
             dangerStep = step;
         }
+    }
+
+    private boolean isHeapFull() {
+        return broker.machine.liveBytes > 0;
+    }
+
+    /** A full heap leaves as much headroom as half the budget would. */
+    private double budgetOfPools() {
+        return isHeapFull() ? budgetBytes / 2 : budgetBytes;
     }
 
     /** Kafka may have ended some of the state since the budget's thread last counted it. */
@@ -318,6 +336,7 @@ final class FloodRun implements AutoCloseable {
             }
             case REASSIGNMENT -> reassign();
             case REPLACEMENT -> replace();
+            case FULL_HEAP -> broker.machine.liveBytes = scenario.heapBytes() * 9 / 10;
             case SMALLER_SHARE -> {
                 double part = random.nextDouble(0.6, 1);
                 budgetBytes *= part;
@@ -351,6 +370,7 @@ final class FloodRun implements AutoCloseable {
         int producers = (int) (random.nextDouble(0.5, 4) * scenario.budgetEntries() / partitions);
         for (int partition = 0; partition < partitions; partition++) {
             FakeLog log = broker.addPartition("moved", 1).get(0);
+            watchCuts(log);
             log.replicas = 0;
             log.records = new ArrayList<>();
             catchUp(log, broker.history(producers, scenario.ms(HISTORY_WINDOWS), scenario.weight()));
@@ -377,7 +397,7 @@ final class FloodRun implements AutoCloseable {
     /** The end of the step would be too late: the next tick hides the peak. */
     private void checkThatTheCopyIsBounded() {
         double state = broker.stateBytes() / budgetBytes;
-        double most = Math.max(STEP_3, broker.fixedBytes() / budgetBytes + LEAST_PACKED) + ABOUT;
+        double most = Math.max(STEP_3, broker.fixedBytes() / budgetBytes + LEAST_PACKED) + BEYOND_STEP_3;
         assertTrue(state <= most, "a copy has brought the state to " + state + " budgets");
     }
 
@@ -420,6 +440,30 @@ final class FloodRun implements AutoCloseable {
         }
     }
 
+    private void watchCuts(FakeLog log) {
+        log.afterStep = freedBytes -> noteCut(log.topic(), freedBytes);
+    }
+
+    /** Whatever its excuse, the last resort may act only at its threshold, and on a full topic. */
+    private void noteCut(String topic, long freedBytes) {
+        Map<String, Long> byTopic = new HashMap<>(Map.of(topic, freedBytes));
+        broker.logs.forEach(log -> byTopic.merge(log.topic(), log.packedBytes(), Long::sum));
+        byTopic.values().removeIf(bytes -> bytes == 0);
+        long packed = byTopic.values().stream().mapToLong(Long::longValue).sum();
+        // Only a tick notices that the coordinator has ended some state.
+        long fixed = fixedByStep.tailMap(step - stepsInTick()).values().stream().reduce(broker.fixedBytes(), Math::max);
+        long room = broker.budget.planner.policy().limits().forgetActiveAbove() - fixed;
+        if (packed > room) {
+            cutBeyondStep3Ms = nowMs();
+            if (byTopic.getOrDefault(FOLLOWED, 0L) > (RESERVE - POOLS) * budgetBytes) {
+                allowLastResort(FloodExcuse.UNGUARDED_LEADER, nowMs());
+            }
+        }
+        if (byTopic.get(topic) > (room - CUT_BELOW * budgetBytes) / byTopic.size()) {
+            cutAsFullTopicMs.put(topic, nowMs());
+        }
+    }
+
     private void allowLastResort(FloodExcuse excuse, long untilMs) {
         lastResortUntilMs.merge(excuse, untilMs, Math::max);
     }
@@ -434,7 +478,7 @@ final class FloodRun implements AutoCloseable {
             commitAgain();
         }
         // Each of the others comes once. One entry is always little.
-        double little = LITTLE * budgetBytes / scenario.mostReplicas();
+        double little = LITTLE * budgetOfPools() / scenario.mostReplicas();
         if (step % (STEPS_IN_WINDOW / 2) == 1) {
             Sender neighbour = Sender.of("neighbour-" + step, 1);
             assertTrue(broker.produce(neighbour, broker.newProducerId(), quiet), "another user is refused");
@@ -466,7 +510,7 @@ final class FloodRun implements AutoCloseable {
         boolean passes = broker.begin(Sender.of("committer", 1), COMMITTER, quiet);
         broker.commit(COMMITTER, quiet);
         if (!passes) {
-            boolean isLarge = !scenario.isLittle(COMMITTER_BYTES, budgetBytes);
+            boolean isLarge = !scenario.isLittle(COMMITTER_BYTES, budgetOfPools());
             excuse(FloodExcuse.JOB_IS_LARGE_FOR_THE_BUDGET, isLarge, "a job that keeps committing is refused");
         }
     }
@@ -483,8 +527,8 @@ final class FloodRun implements AutoCloseable {
         double fixed = broker.fixedBytes() / budgetBytes;
         double sensors = sensors();
         peakBudgets = Math.max(peakBudgets, inheritedBytes > STEP_2 * budgetBytes ? 0 : state);
-        if (fixed > STEP_3 || state > STEP_3 + ABOUT) {
-            boolean isInherited = fixed <= reserveBegins() + RESERVE && state <= fixed + LEAST_PACKED + ABOUT;
+        if (fixed > STEP_3 || state > Bound.BUDGETS) {
+            boolean isInherited = fixed <= reserveBegins() + RESERVE && state <= fixed + LEAST_PACKED + BEYOND_STEP_3;
             excuse(FloodExcuse.INHERITED_STATE_BEYOND_STEP_3, isInherited, "the state has " + state + " budgets");
         }
         if (sensors > SENSORS + RESERVE) {
@@ -492,6 +536,12 @@ final class FloodRun implements AutoCloseable {
             excuse(FloodExcuse.INHERITED_SENSORS, areInherited, "the sensors have " + sensors + " budgets");
         }
         checkThatFailoverFits();
+    }
+
+    private void checkThatTheTickHasCut() {
+        double packed = broker.logs.stream().mapToLong(FakeLog::packedBytes).sum() / budgetBytes;
+        double room = Math.max(LEAST_PACKED, STEP_3 - broker.fixedBytes() / budgetBytes);
+        assertTrue(packed <= room, "a tick has left " + packed + " budgets packed, with room for " + room);
     }
 
     /** A lone broker loads what each coordinator has admitted from its part of the reserve. */
@@ -520,6 +570,10 @@ final class FloodRun implements AutoCloseable {
             Write write = active.remove();
             if (write.idleMs > nowMs() && !write.log.has(write.producerId)) {
                 forgottenActive++;
+                assertTrue(cutBeyondStep3Ms >= write.timeMs, "an active entry was forgotten below step 3");
+                assertTrue(
+                        cutAsFullTopicMs.getOrDefault(write.log.topic(), Long.MIN_VALUE) >= write.timeMs,
+                        "a small topic has lost an active entry");
                 excuses.add(lastResortUntilMs.keySet().stream()
                         .filter(excuse -> write.timeMs <= lastResortUntilMs.get(excuse))
                         .findFirst()
@@ -557,6 +611,7 @@ final class FloodRun implements AutoCloseable {
     private void checkThatAllEnds() {
         broker.beforeWrite = (log, id) -> {};
         copied.clear();
+        broker.machine.liveBytes = 0;
         long lifeMs = scenario.ms(scenario.transactionalIdWindows());
         broker.logs.forEach(log -> log.expirationMs = lifeMs);
         for (long leftMs = lifeMs + scenario.ms(scenario.transactionWindows() + 2);

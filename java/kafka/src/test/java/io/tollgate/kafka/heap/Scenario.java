@@ -73,7 +73,9 @@ record Scenario(
         /** This broker gets a replica of a topic that has leaked for long. */
         REASSIGNMENT,
         /** It starts with empty disks, and copies all that was ever written. */
-        REPLACEMENT
+        REPLACEMENT,
+        /** Something else than producer state fills the heap, until the floods have ended. */
+        FULL_HEAP
     }
 
     record Topic(String name, int partitions, int replicas, boolean isCompacted) {}

@@ -59,7 +59,8 @@ final class Partition {
 
     /** The cleaner keeps an empty batch for each entry, so a missing entry would part the logs. */
     boolean canBeCompacted() {
-        return !histories.hasNegativeTimes() && !excuses.useIf(!cleanersAgree, Excuse.NO_COMPACTION);
+        return !excuses.useIf(histories.hasNegativeTimes(), Excuse.NEGATIVE_TIMES)
+                && !excuses.useIf(!cleanersAgree, Excuse.NO_COMPACTION);
     }
 
     /** Whether the twins may give this producer different answers. */
