@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * The packed entries of one log: a run of blocks that is sorted by producer ID. It never changes.
@@ -63,9 +64,12 @@ public final class PackedEntries {
         return heapBytes;
     }
 
-    /** The part of that which no block takes. */
-    public long indexBytes() {
-        return (long) pages.size() * Page.OVERHEAD_BYTES;
+    /** At least what the matching blocks take, with their index. */
+    public long mostBytesWith(Predicate<Summary> matches) {
+        return pages.stream()
+                .filter(matches)
+                .mapToLong(page -> page.mostBytesWith(matches))
+                .sum();
     }
 
     /** A new list, in the order of the IDs. */
@@ -75,12 +79,10 @@ public final class PackedEntries {
         return blocks;
     }
 
-    public List<Block> blocksWith(Predicate<Summary> matches) {
+    public Stream<Block> blocksWith(Predicate<Summary> matches) {
         return pages.stream()
                 .filter(matches)
-                .flatMap(page -> page.blocks().stream())
-                .filter(matches)
-                .toList();
+                .flatMap(page -> page.blocks().stream().filter(matches));
     }
 
     /** The entry that expires last, or null. Of several, it is the one with the highest ID. */

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.pack;
 
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Neighbouring blocks. It never changes. Pages keep a change from copying the list of all blocks.
@@ -18,7 +19,7 @@ record Page(
     static final int MOST_BLOCKS = 128;
 
     /** This object, its list and its place in the run, without compressed pointers. */
-    static final int OVERHEAD_BYTES = 80 + 32 + 16 + 8;
+    private static final int OVERHEAD_BYTES = 80 + 32 + 16 + 8;
 
     static Page of(List<Block> blocks) {
         long count = 0;
@@ -44,6 +45,15 @@ record Page(
                 newestTimeMs,
                 plainRank,
                 transactionalRank);
+    }
+
+    /** If both ends match, it counts in full. That spares a large heap a visit to each block. */
+    long mostBytesWith(Predicate<Summary> matches) {
+        if (matches.test(blocks.get(0)) && matches.test(blocks.get(blocks.size() - 1))) {
+            return heapBytes;
+        }
+        return OVERHEAD_BYTES
+                + blocks.stream().filter(matches).mapToLong(Block::heapBytes).sum();
     }
 
     long lastId() {

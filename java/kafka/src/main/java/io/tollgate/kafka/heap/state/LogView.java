@@ -8,8 +8,8 @@ import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.pack.Summary;
-import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * One log's packed entries at one moment, and all that decides which may go. It never changes. Do
@@ -60,14 +60,13 @@ public record LogView(
 
     /**
      * An upper bound, because a block counts in full if one of its entries may go. But it is 0 if
-     * no entry may go, or the ladder would never get past this rung.
+     * no entry may go, or the ladder would never get past this rung. To find that out, it usually
+     * decodes one block. It decodes more only where old timestamps come with new offsets.
      */
     public long evictableBytes(Scope scope) {
-        List<Block> blocks = packed.blocksWith(part -> mayHaveEvictable(scope, part));
-        if (blocks.isEmpty()
-                || blocks.stream().flatMap(block -> block.entries().stream()).noneMatch(evictable(scope))) {
-            return 0;
-        }
-        return packed.indexBytes() + blocks.stream().mapToLong(Block::heapBytes).sum();
+        Predicate<Summary> mayHave = part -> mayHaveEvictable(scope, part);
+        long bytes = packed.mostBytesWith(mayHave);
+        Stream<PackedEntry> entries = packed.blocksWith(mayHave).flatMap(block -> block.entries().stream());
+        return bytes > 0 && entries.anyMatch(evictable(scope)) ? bytes : 0;
     }
 }

@@ -184,9 +184,9 @@ class EvictionTest {
     void no_summary_hides_an_entry_that_may_go() {
         forEachSeed(drawn -> drawn.views.forEach(view -> {
             for (Scope scope : Scope.values()) {
-                Stream<PackedEntry> found =
-                        view.packed().blocksWith(part -> view.mayHaveEvictable(scope, part)).stream()
-                                .flatMap(block -> block.entries().stream());
+                Stream<PackedEntry> found = view.packed()
+                        .blocksWith(part -> view.mayHaveEvictable(scope, part))
+                        .flatMap(block -> block.entries().stream());
                 assertEquals(
                         Entries.of(view.packed()).stream()
                                 .filter(view.evictable(scope))
