@@ -18,7 +18,7 @@ TEST_WAITS := test-java
 CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients test-rust-long test-loom test-search test-c-all
 CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-schedules test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
-ALL_WAITS := test-java-all test-schedules test-demo test-deploy test-kafka-suite
+ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
 # All targets are commands, except the files that are built.
@@ -289,6 +289,10 @@ test-policy: engine-jni
 test-schedules: engine-jni
 	scripts/check-schedules
 
+# Plants faults in the agent, and expects those races to fail.
+test-planted-faults: engine-jni
+	scripts/plant-faults
+
 # The alerts in simulated weeks from 1,000 fresh seeds, in about a minute. SEEDS and SEED as above.
 test-weeks: engine-jni
 	scripts/maven test -am -pl kafka $(ANY_TESTS) -Dtest=RandomWeeksTest -Dunit.jvm=-XX:+UseSerialGC \
@@ -391,8 +395,8 @@ test-start-cost: engine-jni reports ## docs/measurements.md: a broker's start an
 	$(IT) -Dit.test=StartCost
 
 # HEAP_MB is the guarded broker's heap beside a million entries.
-HEAP_COSTS := HeapBytes,HeapAppend,HeapMillion,HeapNeighbour,HeapCollector,HeapFloodCost,HeapThread
-test-heap-cost: engine-jni reports ## docs/measurements.md: what packing costs, in about ten minutes; TEST=HeapBytes measures one part
+HEAP_COSTS := HeapBytes,HeapAppend,HeapMillion,HeapNeighbour,HeapCollector,HeapFloodCost,HeapThread,HeapHelp
+test-heap-cost: engine-jni reports ## docs/measurements.md: what packing and forgetting cost, in a quarter of an hour; TEST=HeapBytes measures one part
 	$(IT) '-Dit.test=$(or $(TEST),$(HEAP_COSTS))' $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB))
 
 # HEAP_MB replaces the smallest heap that a short trial finds.
