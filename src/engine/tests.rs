@@ -297,6 +297,25 @@ fn swaps_of(calls: impl FnOnce()) -> u64 {
     SWAPS.get() - before
 }
 
+/// The period has several layers, so most keys fail the quick test. A swap can fail, and its call
+/// would begin again.
+#[test]
+#[cfg(target_os = "linux")]
+fn a_recent_key_takes_no_swap_while_a_layer_goes_back_to_the_system() {
+    let engine = Engine::new(Config::builder().seed(7).max_memory_bytes(1 << 36).build().unwrap());
+    let [alice, bob] = ["alice", "bob"].map(|name| engine.intern(name, 0));
+    let keys: Vec<_> = (0..20_000).collect();
+    keys.iter().for_each(|&key| _ = engine.track(alice, key, 0));
+    assert!(engine.stats(alice, 0).unwrap().layers > 1);
+    (0..100).for_each(|key| _ = engine.track_expecting(bob, key, 10_000_000, 0));
+    engine.reset("bob", 0);
+
+    assert_eq!(swaps_of(|| keys.iter().for_each(|&key| _ = engine.track(alice, key, 0))), 0);
+    assert_eq!(swaps_of(|| engine.track_many(alice, &keys, 0, &mut vec![Decision::Stale; keys.len()])), 0);
+    let new_keys = || (20_000..20_010).for_each(|key| _ = engine.track(alice, key, 0));
+    assert_eq!(swaps_of(new_keys), 1, "new keys give the layer back");
+}
+
 /// A tenant that has grown replaces a key in each period, and renews the others.
 #[test]
 fn no_new_key_renewal_or_end_takes_a_swap() {

@@ -67,19 +67,18 @@ impl Engine {
             decisions.fill(Decision::Stale);
             return;
         };
-        let mut were_all_recent = true;
+        let mut has_recorded = false;
         for (keys, decisions) in keys.chunks(GROUP).zip(decisions.chunks_mut(GROUP)) {
             let known = self.count_recent(&call, keys);
             decisions[..known].fill(Decision::Known);
             call.count_known(known);
             if known < keys.len() {
-                self.decide_rest(call, &keys[known..], &mut decisions[known..]);
-                were_all_recent = false;
+                self.decide_rest(call, &keys[known..], &mut decisions[known..], &mut has_recorded);
             }
         }
         // The engine's memory counts no list of pending keys, so none may outlive its call. Recent
         // keys make none, and their call must stay wait-free.
-        if !were_all_recent {
+        if has_recorded {
             self.retry(id, 0, |view| (!view.has_pending_keys() || view.replace(view.copy())).then_some(()));
         }
     }
@@ -100,7 +99,7 @@ impl Engine {
     }
 
     #[inline(never)]
-    fn decide_rest(&self, call: Call<'_>, keys: &[u64], decisions: &mut [Decision]) {
+    fn decide_rest(&self, call: Call<'_>, keys: &[u64], decisions: &mut [Decision], has_recorded: &mut bool) {
         let hashed = &mut [HashedKey::default(); GROUP][..keys.len()];
         for (hashed, &key) in hashed.iter_mut().zip(keys) {
             *hashed = self.hashed(key);
@@ -113,8 +112,8 @@ impl Engine {
                 return decisions[decided..].fill(Decision::Stale);
             };
             hashed[decided..].iter().take(PREFETCHED_KEYS).for_each(|&key| principal.prefetch(key));
-            match self.decide_together(&call, &view, principal, &hashed[decided..], &mut decisions[decided..])
-            {
+            let rest = &mut decisions[decided..];
+            match self.decide_together(&call, &view, principal, &hashed[decided..], rest, has_recorded) {
                 0 => {
                     let key = hashed[decided];
                     decisions[decided] = self.decision(self.decide(call, loaded, key), key.hash.spread());
@@ -135,6 +134,7 @@ impl Engine {
         principal: &Published,
         keys: &[HashedKey],
         decisions: &mut [Decision],
+        has_recorded: &mut bool,
     ) -> usize {
         if keys.len() == 1 || view.table().is_some() {
             return 0;
@@ -149,6 +149,7 @@ impl Engine {
             }
             let state = next.as_ref().map_or(**view, |next| State::of_unpublished(next, view.window));
             let Ok(plan) = state.plan(key, call.ask, &Attempt::default()) else { break };
+            *has_recorded |= plan.records_key();
             match &plan {
                 Plan::SetBits(found) => set_bits(view, key, *found),
                 Plan::Record(record) => {
@@ -163,7 +164,9 @@ impl Engine {
             return 0;
         }
         counts.publish(call, view);
-        self.budget.releases().step();
+        if *has_recorded {
+            self.budget.releases().step();
+        }
         decided
     }
 }

@@ -52,6 +52,13 @@ pub(crate) enum Plan {
     Record(Record),
 }
 
+impl Plan {
+    #[inline(always)]
+    pub(crate) fn records_key(&self) -> bool {
+        matches!(self, Self::SetBits(_) | Self::Record(_))
+    }
+}
+
 #[derive(Clone, Copy)]
 pub(crate) struct Record {
     key: u64,
