@@ -162,7 +162,7 @@ impl Target {
         let _ = try_lock(&file);
         // The storage may have no owners, and a container may forbid the change.
         #[cfg(unix)]
-        let _ = self.hand_over(&file);
+        let _ = self.hand_over(&file, &temporary);
         let replaced = fill(file, &temporary, bytes).and_then(|()| {
             disk("rename").and_then(|()| fs::rename(&temporary, self.path())).map_err(advice::for_rename)
         });
@@ -176,14 +176,31 @@ impl Target {
     /// Root gives its new file to the owner of the old one, or else of the folder. Other users do
     /// not even try, because a sandbox may kill them for that call.
     #[cfg(unix)]
-    fn hand_over(&self, file: &File) -> io::Result<()> {
+    fn hand_over(&self, file: &File, path: &Path) -> io::Result<()> {
         use std::os::unix::fs::{fchown, MetadataExt};
         const ROOT: u32 = 0;
         disk("stat")?;
         let old = fs::metadata(self.path()).or_else(|_| fs::metadata(&self.folder))?;
-        if old.uid() != ROOT && file.metadata()?.uid() == ROOT {
-            disk("chown")?;
-            fchown(file, Some(old.uid()), Some(old.gid()))?;
+        let new = file.metadata()?;
+        if old.uid() == ROOT || new.uid() != ROOT {
+            return Ok(());
+        }
+        disk("chown")?;
+        fchown(file, Some(old.uid()), Some(old.gid()))?;
+        // In a container, root may have no rights to the files of others. Then it keeps its own.
+        self.check_access(file, path).or_else(|_| fchown(file, Some(ROOT), Some(new.gid())))
+    }
+
+    /// Fails if this process could not read or rename a file that it has given away.
+    #[cfg(unix)]
+    fn check_access(&self, file: &File, path: &Path) -> io::Result<()> {
+        use std::os::unix::fs::MetadataExt;
+        const STICKY: u32 = 0o1000;
+        disk("open").and_then(|()| File::open(path))?;
+        if fs::metadata(&self.folder)?.mode() & STICKY != 0 {
+            // In such a folder, a rename takes the same right as a change of the mode.
+            disk("chmod")?;
+            file.set_permissions(file.metadata()?.permissions())?;
         }
         Ok(())
     }

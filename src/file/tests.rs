@@ -6,7 +6,7 @@ use rustix::io::Errno;
 use std::cell::{Cell, RefCell};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::{chown, symlink, MetadataExt};
+use std::os::unix::fs::{chown, symlink, MetadataExt, PermissionsExt};
 use std::panic::{catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
@@ -276,6 +276,24 @@ fn root_leaves_the_file_to_its_owner_and_a_new_one_to_the_folders() {
     fs::remove_file(folder.0.join("volume/saved")).unwrap();
     assert_eq!(access_after_save(), (54_323, 54_324, 0o600));
     assert_eq!(refusing("chown", Errno::PERM, access_after_save).0, 0);
+}
+
+#[test]
+fn root_keeps_a_file_that_it_could_not_read_or_rename_as_another_users() {
+    const USER: u32 = 54_321;
+    for (call, mode, owner) in
+        [("open", 0o777, 0), ("chmod", 0o1777, 0), ("chmod", 0o777, USER), ("none", 0o1777, USER)]
+    {
+        let folder = Folder::new("confined");
+        if chown(folder.link(), Some(USER), None).is_err() {
+            eprintln!("skipped: this test needs root");
+            return;
+        }
+        fs::set_permissions(folder.0.join("volume"), fs::Permissions::from_mode(mode)).unwrap();
+        refusing(call, Errno::PERM, || folder.save(1)).unwrap();
+        assert_eq!(fs::metadata(folder.link()).unwrap().uid(), owner, "{call}, {mode:o}");
+        assert_eq!((folder.saved(), folder.leftovers()), (1, 0));
+    }
 }
 
 /// The first save stops until the second has returned, or has evidently had to wait.
