@@ -150,8 +150,7 @@ impl Config {
         Self { window_ms, is_for_key_limiter: true, ..self }
     }
 
-    /// Nobody calls `sweep` on such an engine, and it has no layers to evict. So it sweeps a few
-    /// slots when it runs out of slots or memory.
+    /// Such an engine has no layers to evict, and its limiter sweeps when it runs out of room.
     pub(crate) fn is_for_key_limiter(&self) -> bool {
         self.is_for_key_limiter
     }

@@ -62,8 +62,6 @@ pub struct Engine {
     shortage: Shortage,
     /// On a cache line of its own, because each call reads it.
     time: CachePadded<EngineTime>,
-    /// How many slots `sweep_for_room` has visited. Relaxed, because any value is safe.
-    swept_for_room: AtomicU64,
     overflow_interns: AtomicU64,
     evicted_layers: AtomicU64,
     ignored_sources: AtomicU64,
@@ -101,7 +99,6 @@ impl Engine {
             time: CachePadded::new(EngineTime::new(config.monotonic_clock())),
             config,
             budget,
-            swept_for_room: AtomicU64::new(0),
             overflow_interns: AtomicU64::new(0),
             evicted_layers: AtomicU64::new(0),
             refused_for_memory: AtomicU64::new(0),
@@ -154,9 +151,6 @@ impl Engine {
     }
 
     fn add_principal(&self, name: &str, window: Window) -> Option<PrincipalId> {
-        if self.config.is_for_key_limiter() && self.is_short_of_slots() {
-            self.sweep_for_room();
-        }
         let changes = self.limits.changes();
         let limits = self.limits.of(name);
         let first_keys = Principal::first_keys_for(limits.key_limit, &self.config);

@@ -373,7 +373,7 @@ fn an_active_key_takes_no_swap_while_other_tenants_expire() {
         assert_eq!(swaps_of(|| (0..100).for_each(|_| limiter.check(7, 0).unwrap())), 0);
     }
     assert!((100..200).all(|tenant| swaps_of(|| limiter.check(tenant, 0).unwrap()) <= 3));
-    assert_eq!(limiter.tenants(), 101);
+    assert_eq!(limiter.engine.principal_count(), 101);
 }
 
 /// To look at a slot is a step.
@@ -387,6 +387,18 @@ fn no_call_of_a_full_limiter_looks_at_all_tenants() {
     }
     assert!(steps_of(|| assert!(limiter.check("late", 0).is_err())) < 250);
     assert_eq!(steps_of(|| assert_eq!(limiter.tenants(), 500)), 0);
+}
+
+/// Two rounds fall due in a period of 20 minutes.
+#[test]
+fn a_refusal_in_a_full_limiter_sweeps_only_for_the_time_since_the_last_one() {
+    let limiter = KeyLimiter::builder().key_limit(1).max_tenants(6_000).build().unwrap();
+    let insert = |tenant, now_ms| limiter.insert_at(Key::Integer(tenant), Key::Integer(0), now_ms);
+    assert!((0..6_000).all(|tenant| insert(tenant, 0).is_ok()));
+    let steps_at = |now_ms| steps_of(|| assert!(insert(6_000, now_ms).is_err()));
+    assert!((0..1_500).all(|second| steps_at(1_000 * second) < 250));
+    assert!(steps_at(HOUR) < 3 * 6_000, "a pause costs one round");
+    assert!(steps_at(HOUR) < 250);
 }
 
 #[test]

@@ -159,7 +159,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_forget(
     }
 }
 
-/// Counts the tenants, including idle ones that are not dropped yet. Returns 0 for NULL.
+/// Counts the tenants, after the cleanup that is due. That can visit them all. Returns 0 for NULL.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_tenants(limiter: *const tollgate_key_limiter) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.

@@ -87,10 +87,13 @@ impl KeyLimiter {
         let full = |_| self.too_many_own_limits();
         match change {
             Change::SetKeyLimit(keys) => {
-                engine.set_key_limit(name, engine_key_limit(keys), now_ms).map_err(full)?;
+                let set = || engine.set_key_limit(name, engine_key_limit(keys), now_ms);
+                self.sweeper.with_room(engine, set).map_err(full)?;
             }
             Change::ClearKeyLimit => engine.clear_key_limit(name, now_ms),
-            Change::SetQuota(quota) => engine.set_quota(name, quota, now_ms).map_err(full)?,
+            Change::SetQuota(quota) => {
+                self.sweeper.with_room(engine, || engine.set_quota(name, quota, now_ms)).map_err(full)?;
+            }
             Change::ClearQuota => engine.clear_quota(name, now_ms),
             Change::Reset => engine.reset(name, now_ms),
         }

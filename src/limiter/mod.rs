@@ -17,14 +17,11 @@ use crate::engine::Outcome;
 use crate::key::{Key, ToKey};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 use crate::time::source::Clock;
-use crate::{file, snapshot, Engine, Refusal, Restored};
+use crate::{file, snapshot, Engine, PrincipalId, Refusal, Restored};
 use std::path::Path;
 use std::{fmt, io};
 use sweeper::Sweeper;
 use tenant::NameBuffer;
-
-/// A call that finds no room takes up to so many steps of a sweep that is due.
-const MOST_STEPS_FOR_ROOM: u32 = 32;
 
 /// Limits each tenant's active keys, its new keys per hour, or both. Any number of threads may
 /// share it.
@@ -62,9 +59,9 @@ impl KeyLimiter {
 
     fn new(engine: Engine, clock: Clock, restored: Restored) -> Self {
         Self {
+            sweeper: Sweeper::new(&engine),
             engine: Box::new(engine),
             clock,
-            sweeper: Sweeper::default(),
             restored,
             refused_for_room: AtomicU64::new(0),
         }
@@ -100,28 +97,42 @@ impl KeyLimiter {
 
     /// Returns whether the key was new.
     fn decide(&self, name: &str, key: u64, now_ms: u64) -> Result<bool, Refused> {
-        let mut steps = 0;
-        loop {
-            let refused = |reason, retry_after_ms| Err(Refused { reason, retry_after_ms });
-            let reason = match self.engine.check(name, key, now_ms) {
-                Some(Outcome::Admitted) => {
-                    self.sweeper.step_if_due(&self.engine, now_ms);
-                    return Ok(true);
-                }
-                Some(Outcome::Refused(Refusal::Quota, by)) => return refused(Reason::Quota, by.wait_ms),
-                Some(Outcome::Refused(Refusal::KeyLimit, by)) => {
-                    return refused(Reason::KeyLimit, by.wait_ms)
-                }
-                Some(Outcome::Refused(..)) => Reason::Memory,
-                Some(_) => return Ok(false),
-                None => Reason::TooManyTenants,
-            };
-            if steps == MOST_STEPS_FOR_ROOM || !self.sweeper.step_if_due(&self.engine, now_ms) {
-                self.refused_for_room.fetch_add(1, Relaxed);
-                return refused(reason, self.engine.config().layer_period_ms());
+        let outcome = match self.engine.check(name, key, now_ms) {
+            None | Some(Outcome::Refused(Refusal::Memory, _)) => self.check_with_room(name, key, now_ms)?,
+            Some(outcome) => outcome,
+        };
+        let refused = |reason, retry_after_ms| Err(Refused { reason, retry_after_ms });
+        match outcome {
+            Outcome::Admitted => {
+                self.sweeper.after_new_key(&self.engine);
+                Ok(true)
             }
-            steps += 1;
+            Outcome::Refused(Refusal::Quota, by) => refused(Reason::Quota, by.wait_ms),
+            Outcome::Refused(_, by) => refused(Reason::KeyLimit, by.wait_ms),
+            _ => Ok(false),
         }
+    }
+
+    /// For a new tenant, or a key that has found no memory.
+    #[inline(never)]
+    fn check_with_room(&self, name: &str, key: u64, now_ms: u64) -> Result<Outcome, Refused> {
+        let engine = &self.engine;
+        self.sweeper.hurry_if_nearly_full(engine);
+        let attempt = || {
+            // A reset may drop the tenant before its key is decided.
+            while engine.intern(name, now_ms) != PrincipalId::OVERFLOW {
+                match engine.check(name, key, now_ms) {
+                    Some(Outcome::Refused(Refusal::Memory, _)) => return Err(Reason::Memory),
+                    Some(outcome) => return Ok(outcome),
+                    None => {}
+                }
+            }
+            Err(Reason::TooManyTenants)
+        };
+        self.sweeper.with_room(engine, attempt).map_err(|reason| {
+            self.refused_for_room.fetch_add(1, Relaxed);
+            Refused { reason, retry_after_ms: engine.config().layer_period_ms() }
+        })
     }
 
     /// Returns whether a key is active. Unlike [`check`](Self::check), this admits, charges and
@@ -183,15 +194,20 @@ impl KeyLimiter {
         self.restored
     }
 
-    /// Counts the tenants, including idle ones that are not dropped yet.
+    /// Counts the tenants. An expired one counts for up to a third of a window more.
+    ///
+    /// Like [`memory_bytes`](Self::memory_bytes) and [`for_each_tenant`](Self::for_each_tenant),
+    /// this first does the cleanup that is due. In a quiet limiter, that can visit every tenant.
     #[must_use]
     pub fn tenants(&self) -> u64 {
+        self.sweeper.catch_up(&self.engine, self.clock.now_ms());
         self.engine.principal_count().into()
     }
 
     /// Returns the bytes that count against `max_memory_bytes` now.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
+        self.sweeper.catch_up(&self.engine, self.clock.now_ms());
         self.engine.memory_bytes()
     }
 
@@ -205,7 +221,7 @@ impl KeyLimiter {
 impl fmt::Debug for KeyLimiter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("KeyLimiter")
-            .field("memory_bytes", &self.memory_bytes())
+            .field("memory_bytes", &self.engine.memory_bytes())
             .field("refused_for_room", &self.refused_for_room())
             .finish_non_exhaustive()
     }

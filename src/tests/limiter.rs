@@ -195,3 +195,18 @@ fn a_small_tenant_is_not_refused_for_memory_that_a_large_one_has_taken() {
         assert_eq!(limiter.usage("large").active_keys, large as u64);
     }
 }
+
+#[test]
+fn all_threads_find_the_room_that_one_of_them_has_freed() {
+    let clock = TestClock::default();
+    let limiter = builder(&clock).key_limit(u64::MAX).max_memory_bytes(1 << 20).build().unwrap();
+    for _ in 0..10 {
+        assert!((0..200_000).any(|key| limiter.check("flood", key).is_err()));
+        // The tenant stays, so its table must shrink page by page.
+        for _ in 0..2 {
+            clock.pass(WINDOW_MS);
+            limiter.check("flood", 0).unwrap();
+        }
+        in_threads(|tenant| (0..2_000).for_each(|key| limiter.check(tenant, key).unwrap()));
+    }
+}

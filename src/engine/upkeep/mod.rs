@@ -140,7 +140,7 @@ impl Engine {
             return Some(reserved);
         }
         let now_ms = self.time.latest_ms();
-        if self.shortage.is_fresh(now_ms) {
+        if self.config.is_for_key_limiter() || self.shortage.is_fresh(now_ms) {
             return None;
         }
         let is_known_to_be_short = self.shortage.is_noted();
@@ -191,11 +191,6 @@ impl Engine {
         let mut eviction = Eviction::Unhindered;
         if self.budget.will_fit(wanted) {
             return eviction;
-        }
-        if self.config.is_for_key_limiter() {
-            // It has no layer to evict, and a search of all tenants would take long.
-            self.sweep_for_room();
-            return Eviction::HasSpared;
         }
         let mut by_size = BinaryHeap::new();
         let victim_of = |id: PrincipalId| Some((self.view(id, |view| victim(view))??, id.raw()));

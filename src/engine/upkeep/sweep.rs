@@ -2,18 +2,13 @@
 
 use crate::engine::keys::table::FINGERPRINT_BITS;
 use crate::engine::principal::{PrincipalId, View};
+use crate::engine::registry::Slot;
 use crate::engine::Engine;
 use crate::stats::Swept;
-use crate::sync::Ordering::Relaxed;
 
 /// A cursor has the number of a slot, and below it the high bits of a fingerprint in its table.
 const CURSORS_OF_A_SLOT: u64 = 1 << 40;
 const FINGERPRINTS_OF_A_CURSOR: u64 = (1 << FINGERPRINT_BITS) / CURSORS_OF_A_SLOT;
-/// A call that is short of room visits so many slots. So a round ends before new principals have
-/// taken a 32nd of them.
-const SLOTS_FOR_ROOM: u64 = 32;
-/// The slots are short when no more than this part of them is free.
-const FEW_SLOTS_DIVISOR: u32 = 8;
 
 impl Engine {
     /// Drops expired layers and idle principals. Call it once per layer period.
@@ -32,8 +27,8 @@ impl Engine {
     /// the next cursor, or `None` at the end of the round.
     pub(crate) fn sweep_step(&self, cursor: u64, swept: &mut Swept) -> Option<u64> {
         let start = cursor - cursor % CURSORS_OF_A_SLOT;
-        let id = self.registry.slot_at((cursor / CURSORS_OF_A_SLOT) as usize)?.handle();
-        if let Some(id) = id {
+        let slot = self.registry.slot_at((cursor / CURSORS_OF_A_SLOT) as usize)?;
+        if let Some(id) = self.worth_sweeping(&slot) {
             self.drop_expired(id, swept);
             if let Some(next) = self.shrink_page(id, (cursor - start) * FINGERPRINTS_OF_A_CURSOR) {
                 return Some(start + next.div_ceil(FINGERPRINTS_OF_A_CURSOR));
@@ -42,21 +37,17 @@ impl Engine {
         Some(start + CURSORS_OF_A_SLOT)
     }
 
-    pub(crate) fn is_short_of_slots(&self) -> bool {
-        let slots = self.config.max_principals();
-        self.registry.principal_count() >= slots - slots / FEW_SLOTS_DIVISOR
+    pub(crate) fn is_between_slots(cursor: u64) -> bool {
+        cursor.is_multiple_of(CURSORS_OF_A_SLOT)
     }
 
-    /// Frees what has expired in the next few slots, because the regular sweep may be a whole
-    /// period away. It copies no page.
-    #[cold]
-    pub(crate) fn sweep_for_room(&self) {
-        let slots = self.registry.slot_count() as u64;
-        let first = self.swept_for_room.fetch_add(SLOTS_FOR_ROOM, Relaxed) % slots;
-        let numbers = first..first + SLOTS_FOR_ROOM.min(slots);
-        for id in numbers.filter_map(|number| self.registry.slot_at((number % slots) as usize)?.handle()) {
-            self.drop_expired(id, &mut Swept::default());
-        }
+    /// The principal of a slot, unless it has nothing to free. Most have not, and take one load.
+    fn worth_sweeping(&self, slot: &Slot) -> Option<PrincipalId> {
+        let loaded = slot.load();
+        let id = loaded.as_deref()?.id();
+        let view = self.view_of(slot, &loaded, id, self.window(0))?;
+        let has_grown = view.table().is_some_and(|table| table.bytes(view.window) > 0);
+        (slot.is_idle(view.window) || has_grown || view.has_expired_parts()).then_some(id)
     }
 
     /// Drops a principal, or else its expired parts, with one swap.

@@ -543,7 +543,7 @@ public final class KeyLimiter extends NativeObject {
         }
     }
 
-    /** Counts the tenants, including idle ones that are not dropped yet. */
+    /** Counts the tenants, after the cleanup that is due. That can visit them all. */
     public long tenants() {
         ensureOpen();
         try {
