@@ -9,14 +9,18 @@
 //! "TOLLGATE"  version u32  seed u64  taken_ms u64  lead_ms u64  period_ms u64
 //! principals: [ name, is_overflow u8, has_spare_slot u8, last_call u64,
 //!               known admitted throttled re_recorded ghost_hits u64,
-//!               tokens f64 (NaN: no quota), reserve f64,
-//!               per_hour burst f64 (of these tokens), is_own_quota u8,
-//!               taken: [ last_ms u64, count u64 ] (of a windowed quota), open u8,
+//!               balance, has_set_aside u8, if so ( since_ms until_ms charged u64, balance ),
+//!               open u8,
 //!               small: [ key u64, recorded_ms u64 ],
 //!               layers: [ start_ms capacity growth recorded moved salt u64, words: [ u64 ] ],
+//!               first_keys room_keys room_bytes u64 (what the table has paid for),
 //!               periods: [ start_ms u64 ] (of the table),
 //!               pages: [ first u64, keys: [ age << 53 | fingerprint u64 ] ] ]
+//! limits_bytes u64 (the memory of the limits of names)
 //! XXH3-64 of all before
+//!
+//! balance: tokens f64 (NaN: no quota), reserve f64, per_hour burst f64 (of these tokens),
+//!          is_own_quota u8, taken: [ last_ms u64, count u64 ] (of a windowed quota)
 //! ```
 //!
 //! The bits of a layer only mean something under the seed with which they were set. So the snapshot
@@ -36,7 +40,7 @@ use xxhash_rust::xxh3::xxh3_64;
 pub(crate) const MAGIC: &[u8; 8] = b"TOLLGATE";
 /// Raise it when a snapshot holds something new. Read that with [`Reader::number_since`], so that
 /// older snapshots still open.
-pub(crate) const VERSION: u32 = 6;
+pub(crate) const VERSION: u32 = 7;
 const OLDEST_VERSION: u32 = 2;
 
 /// Why the bytes of a snapshot were refused.

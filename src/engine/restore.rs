@@ -1,9 +1,10 @@
 //! Saves an engine to a snapshot and restores it. src/snapshot.rs has the format.
 //!
 //! Principals are saved one by one while calls go on, and a restore builds them without a swap. It
-//! gives slots to all names first. Then it shares out the memory that is left in rounds: the newest
-//! layer of each principal, then the next of each, and so on. Within a round, the principal that
-//! has least comes first.
+//! gives slots to all names first, and keeps memory free for their limits. Then it shares out what
+//! is left in rounds: the newest layer of each principal, then the next of each, and so on. Within
+//! a round, the principal that has least comes first. Last, the tables get their unused room back.
+//! So under the same memory limit, each principal has the memory that it had.
 
 use super::keys::{table::SLICES, SavedKeys};
 use super::principal::{Principal, PrincipalId};
@@ -98,6 +99,7 @@ impl Engine {
             principals.extend(self.read_principal(reader, head, window, &mut names, &mut restored)?);
             Some(())
         })?;
+        self.limits.kept_free = self.reserve_without_eviction(reader.number_since(7)?);
         if !reader.rest.is_empty() {
             return None;
         }
@@ -106,23 +108,36 @@ impl Engine {
             let whole = keys.layers_in(*parts);
             restored.layers += whole as u64;
             restored.layers_left_out += (keys.layers() - whole) as u64;
-            let first_keys = principal.first_keys.into();
-            principal.keys = keys.restore(*parts, first_keys, head, window, &self.budget)?;
+            principal.keys = keys.restore(*parts, head, window, &self.budget)?;
         }
-        // All tables get their spare bytes, or none. If they took the last of a short memory, the
-        // host could not set its limits again.
-        let tables = principals.iter().filter_map(|saved| saved.principal.keys.table());
-        let has_spare_bytes = self
-            .budget
-            .has_free(tables.map(|table| table.bytes(window) + table.top_up(window).wanted_bytes).sum());
+        self.reserve_tables(&mut principals, window)?;
         for Saved { mut principal, last_call_ms, .. } in principals {
-            if let Some(table) = principal.keys.table_mut() {
-                let resize = if has_spare_bytes { table.top_up(window) } else { table.same_size(window) };
-                table.reserve_anew(resize, &self.budget, window)?;
-            }
+            // Only now, because a higher key limit takes memory that is free.
+            self.set_limits(&mut principal, self.limits.defaults(), window);
             self.registry.insert(principal, last_call_ms)?;
         }
         Some(restored)
+    }
+
+    /// All tables get their unused room, or none.
+    fn reserve_tables(&self, principals: &mut [Saved<'_>], window: Window) -> Option<()> {
+        let bytes_with_room = |saved: &Saved<'_>| {
+            let table = saved.principal.keys.table()?;
+            Some(table.bytes(window) + saved.keys.table.old_size(table, window).wanted_bytes)
+        };
+        let all_fit = self.budget.has_free(principals.iter().filter_map(bytes_with_room).sum());
+        for Saved { principal, keys, .. } in principals {
+            if let Some(table) = principal.keys.table_mut() {
+                let resize =
+                    if all_fit { keys.table.old_size(table, window) } else { table.same_size(window) };
+                table.reserve_anew(resize, &self.budget, window)?;
+            }
+        }
+        Some(())
+    }
+
+    fn reserve_without_eviction(&self, bytes: u64) -> Option<NameMemory> {
+        Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?))
     }
 
     /// `Some(None)` if the principal is left out.
@@ -139,16 +154,20 @@ impl Engine {
         let rows = if reader.version >= 5 && reader.flag()? { Rows::MainOrSpare } else { Rows::Main };
         let [last_call_ms, known, admitted, throttled, re_recorded, ghost_hits] = reader.numbers()?;
         let kept_ms = head.taken_ms..window.now_ms + window.window_ms;
-        let gate = Gate::read(reader, self.config.limiter_config(), self.config.default_quota(), kept_ms)?;
-        let keys = SavedKeys::read(reader, head, window)?;
-        // A restore evicts nothing, and leaves out a name that comes twice.
-        let reserve =
-            |bytes| Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?));
+        let mut gate =
+            Gate::read(reader, self.config.limiter_config(), self.config.default_quota(), kept_ms)?;
+        gate.end_wait(last_call_ms);
+        if !window.is_live(last_call_ms) && !is_overflow {
+            gate.renew_if_full(window.now_ms);
+        }
+        let keys =
+            SavedKeys::read(reader, head, window, |keys| Principal::first_keys_for(keys, &self.config))?;
+        // A name that comes twice is left out.
         let empty = if is_overflow {
             self.copy_of(PrincipalId::OVERFLOW)
         } else if names.insert(name) {
-            let first_keys = Principal::first_keys_for(keys.exact_keys(window), &self.config);
-            self.registry.create(name, rows, first_keys, &self.config, reserve)
+            let reserve = |bytes| self.reserve_without_eviction(bytes);
+            self.registry.create(name, rows, keys.table.first_keys, &self.config, reserve)
         } else {
             None
         };
@@ -162,8 +181,7 @@ impl Engine {
         empty.shared.throttled.store(throttled, Relaxed);
         empty.shared.re_recorded.store(re_recorded, Relaxed);
         empty.shared.ghost_hits.store(ghost_hits, Relaxed);
-        let mut principal = Principal { gate, admitted, ..empty };
-        self.set_limits(&mut principal, self.limits.defaults(), window);
+        let principal = Principal { gate, admitted, ..empty };
         Some(Some(Saved { principal, last_call_ms, keys, parts: 0 }))
     }
 
@@ -198,6 +216,7 @@ impl Engine {
         writer.list(with_slots, |writer, (slot, principal)| {
             self.write_principal(writer, slot, &principal, window);
         });
+        writer.numbers([self.limits.bytes()]);
         writer.finish().ok_or_else(|| out_of_memory("a snapshot", most_bytes))
     }
 
@@ -212,8 +231,8 @@ impl Engine {
             shared.re_recorded.load(Relaxed),
             shared.ghost_hits.load(Relaxed),
         ]);
-        principal.gate.write(writer, self.config.limiter_config(), window.now_ms);
-        principal.keys.write(writer, window);
+        principal.gate.write(writer, window.now_ms);
+        principal.keys.write(writer, principal.first_keys, window);
     }
 }
 

@@ -148,6 +148,14 @@ impl NameMemory {
     pub(crate) fn bytes(&self) -> u64 {
         self.in_total.bytes()
     }
+
+    /// Hands over some of its bytes, if it has so many. They are never free in between.
+    pub(crate) fn split_off(&self, bytes: u64) -> Option<Self> {
+        self.in_total.bytes.fetch_update(Relaxed, Relaxed, |held| held.checked_sub(bytes)).ok()?;
+        let in_total =
+            Reservation { budget: Arc::clone(&self.in_total.budget), bytes: AtomicU64::new(bytes) };
+        Some(Self { names_part: self.names_part.clone(), in_total })
+    }
 }
 
 #[cfg(test)]

@@ -187,3 +187,29 @@ fn a_restart_changes_no_answer() {
         (0..150).for_each(|_| play.step());
     }
 }
+
+#[test]
+fn a_tenant_keeps_its_unused_memory_although_a_flood_goes_on() {
+    let settings = builder(&TestClock::default()).key_limit(1).max_memory_bytes(1 << 20);
+    let flood = |limiter: &KeyLimiter| {
+        limiter.set_key_limit("flood", None).unwrap();
+        assert!((0..200_000).any(|key| limiter.check("flood", key).is_err()));
+    };
+    let fill_and_empty = |limiter: &KeyLimiter| {
+        for keys in [5, 64, 3_000] {
+            limiter.set_key_limit(keys, Some(keys)).unwrap();
+            assert!((0..keys).all(|key| limiter.check(keys, key).is_ok()), "{keys} keys");
+            assert!((1..keys / 5 * 2).all(|key| limiter.forget(keys, key)));
+        }
+    };
+    let mut limiter = settings.clone().build().unwrap();
+    fill_and_empty(&limiter);
+    flood(&limiter);
+    let bytes = limiter.memory_bytes();
+    for _ in 0..3 {
+        limiter = settings.clone().restore(&limiter.snapshot().unwrap()).unwrap();
+        assert_eq!(limiter.memory_bytes(), bytes);
+        flood(&limiter);
+        fill_and_empty(&limiter);
+    }
+}

@@ -555,6 +555,23 @@ fn a_limiter_of_version_5_keeps_its_balances_through_a_second_restart() {
     }
 }
 
+/// Version 6 does not say what was reserved. tests/compat/README.md describes the file.
+#[test]
+fn a_full_limiter_of_version_6_stays_whole_through_further_restarts() {
+    let now = std::time::Duration::from_secs(1_796_004_202);
+    let builder = tollgate::KeyLimiter::builder().key_limit(1_000_000).max_memory_bytes(1 << 20);
+    let mut bytes = fs::read("tests/compat/59997da5/limiter.tollgate").unwrap();
+    for version in [6, 7, 7] {
+        assert_eq!(bytes[8], version);
+        let limiter = builder.clone().clock(move || now).restore(&bytes).unwrap();
+        bytes = limiter.snapshot().unwrap();
+        assert!((1..=65).chain([300, 2000]).all(|tenant: u64| limiter.usage(tenant).active_keys == tenant));
+        assert!(limiter.is_active("flood size", limiter.usage("flood").active_keys));
+        limiter.set_quota("own quota", Quota::per_hour(3600.0, 1.0).ok()).unwrap();
+        assert_eq!(limiter.remaining("own quota"), 2);
+    }
+}
+
 /// With more bytes, the snapshot of an engine that was full of principals would not open whole.
 #[test]
 fn a_principal_takes_no_more_memory_than_in_older_releases() {

@@ -16,7 +16,7 @@ pub(crate) struct SavedKeys<'a> {
     set: SmallSet,
     /// The newest first.
     layers: Vec<SavedLayer<'a>>,
-    table: SavedTable<'a>,
+    pub(crate) table: SavedTable<'a>,
     /// The bytes of each part that has not expired.
     costs: Vec<u64>,
     /// How many of these parts are slices of the table.
@@ -24,7 +24,7 @@ pub(crate) struct SavedKeys<'a> {
 }
 
 impl Keys {
-    pub(crate) fn write(&self, writer: &mut Writer, window: Window) {
+    pub(crate) fn write(&self, writer: &mut Writer, first_keys: u8, window: Window) {
         // Keys move on while the bits are copied, so all counts are read first.
         let counts: Vec<_> = self.ring.counts().collect();
         writer.byte(self.ring.live(window).is_empty().into());
@@ -32,12 +32,18 @@ impl Keys {
         writer.list(counts.into_iter(), |writer, (layer, counts)| {
             layer.write(writer, counts.moved, || counts.recorded);
         });
-        Table::write(self.table(), writer, window);
+        Table::write(self.table(), writer, first_keys, window);
     }
 }
 
 impl<'a> SavedKeys<'a> {
-    pub(crate) fn read(reader: &mut Reader<'a>, head: Head, window: Window) -> Option<Self> {
+    /// `first_keys_for` tells what a principal with so many keys pays for, before version 7.
+    pub(crate) fn read(
+        reader: &mut Reader<'a>,
+        head: Head,
+        window: Window,
+        first_keys_for: impl Fn(u64) -> u8,
+    ) -> Option<Self> {
         let _has_no_live_layer = reader.flag()?;
         let mut entries: Vec<[u64; 2]> = reader.list(Reader::numbers)?;
         let mut layers = reader.list(SavedLayer::read)?;
@@ -55,20 +61,16 @@ impl<'a> SavedKeys<'a> {
                 set.record(key, window.at(recorded_ms));
             }
         }
+        if reader.version < 7 {
+            // An exact set takes the memory of a full one.
+            let keys = if set.has_live_key(window) { u64::MAX } else { table.keys_of_only_page() };
+            table.first_keys = first_keys_for(keys);
+        }
         let mut costs = if table.is_small() { Vec::new() } else { table.costs(window) };
         let live_slices = costs.len();
         let retained = layers.iter().take_while(|layer| window.is_retained(layer.start_ms));
         costs.extend(retained.map(|layer| Layer::bytes_for(layer.shape)));
         Some(Self { set, layers, table, costs, live_slices })
-    }
-
-    /// For how many keys the principal should pay. An exact set takes the memory of a full one.
-    pub(crate) fn exact_keys(&self, window: Window) -> u64 {
-        if self.table.is_small() && !self.set.has_live_key(window) {
-            self.table.len() as u64
-        } else {
-            u64::MAX
-        }
     }
 
     /// All layers, expired ones too. A period of a large table counts as one.
@@ -88,15 +90,7 @@ impl<'a> SavedKeys<'a> {
     }
 
     /// The keys with the first `parts`. The layers reserve their memory here, and the table later.
-    /// `first_keys` is what the principal has paid for.
-    pub(crate) fn restore(
-        &self,
-        parts: usize,
-        first_keys: u64,
-        head: Head,
-        window: Window,
-        budget: &Budget,
-    ) -> Option<Keys> {
+    pub(crate) fn restore(&self, parts: usize, head: Head, window: Window, budget: &Budget) -> Option<Keys> {
         let slices = parts.min(self.live_slices);
         let empty = |start_ms, shape| {
             Some(Layer::reserved(start_ms, shape, budget.reserve(Layer::bytes_for(shape))?))
@@ -104,7 +98,7 @@ impl<'a> SavedKeys<'a> {
         let layers: Vec<_> =
             self.layers[..parts - slices].iter().map(|saved| saved.restore(empty)).collect::<Option<_>>()?;
         let slices = if self.table.is_small() { self.table.live_slices(window) } else { slices };
-        let table = self.table.restore(slices, first_keys, head.taken_ms.min(window.now_ms), window);
+        let table = self.table.restore(slices, head.taken_ms.min(window.now_ms), window);
         let mut set = self.set.clone();
         for (key, recorded_ms) in self.set.entries() {
             let hash = KeyHash::new(key, head.seed);

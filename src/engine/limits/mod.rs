@@ -11,7 +11,7 @@ use super::principal::{Principal, PrincipalId, NO_KEY_LIMIT};
 use super::Engine;
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::ring::Window;
-use crate::sync::Ordering::{AcqRel, Acquire};
+use crate::sync::Ordering::{AcqRel, Acquire, Relaxed};
 use crate::sync::{Arc, AtomicU64, Swap};
 use crate::{config::Config, error::ConfigError, quota::Quota};
 use names::Names;
@@ -46,7 +46,7 @@ struct NameEntry {
 /// What a name with limits of its own takes.
 struct Place {
     _one_of_the_names: Reservation,
-    _memory: NameMemory,
+    memory: NameMemory,
 }
 
 pub(super) struct Limits {
@@ -57,6 +57,8 @@ pub(super) struct Limits {
     /// Its limit is a number of names, not of bytes.
     places: Budget,
     changes: AtomicU64,
+    /// What a restore keeps free for the limits that the host will set again.
+    pub(super) kept_free: Option<NameMemory>,
 }
 
 impl Limits {
@@ -67,7 +69,14 @@ impl Limits {
             own: Names::new(config.max_principals(), config.seed()),
             places: Budget::new(config.max_principals().into()),
             changes: AtomicU64::new(0),
+            kept_free: None,
         }
+    }
+
+    /// The memory of all limits of names, including those that are not set again yet.
+    pub(super) fn bytes(&self) -> u64 {
+        self.kept_free.as_ref().map_or(0, NameMemory::bytes)
+            + self.own.sum(|entry| entry.place.memory.bytes())
     }
 
     pub(super) fn of(&self, name: &str) -> InForce {
@@ -198,14 +207,16 @@ impl Engine {
         change: impl Fn(OwnLimits) -> OwnLimits,
     ) -> Result<(), ConfigError> {
         self.time.advance(now_ms);
+        // A second try must not reserve again: the first may have taken what was kept free.
+        let mut reserved = None;
         let stored = self.limits.own.update(&name.into(), |before| {
             let limits = change(before.map(|before| before.limits).unwrap_or_default());
             if limits == OwnLimits::default() {
                 return None;
             }
-            let place = match before {
-                Some(before) => Arc::clone(&before.place),
-                None => Arc::new(self.reserve_place(name)?),
+            let place = match (before, &reserved) {
+                (Some(NameEntry { place, .. }), _) | (None, Some(place)) => Arc::clone(place),
+                (None, None) => Arc::clone(reserved.insert(Arc::new(self.reserve_place(name)?))),
             };
             Some(NameEntry { limits, place })
         });
@@ -226,9 +237,11 @@ impl Engine {
     }
 
     fn reserve_place(&self, name: &str) -> Option<Place> {
+        let bytes = BYTES_PER_OWN_QUOTA + name.len() as u64;
+        let kept_free = || self.limits.kept_free.as_ref()?.split_off(bytes);
         Some(Place {
             _one_of_the_names: self.limits.places.reserve(1)?,
-            _memory: self.reserve_for_name(BYTES_PER_OWN_QUOTA + name.len() as u64)?,
+            memory: kept_free().or_else(|| self.reserve_for_name(bytes))?,
         })
     }
 
@@ -260,6 +273,7 @@ impl Engine {
     fn apply_limits(&self, id: PrincipalId) {
         self.change(id, |next, window| {
             let limits = if next.has_name() { self.limits.of(&next.name) } else { self.limits.defaults() };
+            next.gate.end_wait(self.registry.slot(id)?.last_call_ms.load(Relaxed));
             self.set_limits(next, limits, window);
             Some(())
         });

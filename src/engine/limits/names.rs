@@ -38,6 +38,16 @@ impl<V: Clone> Names<V> {
         Some(read(value))
     }
 
+    pub(crate) fn sum(&self, number_of: impl Fn(&V) -> u64) -> u64 {
+        let mut sum = 0;
+        for bucket in &self.buckets {
+            if let Some(entries) = bucket.load().as_deref() {
+                sum += entries.iter().map(|(_, value)| number_of(value)).sum::<u64>();
+            }
+        }
+        sum
+    }
+
     /// Replaces a name's value by what `next` makes of it; `None` removes it. Returns the new
     /// value. Lock-free: `next` runs again if another thread was faster.
     pub(crate) fn update(&self, name: &Arc<str>, mut next: impl FnMut(Option<&V>) -> Option<V>) -> Option<V> {

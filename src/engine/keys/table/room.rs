@@ -112,7 +112,7 @@ impl Table {
         self.resize(self.room, window)
     }
 
-    /// A restored table has room only for its pages. This adds the spare bytes.
+    /// Adds the spare bytes that a restore may have left out.
     pub(crate) fn top_up(&self, window: Window) -> Resize {
         self.resize_to(self.room.keys, window)
     }

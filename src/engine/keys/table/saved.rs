@@ -9,9 +9,10 @@
 
 use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS, MOST_BUCKETS};
 use super::periods::{Counts, Grid};
-use super::room::{unpaid_bytes, Room};
+use super::room::{unpaid_bytes, Resize, Room};
 use super::tree::Pages;
 use super::Table;
+use crate::config::MAX_MEMORY_BYTES;
 use crate::engine::keys::small::SMALL_CAPACITY;
 use crate::ring::Window;
 use crate::snapshot::{Reader, Writer};
@@ -29,6 +30,10 @@ pub(crate) struct SavedTable<'a> {
     /// When each period began, the newest first.
     pub(crate) starts_ms: Vec<u64>,
     pages: Vec<SavedPage<'a>>,
+    /// Its principal pays for so many keys.
+    pub(crate) first_keys: u8,
+    /// `None` before version 7.
+    room: Option<Room>,
 }
 
 struct SavedPage<'a> {
@@ -52,7 +57,9 @@ impl SavedPage<'_> {
 }
 
 impl Table {
-    pub(crate) fn write(table: Option<&Self>, writer: &mut Writer, window: Window) {
+    pub(crate) fn write(table: Option<&Self>, writer: &mut Writer, first_keys: u8, window: Window) {
+        writer.numbers([first_keys.into()]);
+        writer.numbers(table.map_or([0, 0], |table| [table.room.keys, table.room.bytes]));
         let Some(table) = table.filter(|table| !table.has_expired(window)) else {
             // Two empty lists.
             writer.numbers([0, 0]);
@@ -84,6 +91,12 @@ impl Table {
 
 impl<'a> SavedTable<'a> {
     pub(crate) fn read(reader: &mut Reader<'a>) -> Option<Self> {
+        let first_keys = reader.number_since(7)?.clamp(1, SMALL_CAPACITY as u64) as u8;
+        let room = Room { keys: reader.number_since(7)?, bytes: reader.number_since(7)? };
+        if room.keys > room.bytes / size_of::<u64>() as u64 || room.bytes > MAX_MEMORY_BYTES {
+            return None;
+        }
+        let room = (reader.version >= 7).then_some(room);
         let starts_ms = reader.list(|reader| Some(reader.numbers::<1>()?[0]))?;
         let mut pages = reader.list(|reader| {
             let [first] = reader.numbers()?;
@@ -95,17 +108,27 @@ impl<'a> SavedTable<'a> {
         let covers_all = pages.first().map_or(starts_ms.is_empty(), |page| page.first == 0);
         let is_sorted = pages.iter().all(|page| page.first < page.end) && starts_ms.iter().rev().is_sorted();
         let fits = pages.iter().all(|page| page::tight_buckets(page.words.len() as u64) < MOST_BUCKETS);
-        (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages })
+        (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages, first_keys, room })
     }
 
-    /// Its keys, live or not.
-    pub(crate) fn len(&self) -> usize {
-        self.pages.iter().map(|page| page.words.len()).sum()
+    /// Its keys, live or not. `u64::MAX` if it has several pages.
+    pub(crate) fn keys_of_only_page(&self) -> u64 {
+        match &self.pages[..] {
+            [] => 0,
+            [page] => page.words.len() as u64,
+            _ => u64::MAX,
+        }
+    }
+
+    /// A restored table has room only for its pages. This gives it the room that it had.
+    pub(crate) fn old_size(&self, table: &Table, window: Window) -> Resize {
+        let Some(Room { keys, bytes }) = self.room else { return table.top_up(window) };
+        table.resize(Room { keys: keys.max(table.room.keys), bytes: bytes.max(table.room.bytes) }, window)
     }
 
     /// Whether its principal's own memory pays for all of it.
     pub(crate) fn is_small(&self) -> bool {
-        self.pages.len() <= 1 && self.len() <= SMALL_CAPACITY
+        self.keys_of_only_page() <= self.first_keys.into()
     }
 
     pub(crate) fn live_slices(&self, window: Window) -> usize {
@@ -125,7 +148,7 @@ impl<'a> SavedTable<'a> {
                 *buckets += page::tight_buckets(keys);
             }
         }
-        let prepaid_bytes = Room::new(SMALL_CAPACITY as u64, 1).bytes;
+        let prepaid_bytes = Room::new(self.first_keys.into(), 1).bytes;
         let mut bytes_before = 0;
         let cost = |buckets| {
             let bytes =
@@ -137,13 +160,7 @@ impl<'a> SavedTable<'a> {
 
     /// The table with so many of the newest slices. No key has come after `taken_ms`. `None` if
     /// there is no slice. The table has not reserved its memory yet.
-    pub(crate) fn restore(
-        &self,
-        slices: usize,
-        first_keys: u64,
-        taken_ms: u64,
-        window: Window,
-    ) -> Option<Table> {
+    pub(crate) fn restore(&self, slices: usize, taken_ms: u64, window: Window) -> Option<Table> {
         let starts_ms = &self.starts_ms[..slices.div_ceil(SLICES)];
         let times_ms = || starts_ms.iter().copied();
         let period_on = |grid: Grid, recorded_ms: u64| {
@@ -173,8 +190,8 @@ impl<'a> SavedTable<'a> {
 
         let periods = times_ms().map(|time_ms| (period_on(grid, time_ms), 0));
         let keys = pages.iter().flat_map(|page| page.entries_since(0)).map(|entry| (entry.period, 1));
-        let mut table =
-            Table::new(Pages::new(&pages), grid, Counts::new(ring, periods.chain(keys)), first_keys);
+        let counts = Counts::new(ring, periods.chain(keys));
+        let mut table = Table::new(Pages::new(&pages), grid, counts, self.first_keys.into());
         table.room.keys = table.room.keys.max(table.live_count(window));
         table.room.bytes = table.room.bytes.max(table.pages.bytes());
         Some(table)
@@ -215,12 +232,14 @@ mod tests {
             let words: Vec<_> = (0..starts_ms.len() as u64).map(word).collect();
             let saved = SavedTable {
                 starts_ms,
-                pages: vec![SavedPage { first: 0, end: FINGERPRINTS, words: &words }]
+                pages: vec![SavedPage { first: 0, end: FINGERPRINTS, words: &words }],
+                first_keys: 64,
+                room: None,
             };
 
             let taken_ms = saved.starts_ms[0] + idle_ms;
             let restored = Window { now_ms: taken_ms + down_ms, window_ms, period_ms };
-            let table = saved.restore(saved.live_slices(restored), 64, taken_ms, restored);
+            let table = saved.restore(saved.live_slices(restored), taken_ms, restored);
             for now_ms in restored.now_ms..taken_ms + 2 * window_ms {
                 let window = restored.at(now_ms);
                 let mut live_keys = 0;

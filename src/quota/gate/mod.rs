@@ -7,46 +7,15 @@
 //! Without a quota nobody is throttled and nothing is counted. But the last limiter stays, and the
 //! next quota goes on from what it has left by then. So nobody gets a new burst by going unlimited
 //! and back.
-//!
-//! A snapshot has the limiter with its quota, so it goes on as if nothing had happened. But the
-//! host keeps the quotas of names. Until it has set one again, the default holds. If that is not
-//! the saved quota, the gate sets the saved limiter aside, and the name's next quota goes on from
-//! it.
+
+mod saved;
 
 use super::bucket::Refill;
 use super::shared_bucket::{Balance, Level, SharedBucket, Spent};
 use super::terms::{Limiter, LimiterConfig, Quota};
-use super::windowed_limiter::{SampleCount, Span, WindowedLimiter};
-use crate::snapshot::{Reader, Writer};
+use super::windowed_limiter::{Span, WindowedLimiter};
 use crate::sync::Arc;
-use std::ops::Range;
-
-/// What a limiter had left when a snapshot was taken.
-struct SavedBalance {
-    since_ms: u64,
-    /// `None` if there was no limiter, and then the level is full. Snapshots before version 6 have
-    /// none either: such a balance refills under the quota that it gets.
-    quota: Option<Quota>,
-    /// From then on it no longer counts, unless it has its quota and nothing was charged since.
-    until_ms: u64,
-    level: Level,
-    /// What a windowed limiter had counted, the oldest sample first.
-    taken: Vec<SampleCount>,
-}
-
-const FULL: SavedBalance =
-    SavedBalance { since_ms: 0, quota: None, until_ms: u64::MAX, level: Level::FULL, taken: Vec::new() };
-
-impl SavedBalance {
-    fn lacks_its_quota(&self) -> bool {
-        self.quota.is_none() && self.level.bucket.is_finite()
-    }
-
-    /// The saved limiter, which has gone on since.
-    fn meter(&self, config: LimiterConfig) -> Option<Meter> {
-        self.quota.map(|quota| Meter::with(quota, config, self))
-    }
-}
+use saved::SetAside;
 
 /// The limiter of one quota.
 #[derive(Clone)]
@@ -65,23 +34,16 @@ fn span(quota: Quota, config: LimiterConfig) -> Span {
 
 /// How many keys a new gate lets pass at once. A limiter rounds the quota's capacity, so ask one.
 pub(crate) fn initial_tokens(quota: Quota, config: LimiterConfig) -> u64 {
-    Meter::with(quota, config, &FULL).whole_tokens(0)
+    Meter::full(quota, config, 0).whole_tokens(0)
 }
 
 impl Meter {
-    fn with(quota: Quota, config: LimiterConfig, left: &SavedBalance) -> Self {
+    fn full(quota: Quota, config: LimiterConfig, now_ms: u64) -> Self {
         match config.limiter {
             Limiter::TokenBucket => {
-                Self::Bucket(SharedBucket::holding(refill(quota, config), left.level, left.since_ms))
+                Self::Bucket(SharedBucket::holding(refill(quota, config), Level::FULL, now_ms))
             }
-            Limiter::Windowed => {
-                let span = span(quota, config);
-                // What a bucket had spent becomes one sample, as if all of it had come last.
-                let count = span.limit.saturating_sub(left.level.bucket as u32);
-                let spent = [SampleCount { last_ms: left.since_ms, count }];
-                let taken = if left.taken.is_empty() && count > 0 { &spent } else { &left.taken[..] };
-                Self::Window(WindowedLimiter::after(span, taken))
-            }
+            Limiter::Windowed => Self::Window(WindowedLimiter::after(span(quota, config), &[])),
         }
     }
 
@@ -124,31 +86,6 @@ impl Meter {
             Self::Window(window) => window.taken(now_ms).is_empty(),
         }
     }
-
-    /// The limiter that a restore has set aside, less the keys that the `running` one has
-    /// `charged`.
-    fn less(self, charged: u32, running: Self, now_ms: u64) -> Self {
-        match (self, running) {
-            // The running one may have refilled while the other was full, so the higher one counts.
-            (Self::Bucket(saved), Self::Bucket(running)) => {
-                let level = running.level(now_ms);
-                let tokens = (saved.level(now_ms).bucket - f64::from(charged)).max(level.bucket);
-                Self::Bucket(SharedBucket::holding(
-                    running.refill(),
-                    Level { bucket: tokens, ..level },
-                    now_ms,
-                ))
-            }
-            // A default quota with a shorter window has dropped older admissions. Add them back.
-            (Self::Window(saved), Self::Window(running)) => {
-                let count = charged.min(running.span.limit - running.tokens(now_ms) as u32);
-                let taken = [saved.taken(now_ms), &[SampleCount { last_ms: now_ms, count }]].concat();
-                let both = WindowedLimiter::after(running.span, &taken);
-                Self::Window(if both.tokens(now_ms) < running.tokens(now_ms) { both } else { running })
-            }
-            (_, running) => running,
-        }
-    }
 }
 
 /// There is no token. The next one comes after `wait_ms`, and then one every `interval_ms`.
@@ -178,74 +115,12 @@ pub(crate) struct Gate {
     /// The host has set this quota for the name, or has set that it has none.
     is_own: bool,
     /// What a restore has set aside for the name's next quota.
-    restored: Option<Arc<SavedBalance>>,
+    set_aside: Option<Arc<SetAside>>,
     /// Tokens that were charged. Only used after a restore.
     charged: u32,
 }
 
 impl Gate {
-    /// A gate without a quota in force. It will get the `default`. `kept_ms` is the time from the
-    /// snapshot until a window after the restore.
-    pub(crate) fn read(
-        reader: &mut Reader<'_>,
-        config: LimiterConfig,
-        default: Option<Quota>,
-        kept_ms: Range<u64>,
-    ) -> Option<Self> {
-        let Range { start: since_ms, end: until_ms } = kept_ms;
-        let [bucket, reserve] = [reader.numbers::<1>()?[0], reader.number_since(4)?].map(f64::from_bits);
-        let [per_hour, burst] = [reader.number_since(6)?, reader.number_since(6)?].map(f64::from_bits);
-        let was_own = reader.version >= 6 && reader.flag()?;
-        let taken = reader.list(|reader| {
-            let [last_ms, count] = reader.numbers()?;
-            // Nothing was taken after the snapshot, whatever it says.
-            Some(SampleCount { last_ms: last_ms.min(since_ms), count: count.min(u32::MAX.into()) as u32 })
-        })?;
-        let quota = Quota::per_hour(per_hour, burst).ok();
-        let saved = if bucket.is_finite() {
-            SavedBalance { since_ms, quota, until_ms, level: Level { bucket, reserve }, taken }
-        } else {
-            SavedBalance { since_ms, until_ms, ..FULL }
-        };
-        let (metered, meter) = (saved.quota, saved.meter(config));
-        let is_default =
-            !was_own && !saved.lacks_its_quota() && saved.quota.is_none_or(|quota| Some(quota) == default);
-        let restored = (!is_default).then(|| Arc::new(saved));
-        Some(Self { metered, meter, restored, ..Self::default() })
-    }
-
-    pub(crate) fn write(&self, writer: &mut Writer, config: LimiterConfig, now_ms: u64) {
-        const NONE: Level = Level { bucket: f64::NAN, reserve: f64::NAN };
-        // What is set aside must outlast any number of restarts, until the host sets the quota.
-        let (quota, meter, is_own) = match self.untouched() {
-            Some(saved) => (saved.quota, saved.meter(config), true),
-            None => (self.metered, self.meter.clone(), self.is_own),
-        };
-        let (level, taken) = match (&meter, self.set_aside(now_ms)) {
-            (Some(Meter::Bucket(bucket)), _) => (bucket.level(now_ms), &[][..]),
-            (Some(Meter::Window(window)), _) => {
-                (Level { bucket: window.tokens(now_ms), reserve: 0.0 }, window.taken(now_ms))
-            }
-            (None, Some(saved)) if saved.lacks_its_quota() => (saved.level, &saved.taken[..]),
-            (None, _) => (NONE, &[][..]),
-        };
-        let [per_hour, burst] = quota.map_or([f64::NAN; 2], |quota| [quota.rate_per_hour(), quota.burst()]);
-        writer.numbers([level.bucket, level.reserve, per_hour, burst].map(f64::to_bits));
-        writer.byte(is_own.into());
-        writer.list(taken.iter().map(|taken| [taken.last_ms, taken.count.into()]), Writer::numbers);
-    }
-
-    /// The saved balance, as long as it is exact: the snapshot named its quota, and no key has been
-    /// charged since the restore. Such a balance never expires.
-    fn untouched(&self) -> Option<&SavedBalance> {
-        self.restored.as_deref().filter(|saved| self.charged == 0 && !saved.lacks_its_quota())
-    }
-
-    /// The saved balance. One that is no longer exact expires a window after the restore.
-    fn set_aside(&self, now_ms: u64) -> Option<&SavedBalance> {
-        self.untouched().or(self.restored.as_deref().filter(|saved| now_ms < saved.until_ms))
-    }
-
     /// The quota in force.
     #[inline]
     pub(crate) fn quota(&self) -> Option<Quota> {
@@ -318,38 +193,18 @@ impl Gate {
         now_ms: u64,
     ) -> Self {
         let running = self.with_quota(quota, config, now_ms);
-        let next = match self.set_aside(now_ms).filter(|_| is_own) {
-            Some(saved) => self.resumed(saved, running, config, now_ms),
-            None => running,
-        };
-        Self { is_own, restored: self.restored.clone().filter(|_| !is_own), ..next }
+        let next = if is_own { self.resumed(running, config, now_ms) } else { running };
+        Self { is_own, ..next }
     }
 
     fn with_quota(&self, quota: Option<Quota>, config: LimiterConfig, now_ms: u64) -> Self {
         let Some(new) = quota else { return Self { is_in_force: false, ..self.clone() } };
-        let meter = match (&self.meter, self.restored.as_deref()) {
-            (Some(meter), _) if self.metered == quota => meter.clone(),
-            (Some(meter), _) => meter.next(new, config, now_ms),
-            (None, Some(saved)) if saved.lacks_its_quota() => Meter::with(new, config, saved),
-            (None, _) => Meter::with(new, config, &SavedBalance { since_ms: now_ms, ..FULL }),
+        let meter = match &self.meter {
+            Some(meter) if self.metered == quota => meter.clone(),
+            Some(meter) => meter.next(new, config, now_ms),
+            None => self.first_meter(new, config, now_ms),
         };
         Self { metered: quota, meter: Some(meter), is_in_force: true, ..self.clone() }
-    }
-
-    /// The gate for the name's first quota after a restore, which `running` has already.
-    fn resumed(&self, saved: &SavedBalance, running: Self, config: LimiterConfig, now_ms: u64) -> Self {
-        let aside = Self { metered: saved.quota, meter: saved.meter(config), ..self.clone() };
-        let mut next = aside.with_quota(running.quota(), config, now_ms);
-        if self.charged == 0 {
-            return next;
-        }
-        next.meter = match (next.meter, running.meter) {
-            (Some(saved), Some(meter)) if running.is_in_force => {
-                Some(saved.less(self.charged, meter, now_ms))
-            }
-            (saved, _) => saved,
-        };
-        next
     }
 
     /// Milliseconds until there is a token beyond those for `ahead` others. 0 without a quota.
@@ -376,12 +231,11 @@ impl Gate {
 
     /// Whether a new gate would equal this one, so that forgetting it hands out no token.
     pub(crate) fn is_as_new(&self, config: LimiterConfig, now_ms: u64) -> bool {
-        let is_saved_as_new = |saved: &SavedBalance| match saved.meter(config) {
-            Some(meter) => meter.is_full(now_ms),
-            None => self.meter.is_some() || !saved.lacks_its_quota(),
-        };
+        self.is_full(now_ms) && self.is_set_aside_full(config, now_ms)
+    }
+
+    fn is_full(&self, now_ms: u64) -> bool {
         self.meter.as_ref().is_none_or(|meter| meter.is_full(now_ms))
-            && self.set_aside(now_ms).is_none_or(is_saved_as_new)
     }
 
     /// How many keys pass now, one after the other. `None` without a quota.
@@ -393,6 +247,7 @@ impl Gate {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::snapshot::{Reader, Writer, VERSION};
 
     const HOUR: u64 = 3_600_000;
     const BUCKET: LimiterConfig = LimiterConfig { limiter: Limiter::TokenBucket, window_ms: HOUR };
@@ -452,7 +307,11 @@ mod tests {
 
     #[test]
     fn a_names_quota_gets_the_restored_tokens_even_if_it_equals_the_default() {
-        let mut test = Test { gate: Gate { restored: Some(FULL.into()), ..Gate::default() }, config: BUCKET };
+        let mut writer = Writer::new(VERSION, 0);
+        Gate::default().changed(None, true, BUCKET, 0).write(&mut writer, 0);
+        let bytes = writer.finish().unwrap();
+        let gate = Gate::read(&mut Reader::new(&bytes).unwrap(), BUCKET, None, 0..HOUR).unwrap();
+        let mut test = Test { gate, config: BUCKET };
         test.set(quota(10.0, 1.0), false, 0);
         test.set(quota(100.0, 1.0), false, 0);
         assert_eq!(test.tokens(0), 10.0);
