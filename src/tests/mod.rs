@@ -18,6 +18,7 @@ mod saved_filter;
 mod tenant_limits;
 mod turns;
 mod usage;
+mod weeks;
 
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use std::time::Duration;

@@ -28,7 +28,7 @@ struct Play {
     next_key: u64,
 }
 
-fn one_of<T: Copy>(random: &mut Random, values: &[T]) -> T {
+pub(super) fn one_of<T: Copy>(random: &mut Random, values: &[T]) -> T {
     values[random.below(values.len() as u64) as usize]
 }
 
