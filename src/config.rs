@@ -42,7 +42,10 @@ pub struct Config {
     window_ms: u64,
     /// The window that the host has set, of which a quota's burst is a share.
     quota_window_ms: u64,
-    is_for_key_limiter: bool,
+    /// Each principal always has a key limit. So none needs an exact set, or has a layer to evict.
+    pub(crate) has_only_tables: bool,
+    /// Each slot has counters for the calls that were answered Known.
+    pub(crate) counts_known: bool,
     layers: u32,
     false_positive_rate: f64,
     default_quota: Option<Quota>,
@@ -147,18 +150,12 @@ impl Config {
     /// key is known, instead of the longest.
     pub(crate) fn for_key_limiter(self) -> Self {
         let window_ms = Window::keeping(self.window_ms, self.layers).window_ms;
-        Self { window_ms, is_for_key_limiter: true, ..self }
-    }
-
-    /// Such an engine has no layers to evict, and its limiter sweeps when it runs out of room.
-    pub(crate) fn is_for_key_limiter(&self) -> bool {
-        self.is_for_key_limiter
+        Self { window_ms, has_only_tables: true, counts_known: false, ..self }
     }
 
     /// The memory of one row of slots.
     pub(crate) fn bytes_of_slots(&self, slots: u32) -> u64 {
-        u64::from(slots)
-            * if self.is_for_key_limiter { BYTES_PER_TENANT_SLOT } else { BYTES_PER_PRINCIPAL_SLOT }
+        u64::from(slots) * if self.counts_known { BYTES_PER_PRINCIPAL_SLOT } else { BYTES_PER_TENANT_SLOT }
     }
 
     /// The window at the time 0.
@@ -198,7 +195,8 @@ impl Default for ConfigBuilder {
         let config = Config {
             window_ms: 3_600_000,
             quota_window_ms: 3_600_000,
-            is_for_key_limiter: false,
+            has_only_tables: false,
+            counts_known: true,
             layers: 4,
             false_positive_rate: 0.001,
             default_quota: None,

@@ -59,7 +59,7 @@ impl Call<'_> {
 
 /// What the plans of a call add to the statistics, once they hold.
 #[derive(Default)]
-pub(super) struct Counts {
+pub(crate) struct Counts {
     known: u32,
     admitted: u32,
     throttled: u32,
@@ -70,12 +70,11 @@ pub(super) struct Counts {
 impl Counts {
     /// Counts a plan, and returns its outcome.
     #[inline(always)]
-    pub(super) fn add(&mut self, plan: &Plan, ask: Ask) -> Outcome {
+    pub(super) fn add(&mut self, plan: &Plan) -> Outcome {
         match *plan {
             Plan::New => Outcome::New,
             Plan::Refuse(refusal, refused) => {
-                // A limiter sweeps and tries again, and has its own count for that.
-                self.throttled += u32::from(ask != Ask::Check || refusal != Refusal::Memory);
+                self.throttled += 1;
                 Outcome::Refused(refusal, refused)
             }
             Plan::Record(record) if record.payment.is_some() => {
@@ -100,9 +99,6 @@ impl Counts {
         };
         let shared = state.shared();
         add(&shared.throttled, self.throttled);
-        if call.ask == Ask::Check {
-            return;
-        }
         add(&shared.re_recorded, self.re_recorded);
         add(&shared.ghost_hits, self.ghost_hits);
         if self.admitted > 0 {

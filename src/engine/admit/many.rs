@@ -157,7 +157,7 @@ impl Engine {
                 }
                 _ => {}
             }
-            *decision = self.decision(counts.add(&plan, call.ask), key.hash.spread());
+            *decision = self.decision(counts.add(&plan), key.hash.spread());
             decided += 1;
         }
         if next.is_some_and(|next| !view.replace(next)) {

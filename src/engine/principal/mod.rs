@@ -113,17 +113,17 @@ pub(crate) struct Principal {
 }
 
 impl Principal {
-    /// A limiter's tenant always has a key limit, so it pays for no more keys than it may have. It
-    /// pays at least for the configured limit, which it gets after a restore.
+    /// A principal that needs no exact set pays for no more keys than it may have. It pays at least
+    /// for the configured limit, which it gets if its own is cleared.
     pub(crate) fn first_keys_for(key_limit: u64, config: &Config) -> u8 {
-        let configured = config.default_key_limit().filter(|_| config.is_for_key_limiter());
+        let configured = config.default_key_limit().filter(|_| config.has_only_tables);
         key_limit.max(configured.unwrap_or(NO_KEY_LIMIT)).clamp(1, SMALL_CAPACITY as u64) as u8
     }
 
     /// The bytes of a principal with its first keys.
     pub(crate) fn bytes_for(name: &str, first_keys: u8, config: &Config) -> u64 {
         let samples = if config.limiter() == Limiter::Windowed { SAMPLES_BYTES } else { 0 };
-        let keys = if config.is_for_key_limiter() {
+        let keys = if config.has_only_tables {
             table::first_bytes(first_keys.into(), config.window())
         } else {
             BYTES_OF_FIRST_KEYS

@@ -11,11 +11,7 @@ use crate::ring::{HashedKey, Window};
 /// What a call wants to do with a key that is not known.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Ask {
-    Charge {
-        source: Option<u64>,
-    },
-    /// A charge by a `KeyLimiter`, which has no source and shows fewer statistics.
-    Check,
+    Charge { source: Option<u64> },
     Touch,
     Record,
 }
@@ -137,7 +133,6 @@ impl State<'_> {
             (Found::Recent, _) => return Ok(Plan::Known),
             (Found::Absent, Ask::Touch) => return Ok(Plan::New),
             (Found::Absent, Ask::Charge { source }) => source,
-            (Found::Absent, Ask::Check) => None,
             _ => return self.plan_without_charge(&lookup, attempt),
         };
         if source.is_some() && principal.sources.is_none() && !attempt.has_asked_for_source_counts {
@@ -150,10 +145,6 @@ impl State<'_> {
             }
             (Err((refusal, refused)), _) => return Ok(Plan::Refuse(refusal, refused)),
         };
-        // A limiter's periods must not depend on whether a sweep has dropped that table.
-        if ask == Ask::Check && self.table().is_some_and(|table| table.has_expired(self.window)) {
-            return Err(Missing::Page);
-        }
         let destination = self.destination(&lookup, attempt)?;
         // A key that is not remembered would not count, and the limit would refuse nobody.
         if matches!(destination, Destination::Nowhere) && principal.has_key_limit() {

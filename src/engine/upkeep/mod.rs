@@ -140,7 +140,7 @@ impl Engine {
             return Some(reserved);
         }
         let now_ms = self.time.latest_ms();
-        if self.config.is_for_key_limiter() || self.shortage.is_fresh(now_ms) {
+        if self.config.has_only_tables || self.shortage.is_fresh(now_ms) {
             return None;
         }
         let is_known_to_be_short = self.shortage.is_noted();

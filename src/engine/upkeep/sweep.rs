@@ -61,7 +61,7 @@ impl Engine {
     }
 
     /// Returns how many layers it has dropped.
-    pub(super) fn drop_expired_parts(&self, id: PrincipalId) -> Option<u32> {
+    pub(crate) fn drop_expired_parts(&self, id: PrincipalId) -> Option<u32> {
         self.change(id, |next, window| {
             let layers = next.keys.ring.expired(window) as u32;
             next.keys.drop_expired(window);
