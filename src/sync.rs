@@ -15,7 +15,7 @@ mod real {
     use super::{step, Arc};
     pub(crate) use portable_atomic::AtomicU128;
     use std::mem::ManuallyDrop;
-    pub(crate) use std::sync::atomic::{fence, AtomicU32, AtomicU64, Ordering};
+    pub(crate) use std::sync::atomic::{fence, AtomicBool, AtomicU32, AtomicU64, Ordering};
 
     pub(crate) type Guard<T> = arc_swap::Guard<Option<Arc<T>>>;
 
@@ -83,7 +83,6 @@ mod real {
     /// next one sees all counts of the row.
     #[inline]
     pub(crate) fn own_row() -> Option<usize> {
-        use std::sync::atomic::AtomicBool;
         static TAKEN: [AtomicBool; OWN_ROWS] = [const { AtomicBool::new(false) }; OWN_ROWS];
         struct Row(Option<usize>);
         impl Drop for Row {

@@ -245,6 +245,9 @@ impl Engine {
         self.retry(id, 0, |view| {
             let mut next = view.copy();
             let result = change(&mut next, view.window);
+            if next.keys.has_grown() {
+                self.registry.slot(id)?.has_grown.store(true, Relaxed);
+            }
             (result.is_none() || view.replace(next)).then_some(result)
         })?
     }

@@ -389,15 +389,18 @@ fn no_call_of_a_full_limiter_looks_at_all_tenants() {
     assert_eq!(steps_of(|| assert_eq!(limiter.tenants(), 500)), 0);
 }
 
-/// Two rounds fall due in a period of 20 minutes.
+/// Two rounds fall due in a period of 20 minutes. Only each tenth tenant has grown.
 #[test]
 fn a_refusal_in_a_full_limiter_sweeps_only_for_the_time_since_the_last_one() {
-    let limiter = KeyLimiter::builder().key_limit(1).max_tenants(6_000).build().unwrap();
-    let insert = |tenant, now_ms| limiter.insert_at(Key::Integer(tenant), Key::Integer(0), now_ms);
-    assert!((0..6_000).all(|tenant| insert(tenant, 0).is_ok()));
-    let steps_at = |now_ms| steps_of(|| assert!(insert(6_000, now_ms).is_err()));
+    let limiter = KeyLimiter::builder().key_limit(100).max_tenants(6_000).build().unwrap();
+    let insert = |tenant, key, now_ms| limiter.insert_at(Key::Integer(tenant), Key::Integer(key), now_ms);
+    for tenant in 0..6_000 {
+        let keys = if tenant % 10 == 0 { 100 } else { 1 };
+        assert!((0..keys).all(|key| insert(tenant, key, 0).is_ok()));
+    }
+    let steps_at = |now_ms| steps_of(|| assert!(insert(6_000, 0, now_ms).is_err()));
     assert!((0..1_500).all(|second| steps_at(1_000 * second) < 250));
-    assert!(steps_at(HOUR) < 3 * 6_000, "a pause costs one round");
+    assert!(steps_at(HOUR) < 6_000, "a pause costs one round, which loads no small tenant");
     assert!(steps_at(HOUR) < 250);
 }
 

@@ -12,7 +12,7 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex};
 use Ordering::{AcqRel, Acquire};
 
-pub(crate) use checker::sync::atomic::{fence, AtomicU32, AtomicU64, Ordering};
+pub(crate) use checker::sync::atomic::{fence, AtomicBool, AtomicU32, AtomicU64, Ordering};
 #[cfg(not(tollgate_shuttle))]
 use loom as checker;
 #[cfg(tollgate_shuttle)]

@@ -18,6 +18,12 @@ impl Keys {
         self.ring.add(layer.clone());
     }
 
+    /// Whether they take memory beyond their principal's own.
+    pub(crate) fn has_grown(&self) -> bool {
+        !self.ring.is_empty()
+            || matches!(&self.exact, Exact::Table(table, set) if table.has_grown() || set.is_some())
+    }
+
     /// Whether [`drop_expired`](Self::drop_expired) would free memory.
     pub(crate) fn has_expired_parts(&self, window: Window) -> bool {
         let has_expired_layer = self.ring.expired(window) > 0;

@@ -3,10 +3,10 @@
 //! The cell swaps with release and loads with acquire. So whoever loads a value sees the bits that
 //! were set and the times that were noted before it was published.
 
-use crate::engine::principal::{Loaded, PrincipalId, Published};
+use crate::engine::principal::{Loaded, Principal, PrincipalId, Published};
 use crate::ring::Window;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use crate::sync::{AtomicU32, AtomicU64, Swap};
+use crate::sync::{AtomicBool, AtomicU32, AtomicU64, Swap};
 
 const LISTED: u32 = 1;
 
@@ -15,8 +15,10 @@ pub(crate) struct Slot {
     pub(crate) last_call_ms: AtomicU64,
     /// The last handle that it gave out, with [`LISTED`] in place of its lowest bit.
     handle: AtomicU32,
-    /// 1 while a thread makes the next layer. A hint: any value is safe.
-    pub(crate) growing: AtomicU32,
+    /// Set while a thread makes the next layer. A hint: any value is safe.
+    pub(crate) growing: AtomicBool,
+    /// Its principal has had memory beyond its own. Relaxed: to miss it only delays a sweep.
+    pub(crate) has_grown: AtomicBool,
 }
 
 impl Slot {
@@ -25,16 +27,18 @@ impl Slot {
             principal: Swap::new(None),
             last_call_ms: AtomicU64::new(0),
             handle: AtomicU32::new(0),
-            growing: AtomicU32::new(0),
+            has_grown: AtomicBool::new(false),
+            growing: AtomicBool::new(false),
         }
     }
 
-    pub(super) fn holding(principal: Published, last_call_ms: u64) -> Self {
+    pub(super) fn holding(principal: Principal, last_call_ms: u64) -> Self {
         Self {
-            handle: AtomicU32::new(principal.id().0 | LISTED),
-            principal: Swap::new(Some(principal)),
+            handle: AtomicU32::new(principal.id.0 | LISTED),
+            has_grown: AtomicBool::new(principal.keys.has_grown()),
+            principal: Swap::new(Some(Published::new(principal, last_call_ms))),
             last_call_ms: AtomicU64::new(last_call_ms),
-            growing: AtomicU32::new(0),
+            growing: AtomicBool::new(false),
         }
     }
 
@@ -60,6 +64,7 @@ impl Slot {
     /// Only for a slot whose handle no caller has.
     pub(crate) fn store(&self, principal: Option<Published>, last_call_ms: u64) {
         self.note_call(last_call_ms);
+        self.has_grown.store(false, Relaxed);
         self.principal.store(principal);
     }
 

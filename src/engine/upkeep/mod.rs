@@ -61,7 +61,7 @@ impl Engine {
     pub(crate) fn grow(&self, slot: &Slot, id: PrincipalId, window: Window, attempt: &mut Attempt) {
         // If each thread made a layer, they would evict for memory that nobody needs. But the
         // thread that makes it may be gone, so nobody waits for long.
-        let is_another_growing = slot.growing.swap(1, Relaxed) != 0;
+        let is_another_growing = slot.growing.swap(true, Relaxed);
         if is_another_growing && attempt.pauses < MANY_PAUSES {
             pause(attempt.pauses);
             attempt.pauses += 1;
@@ -72,7 +72,7 @@ impl Engine {
             LayerTry::Added | LayerTry::NoMemory => attempt.overfill = Overfill::Any,
             LayerTry::NotNeeded => {}
         }
-        slot.growing.store(0, Relaxed);
+        slot.growing.store(false, Relaxed);
     }
 
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {

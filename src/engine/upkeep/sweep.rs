@@ -5,6 +5,7 @@ use crate::engine::principal::{PrincipalId, View};
 use crate::engine::registry::Slot;
 use crate::engine::Engine;
 use crate::stats::Swept;
+use crate::sync::Ordering::Relaxed;
 
 /// A cursor has the number of a slot, and below it the high bits of a fingerprint in its table.
 const CURSORS_OF_A_SLOT: u64 = 1 << 40;
@@ -41,13 +42,14 @@ impl Engine {
         cursor.is_multiple_of(CURSORS_OF_A_SLOT)
     }
 
-    /// The principal of a slot, unless it has nothing to free. Most have not, and take one load.
+    /// The principal of a slot, unless the slot shows that it has nothing to free. Among many small
+    /// tenants, that saves the cache misses of nearly all.
     fn worth_sweeping(&self, slot: &Slot) -> Option<PrincipalId> {
-        let loaded = slot.load();
-        let id = loaded.as_deref()?.id();
-        let view = self.view_of(slot, &loaded, id, self.window(0))?;
-        let has_grown = view.table().is_some_and(|table| table.bytes(view.window) > 0);
-        (slot.is_idle(view.window) || has_grown || view.has_expired_parts()).then_some(id)
+        let is_small = self.config.has_only_tables && !slot.has_grown.load(Relaxed);
+        if is_small && !slot.is_idle(self.window(self.time.latest_ms())) {
+            return None;
+        }
+        slot.handle()
     }
 
     /// Drops a principal, or else its expired parts, with one swap.

@@ -89,6 +89,10 @@ impl Table {
         unpaid_bytes(self.room.bytes, self.prepaid_bytes, window)
     }
 
+    pub(crate) fn has_grown(&self) -> bool {
+        self.room.bytes > self.prepaid_bytes
+    }
+
     pub(super) fn resize(&self, to: Room, window: Window) -> Resize {
         let before = self.bytes(window);
         let after = unpaid_bytes(to.bytes, self.prepaid_bytes, window);
