@@ -1,12 +1,14 @@
 //! Follows tenants from their first key to their limits, and into the next period.
 //!
-//! Tollgate has a key limit and a quota of the same size. The peers have only the quota. Each
-//! comparison needs its own process, because arc-swap's list of threads never shrinks.
+//! Tollgate and the map of maps have a key limit and a quota of the same size, and governor only
+//! the quota. Each comparison needs its own process, because arc-swap's list of threads never
+//! shrinks.
 
 use crate::clock::{next_period, since};
 use crate::common::turns::Results;
 use crate::common::{quick, resident_bytes, shuffled, sleep_after};
 use crate::governors::{WithDashMap, WithMoka};
+use crate::maps::MapOfMaps;
 use crate::timer::Timer;
 use std::ops::Range;
 use std::sync::Arc;
@@ -125,13 +127,20 @@ pub fn calls(comparison: &str, size: Size, sleepers: usize) -> Results {
     let check_dashmap = |tenant: &str, key| dashmap.check(tenant, key);
     let ((), peers_added_bytes) = with_growth(|| work.fill(&mut timer, "dashmap", check_dashmap));
 
+    let (maps, maps_empty_bytes) = with_growth(|| MapOfMaps::new(tenants, size.keys));
+    let check_maps = |tenant: &str, key| maps.check(tenant, key).is_ok();
+    let ((), maps_added_bytes) = with_growth(|| work.fill(&mut timer, "maps", check_maps));
+
     work.check_at_limit(&mut timer, "tollgate", check_ours);
     work.check_at_limit(&mut timer, "dashmap", check_dashmap);
+    work.check_at_limit(&mut timer, "maps", check_maps);
     next_period();
     work.renew(&mut timer, "tollgate", check_ours);
     work.renew(&mut timer, "dashmap", check_dashmap);
+    work.renew(&mut timer, "maps", check_maps);
     work.forget(&mut timer, "tollgate", |tenant, key| ours.forget(tenant, key));
     work.forget(&mut timer, "dashmap", |tenant, key| dashmap.forget(tenant, key));
+    work.forget(&mut timer, "maps", |tenant, key| maps.forget(tenant, key));
     assert_eq!(ours.refused_for_room(), 0);
 
     if size == LARGE {
@@ -147,6 +156,7 @@ pub fn calls(comparison: &str, size: Size, sleepers: usize) -> Results {
         ("counted", counted_bytes),
         ("resident", empty_bytes + added_bytes),
         ("dashmap", peers_empty_bytes + peers_added_bytes),
+        ("maps", maps_empty_bytes + maps_added_bytes),
     ] {
         results.push((format!("{comparison}/bytes/{name}"), bytes / f64::from(tenants)));
     }
@@ -158,7 +168,10 @@ pub fn calls(comparison: &str, size: Size, sleepers: usize) -> Results {
 fn print_ratios(results: &Results) {
     for (name, ours) in results.iter().filter(|(name, _)| name.ends_with("/tollgate")) {
         let phase = name.trim_end_matches("/tollgate");
-        let (_, peers) = results.iter().find(|(name, _)| *name == format!("{phase}/dashmap")).unwrap();
-        eprintln!("{phase:<32} {ours:>6.0} ns / {peers:>4.0} ns = {:>5.2}", ours / peers);
+        let [governor, maps] = ["dashmap", "maps"].map(|peer| {
+            let (_, peers) = results.iter().find(|(name, _)| *name == format!("{phase}/{peer}")).unwrap();
+            ours / peers
+        });
+        eprintln!("{phase:<32} {ours:>6.0} ns: {governor:>5.2} of governor, {maps:>5.2} of the maps");
     }
 }

@@ -6,6 +6,7 @@ mod common;
 mod filter;
 mod governors;
 mod limiter;
+mod maps;
 mod rings;
 mod threads;
 mod timer;

@@ -78,6 +78,7 @@ const FASTBLOOM: &str = "fastbloom";
 const RING: &str = "fastbloom in a ring";
 const SBBF_RING: &str = "sbbf-rs in a ring";
 pub const DASHMAP: &str = "governor with DashMap";
+const MAPS: &str = "a DashMap of maps";
 const MOKA: &str = "governor with moka";
 const PAPAYA: &str = "papaya";
 const FOUR_LOOKUPS: &str = "four look-ups in fastbloom";
@@ -106,6 +107,12 @@ pub const ON_PAGE: &[Row] = &[
     Row::new("Limiter: allow an active key", simple("tenants/large/alone/known/tollgate"), DASHMAP, simple("tenants/large/alone/known/dashmap")),
     Row::new("Limiter: allow a new key", simple("tenants/large/alone/new/tollgate"), DASHMAP, simple("tenants/large/alone/new/dashmap")),
     Row::new("Limiter: refuse a key", simple("tenants/large/alone/refused/tollgate"), DASHMAP, simple("tenants/large/alone/refused/dashmap")).in_readme(),
+    Row::new("Limiter: allow an active key, small tenants", simple("tenants/small/alone/known/tollgate"), MAPS, simple("tenants/small/alone/known/maps")),
+    Row::new("Limiter: allow an active key", simple("tenants/large/alone/known/tollgate"), MAPS, simple("tenants/large/alone/known/maps")),
+    Row::new("Limiter: allow a new key", simple("tenants/large/alone/new/tollgate"), MAPS, simple("tenants/large/alone/new/maps")),
+    Row::new("Limiter: refuse a key", simple("tenants/large/alone/refused/tollgate"), MAPS, simple("tenants/large/alone/refused/maps")),
+    Row::new("Limiter: memory for a small tenant", simple("tenants/small/alone/bytes/resident"), MAPS, simple("tenants/small/alone/bytes/maps")).in_unit("bytes"),
+    Row::new("Limiter: memory for a tenant", simple("tenants/large/alone/bytes/resident"), MAPS, simple("tenants/large/alone/bytes/maps")).in_unit("bytes"),
     Row::new("Limiter: allow an active key", simple("tenants/large/alone/known/tollgate"), MOKA, simple("tenants/large/alone/known/moka")),
     Row::new("Limiter: memory for a key", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
     Row::new("Limiter in Java: check a key", Jmh("LimiterCheck.tollgate", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4j", None)).at_most(1.1),
@@ -181,6 +188,10 @@ pub const OTHERS: &[Row] = &[
     Row::new("KeyLimiter, a tenant's first 64 keys, 200 threads sleep", simple("tenants/large/sleepers/first/tollgate"), MOKA, simple("tenants/large/sleepers/first/moka")),
     Row::new("KeyLimiter, first use in a period", simple("tenants/large/alone/renewed/tollgate"), MOKA, simple("tenants/large/alone/renewed/moka")),
     Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("tenants/large/sleepers/renewed/tollgate"), MOKA, simple("tenants/large/sleepers/renewed/moka")),
+    Row::new("KeyLimiter, new, small tenants", simple("tenants/small/alone/first/tollgate"), MAPS, simple("tenants/small/alone/first/maps")),
+    Row::new("KeyLimiter, refused, small tenants", simple("tenants/small/alone/refused/tollgate"), MAPS, simple("tenants/small/alone/refused/maps")),
+    Row::new("KeyLimiter, first use in a period", simple("tenants/large/alone/renewed/tollgate"), MAPS, simple("tenants/large/alone/renewed/maps")),
+    Row::new("KeyLimiter, forget", simple("tenants/large/alone/forget/tollgate"), MAPS, simple("tenants/large/alone/forget/maps")),
     Row::new("KeyLimiter, known", simple("limiter_known/tollgate"), MOKA, simple("limiter_known/peer")).at_most(0.5),
     Row::new("KeyLimiter, known, two threads", simple("limiter_known/tollgate_two"), MOKA, simple("limiter_known/peer_two")).at_most(0.5),
     Row::new("KeyLimiter, refused", simple("limiter_refused/tollgate"), MOKA, simple("limiter_refused/peer")).at_most(1.0),
