@@ -7,7 +7,7 @@ use common::turns::{compare, drawn_from, key_count, take_turns, Results};
 use common::{roomy, sleep_in_other_threads, Gate, Random, STRANGERS};
 use foldhash::fast::RandomState as FastHash;
 use std::hint::black_box;
-use tollgate::{Decision, Engine, PrincipalId};
+use tollgate::{Decision, Engine, PrincipalId, Quota, Touch};
 
 const KEY_LIMIT: u64 = 1_000;
 
@@ -146,9 +146,44 @@ fn login() -> Results {
     results
 }
 
+/// The agent's call: `touch`, and `track_from` for a new key. 100 users have seven sources each.
+fn broker(sleepers: usize) -> Results {
+    const USERS: u64 = 100;
+    let engine = Gate::new(roomy().default_quota(Quota::per_hour(10_000.0, 1.0).ok())).engine;
+    let ids: Vec<_> = (0..USERS).map(|user| engine.intern(&format!("user-{user}"), 0)).collect();
+    let call = |key: u64| {
+        let id = ids[(key % USERS) as usize];
+        match engine.touch(id, key, 0) {
+            Touch::New => engine.track_from(id, key % 7, key, 0),
+            _ => Decision::Known,
+        }
+    };
+    let measure = |name, first_key: u64, is_right: fn(Decision) -> bool| {
+        let keys: Vec<_> = (first_key..).take(1 << 17).collect();
+        let mut handle = |keys: &[u64]| keys.iter().for_each(|&key| assert!(is_right(call(key))));
+        take_turns(&format!("broker/{sleepers}"), &keys, &mut [(name, &mut handle)])
+    };
+    sleep_in_other_threads(sleepers);
+    // A few of the new and the refused keys are false positives.
+    let new = measure("new", 0, |decision| matches!(decision, Decision::Admitted | Decision::Known));
+    let known = measure("known", 0, |decision| decision == Decision::Known);
+    engine.set_default_quota(Quota::per_hour(1.0, 1.0).ok(), 0);
+    (STRANGERS - 20 * USERS..STRANGERS).for_each(|key| _ = call(key));
+    let refused = measure("refused", STRANGERS, |decision| decision != Decision::Admitted);
+    [new, known, refused].concat()
+}
+
 fn main() {
     compare(
         "library",
-        &[("by_handle", by_handle), ("by_name", by_name), ("at_the_limit", at_the_limit), ("login", login)],
+        &[
+            ("by_handle", by_handle),
+            ("by_name", by_name),
+            ("at_the_limit", at_the_limit),
+            ("login", login),
+            ("broker/0", || broker(0)),
+            ("broker/30", || broker(30)),
+            ("broker/200", || broker(200)),
+        ],
     );
 }

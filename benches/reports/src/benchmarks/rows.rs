@@ -121,6 +121,8 @@ pub const ON_PAGE: &[Row] = &[
     Row::new("Engine: track a known key", track("known_250000/single"), FASTBLOOM, track("known_250000/fastbloom")).at_most(1.2),
     Row::new("Engine: track 256 known keys at once", track("known_250000/many"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.45),
     Row::new("Engine: replace a key, beside 100 idle threads", library("login_beside_sleepers/single"), REPLACE, library("login_beside_sleepers/papaya")),
+    Row::new("Engine: a broker's new key, beside 30 idle threads", library("broker/30/new"), "no other threads", library("broker/0/new")),
+    Row::new("Engine: a broker's new key, beside 200 idle threads", library("broker/200/new"), "no other threads", library("broker/0/new")),
     Row::new("Rate: record an event", rate("windowed_record/sliding"), SENSOR, SENSOR_TIME).at_most(0.2),
 ];
 
@@ -234,6 +236,8 @@ pub const OTHERS: &[Row] = &[
     Row::new("new, single", track("new/single"), INSERT, track("new/fastbloom")).at_most(4.0),
     Row::new("new, many, while 100 threads sleep", track("new_beside_sleepers/many"), "no other threads", track("new/many")).at_most(1.5),
     Row::new("new, single, while 100 threads sleep", track("new_beside_sleepers/single"), "no other threads", track("new/single")).at_most(1.5),
+    Row::new("a broker's known key, beside 200 idle threads", library("broker/200/known"), "no other threads", library("broker/0/known")),
+    Row::new("a broker's refused key, beside 200 idle threads", library("broker/200/refused"), "no other threads", library("broker/0/refused")),
     Row::new("a logout and a login", library("login/single"), REPLACE, library("login/papaya")),
     Row::new("the slowest of a million logins, at ten million keys", Ours("slowest", "ten_million"), "the same at one million", Ours("slowest", "one_million")).in_unit("us"),
 
