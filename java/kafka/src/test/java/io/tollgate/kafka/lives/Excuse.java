@@ -20,8 +20,8 @@ enum Excuse {
     FETCHED_REQUEST(25),
     /** The two cleaners would keep different batches. */
     NO_COMPACTION(7),
-    /** Kafka's own cleaner would fail on a record with a negative time. */
-    NEGATIVE_TIMES(15),
+    /** A lost file has left only one twin without entries, so it alone would replay nothing. */
+    EMPTY_AFTER_LOST_FILE(1),
     /** Kafka cannot replay a hostile client's plain batch within its own open transaction. */
     NEITHER_STARTS(1),
     /** The cleaner fails on a torn segment before the log's start, which Kafka never recovers. */

@@ -131,11 +131,6 @@ final class Histories {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** Kafka's own cleaner fails on those. */
-    boolean hasNegativeTimes() {
-        return byId.values().stream().anyMatch(one -> one.oldestMs < -1);
-    }
-
     /** At most what the entries that have not expired take when they are packed. */
     long livingBytes(boolean areOdd) {
         return byId.values().stream()

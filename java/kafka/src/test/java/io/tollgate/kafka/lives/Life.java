@@ -1,6 +1,7 @@
 package io.tollgate.kafka.lives;
 
 import io.tollgate.kafka.lives.Disk.Call;
+import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -469,7 +470,27 @@ final class Life {
         twins.saw(
                 "compaction beside packed entries",
                 compacts && broker.agent != null && broker.agent.packedEntries() > 0 ? 1 : 0);
-        broker.step(partition, compacts ? log -> log.compact(joins) : Log::flush, crash);
+        if (!compacts) {
+            broker.step(partition, Log::flush, crash);
+            return;
+        }
+        List<String> outcomes = new ArrayList<>();
+        broker.step(partition, log -> outcomes.add(compact(log, joins)), crash);
+        partition.assertSame("compaction", outcomes.get(1), outcomes.get(0));
+    }
+
+    /** Kafka's cleaner gives up at a negative time. Both twins have to do so, or neither. */
+    private static String compact(Log log, boolean joins) throws Exception {
+        try {
+            log.compact(joins);
+            return "done";
+        } catch (InvocationTargetException e) {
+            String why = e.getCause().toString();
+            if (!why.matches(".*Invalid (negative|message) timestamp.*")) {
+                throw e;
+            }
+            return why;
+        }
     }
 
     /** A snapshot has open transactions. After a later flood, the cleaner removes their markers. */
@@ -543,7 +564,9 @@ final class Life {
 
     private void truncate(Partition partition, long offset, Crash crash) throws Exception {
         broker.story.add("  to " + offset);
-        broker.truncate(partition, offset, crash);
+        if (partition.canBeTruncated()) {
+            broker.truncate(partition, offset, crash);
+        }
     }
 
     private void retention(Partition partition, long offset, Crash crash) throws Exception {

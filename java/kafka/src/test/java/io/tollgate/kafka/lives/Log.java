@@ -68,6 +68,9 @@ public interface Log {
     /** As the metric ProducerIdCount. */
     int producerIdCount();
 
+    /** As a truncation asks, before it decides to replay. */
+    boolean isEmpty();
+
     int openTransactions() throws Exception;
 
     /** Unpacks nothing. */

@@ -47,7 +47,7 @@ final class Losses {
                 if (loaded.path().startsWith(partition.guardedFolder)) {
                     for (Set<Long> ids : leftOut(partition, Partition.offsetOf(loaded.path()))) {
                         twins.excuses.use(Excuse.START_WITHOUT_AGENT);
-                        partition.forgotten(ids);
+                        partition.lostFile(ids);
                     }
                 }
             }
@@ -90,7 +90,7 @@ final class Losses {
                             .min()
                             .orElseThrow(),
                     count);
-            leftOut.forEach(partition::forgotten);
+            leftOut.forEach(partition::lostFile);
         } else if (!twins.excuses.useIf(twins.guardedDisk.wasTorn(file), Excuse.TORN_FILE)) {
             throw new AssertionError("the agent misses " + file + ", although no error has hit that file");
         }

@@ -33,6 +33,7 @@ final class Partition {
     Checkpoint checkpoint = new Checkpoint(0, 0);
 
     private final Excuses excuses;
+    private boolean hasLostFile;
 
     // As of the latest comparison:
     private final Set<Long> differing = new HashSet<>();
@@ -59,8 +60,18 @@ final class Partition {
 
     /** The cleaner keeps an empty batch for each entry, so a missing entry would part the logs. */
     boolean canBeCompacted() {
-        return !excuses.useIf(histories.hasNegativeTimes(), Excuse.NEGATIVE_TIMES)
-                && !excuses.useIf(!cleanersAgree, Excuse.NO_COMPACTION);
+        return !excuses.useIf(!cleanersAgree, Excuse.NO_COMPACTION);
+    }
+
+    /** docs/risks.md names this price of a lost file. Forgetting for the heap excuses nothing. */
+    boolean canBeTruncated() {
+        return !excuses.useIf(hasLostFile && guarded.isEmpty() && !stock.isEmpty(), Excuse.EMPTY_AFTER_LOST_FILE);
+    }
+
+    /** A load has gone without a packed file, or without the agent that reads it. */
+    void lostFile(Set<Long> producerIds) {
+        hasLostFile = true;
+        forgotten(producerIds);
     }
 
     /** Whether the twins may give this producer different answers. */

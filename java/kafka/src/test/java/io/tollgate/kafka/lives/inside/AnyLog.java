@@ -285,6 +285,11 @@ public final class AnyLog implements Log {
     }
 
     @Override
+    public boolean isEmpty() {
+        return manager.isEmpty();
+    }
+
+    @Override
     public int openTransactions() throws ReflectiveOperationException {
         return ((Map<?, ?>)
                         Calls.field(ProducerStateManager.class, "ongoingTxns").get(manager))
