@@ -1,9 +1,6 @@
 //! The engine counts the memory that it really holds. A program of its own, so that no other test's
 //! memory is counted.
 
-#[cfg(target_os = "linux")]
-mod resident;
-
 use stats_alloc::{StatsAlloc, INSTRUMENTED_SYSTEM};
 use std::alloc::System;
 use std::sync::{Barrier, Mutex};

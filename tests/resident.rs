@@ -1,14 +1,21 @@
 //! The memory limit holds for the process: large layers come from the system, and go back to it.
+//!
+//! A program of its own. A test with many small allocations gives megabytes back when its thread
+//! ends, which is after it has released any lock.
 
-use super::ALONE;
+#![cfg(target_os = "linux")]
+
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Barrier};
+use std::sync::{Arc, Barrier, Mutex};
 use std::time::Duration;
 use tollgate::{Config, Engine, LayeredBloomFilter, LayeredBloomFilterBuilder, Quota};
 
 const MIB: i64 = 1 << 20;
 const PERIOD_MS: u64 = 20 * 60_000;
+
+/// Each test holds this lock, because it measures the whole process.
+static ALONE: Mutex<()> = Mutex::new(());
 
 fn resident_bytes() -> i64 {
     // Unlike statm, this file is exact.
