@@ -5,6 +5,7 @@
 //! it had to align them to a cache line. So it takes plain words, and skips those before the first
 //! line.
 
+use super::vector::Line;
 use super::{Block, WORDS};
 use crate::memory::{Mapping, Releases};
 use crate::sync::{Arc, AtomicU64};
@@ -14,8 +15,6 @@ use yoke::Yoke;
 const SPARE_WORDS: usize = if cfg!(tollgate_loom) { 0 } else { WORDS - 1 };
 /// 128 KiB, from which glibc would begin to map, too.
 const LEAST_MAPPED_BLOCKS: usize = 2048;
-
-type Line = [AtomicU64; WORDS];
 
 /// The whole lines, and the words that own them. So a lookup follows one pointer, and need not find
 /// the first line. Clones share their bits.

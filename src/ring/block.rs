@@ -4,14 +4,11 @@
 //! earlier keys, and does so with release (src/engine/registry/slot.rs, claims.rs). So whoever
 //! reads it with acquire sees these bits.
 
-use super::vector;
-use crate::sync::{AtomicU64, Ordering::Relaxed};
-
-/// Words of a block. loom explores all orders in which they are read; two show all that eight can.
-pub(crate) const WORDS: usize = if cfg!(all(tollgate_loom, not(tollgate_shuttle))) { 2 } else { 8 };
+use super::vector::{self, Line, WORDS};
+use crate::sync::Ordering::Relaxed;
 
 #[derive(Clone, Copy)]
-pub(crate) struct Block<'a>(pub(crate) &'a [AtomicU64; WORDS]);
+pub(crate) struct Block<'a>(pub(crate) &'a Line);
 
 /// A key's bit in one word. `bits` has six bits for each word.
 #[inline(always)]
@@ -20,14 +17,20 @@ fn mask(bits: u64, word: usize) -> u64 {
 }
 
 impl<'a> Block<'a> {
-    pub(crate) fn words(self) -> &'a [AtomicU64; WORDS] {
+    pub(crate) fn words(self) -> &'a Line {
         self.0
+    }
+
+    /// Lets the processor begin to fetch this block, so that several cache misses overlap.
+    #[inline(always)]
+    pub(crate) fn prefetch(self) {
+        vector::prefetch(self.0);
     }
 
     /// Wait-free.
     #[inline(always)]
     pub(crate) fn contains(self, bits: u64) -> bool {
-        match vector::contains(self, bits) {
+        match vector::contains(self.0, bits) {
             Some(is_here) => is_here,
             None => self.contains_scalar(bits),
         }
@@ -78,6 +81,7 @@ impl<'a> Block<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::sync::AtomicU64;
     use proptest::prelude::*;
 
     #[test]
@@ -124,6 +128,6 @@ mod tests {
         #[cfg(not(target_arch = "x86_64"))]
         let has_vectors = cfg!(target_arch = "aarch64");
         let is_checked = cfg!(any(tollgate_scalar, miri));
-        assert_eq!(vector::contains(Block(&Default::default()), 0).is_some(), has_vectors && !is_checked);
+        assert_eq!(vector::contains(&Line::default(), 0).is_some(), has_vectors && !is_checked);
     }
 }

@@ -9,7 +9,7 @@
 
 use super::bits::Blocks;
 use super::shape::Shape;
-use super::{vector, Block, KeyHash, WORDS};
+use super::{Block, KeyHash, WORDS};
 use crate::memory::Releases;
 use crate::memory::Reservation;
 use crate::snapshot::{Reader, Writer};
@@ -254,7 +254,7 @@ impl Layer {
         for (wanted, &key) in wanted.iter_mut().zip(keys) {
             let place = self.place_of(KeyHash::new(key, seed));
             let block = self.blocks.at(place.block);
-            vector::prefetch(block);
+            block.prefetch();
             *wanted = (block, place.bits);
         }
         wanted.iter().position(|&(block, bits)| !block.contains(bits)).unwrap_or(keys.len())
@@ -270,7 +270,7 @@ impl Layer {
         let wanted = &mut [(self.blocks.at(0), 0); GROUP][..indexes.len()];
         for (wanted, &index) in wanted.iter_mut().zip(&*indexes) {
             let block = self.blocks.at(self.place_of(hashes[usize::from(index)]).block);
-            vector::prefetch(block);
+            block.prefetch();
             *wanted = (block, index);
         }
         let mut kept = 0;
@@ -290,7 +290,7 @@ impl Layer {
     /// Lets the processor begin to fetch a key's cache line.
     #[inline(always)]
     pub(crate) fn prefetch(&self, place: Place) {
-        vector::prefetch(self.blocks.at(place.block));
+        self.blocks.at(place.block).prefetch();
     }
 
     /// Sets the bits of a key that its value counts. Wait-free.

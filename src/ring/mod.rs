@@ -22,9 +22,10 @@ pub(crate) mod shape;
 pub(crate) mod vector;
 mod window;
 
-pub(crate) use block::{Block, WORDS};
+pub(crate) use block::Block;
 pub(crate) use hash::{key_of, HashedKey, KeyHash};
 pub(crate) use layer::{Counts, Layer, Place, SavedLayer, BYTES_BESIDE_BLOCKS};
+pub(crate) use vector::WORDS;
 pub(crate) use window::{Cohort, Window};
 
 use crate::sync::Arc;

@@ -12,7 +12,13 @@
 
 #![allow(unsafe_code, reason = "vector instructions need it")]
 
-use super::block::Block;
+use crate::sync::AtomicU64;
+
+/// Words of a block. loom explores all orders in which they are read; two show all that eight can.
+pub(crate) const WORDS: usize = if cfg!(all(tollgate_loom, not(tollgate_shuttle))) { 2 } else { 8 };
+
+/// The words of a block, which fill one cache line.
+pub(crate) type Line = [AtomicU64; WORDS];
 
 const IS_CHECKED: bool = cfg!(any(tollgate_loom, tollgate_scalar, miri));
 
@@ -22,7 +28,7 @@ const SHIFTS: [i64; 8] = [0, 6, 12, 18, 24, 30, 36, 42];
 
 /// Whether the block has the eight bits. `None` if the scalar code must answer.
 #[inline(always)]
-pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
+pub(super) fn contains(block: &Line, bits: u64) -> Option<bool> {
     if IS_CHECKED {
         return None;
     }
@@ -31,9 +37,9 @@ pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
 
 /// Lets the processor begin to fetch a block, so that several cache misses overlap.
 #[inline(always)]
-pub(crate) fn prefetch(block: Block<'_>) {
+pub(crate) fn prefetch(block: &Line) {
     if !IS_CHECKED {
-        processor::prefetch(block.words().as_ptr().cast());
+        processor::prefetch(block.as_ptr().cast());
     }
 }
 
@@ -59,7 +65,7 @@ pub(crate) fn prefetch_to_write<T>(line: &T) {
 
 #[cfg(target_arch = "x86_64")]
 mod processor {
-    use super::{Block, SHIFTS};
+    use super::{Line, SHIFTS};
     use std::arch::x86_64::{_mm_prefetch, _MM_HINT_T0};
 
     #[repr(C, align(32))]
@@ -72,7 +78,7 @@ mod processor {
 
     /// All in assembly, because a function with intrinsics for AVX2 could not be inlined here.
     #[inline(always)]
-    pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
+    pub(super) fn contains(block: &Line, bits: u64) -> Option<bool> {
         if !is_x86_feature_detected!("avx2") {
             return None;
         }
@@ -99,7 +105,7 @@ mod processor {
                 // Otherwise SSE code that follows is slow on some processors.
                 "vzeroupper",
                 bits = in(reg) bits,
-                block = in(reg) block.words(),
+                block = in(reg) block,
                 constants = in(reg) &raw const CONSTANTS,
                 signs = lateout(reg) signs,
                 out("xmm0") _, out("xmm1") _, out("xmm2") _, out("xmm3") _,
@@ -132,14 +138,14 @@ mod processor {
 
 #[cfg(all(target_arch = "aarch64", target_endian = "little"))]
 mod processor {
-    use super::{Block, SHIFTS};
+    use super::{Line, SHIFTS};
     use std::arch::aarch64::{
         uint64x2_t, vandq_s64, vandq_u64, vcombine_s64, vdup_n_s64, vdupq_n_s64, vgetq_lane_u64, vnegq_s64,
         vshlq_s64, vshlq_u64,
     };
 
     #[inline(always)]
-    pub(super) fn contains(block: Block<'_>, bits: u64) -> Option<bool> {
+    pub(super) fn contains(block: &Line, bits: u64) -> Option<bool> {
         if !std::arch::is_aarch64_feature_detected!("neon") {
             return None;
         }
@@ -149,7 +155,7 @@ mod processor {
 
     #[inline]
     #[target_feature(enable = "neon")]
-    fn contains_neon(block: Block<'_>, bits: u64) -> bool {
+    fn contains_neon(block: &Line, bits: u64) -> bool {
         let first: uint64x2_t;
         let second: uint64x2_t;
         let third: uint64x2_t;
@@ -159,7 +165,7 @@ mod processor {
             std::arch::asm!(
                 "ldp {first:q}, {second:q}, [{block}]",
                 "ldp {third:q}, {fourth:q}, [{block}, #32]",
-                block = in(reg) block.words(),
+                block = in(reg) block,
                 first = out(vreg) first,
                 second = out(vreg) second,
                 third = out(vreg) third,
@@ -199,9 +205,9 @@ mod processor {
 
 #[cfg(not(any(target_arch = "x86_64", all(target_arch = "aarch64", target_endian = "little"))))]
 mod processor {
-    use super::Block;
+    use super::Line;
 
-    pub(super) fn contains(_: Block<'_>, _: u64) -> Option<bool> {
+    pub(super) fn contains(_: &Line, _: u64) -> Option<bool> {
         None
     }
 
