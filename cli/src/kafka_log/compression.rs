@@ -1,14 +1,26 @@
 //! Unpacks the records of a batch, with each of Kafka's codecs and up to a limit.
 
 use std::borrow::Cow;
-use std::io::Read;
+use std::io::{self, Read};
 
 use flate2::read::MultiGzDecoder;
 use lz4_flex::frame::FrameDecoder;
 use ruzstd::decoding::StreamingDecoder;
 
 use super::cursor::Cursor;
-use super::records::{Fault, MOST_BYTES};
+
+/// The limit for a batch, compressed or not. Kafka's own is 1 MiB by default.
+pub const MOST_BYTES: usize = 32 << 20;
+
+/// Why the records of a batch were not read.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Fault {
+    /// Has the cause, as in "its checksum is wrong".
+    Damaged(&'static str),
+    /// They take more than [`MOST_BYTES`].
+    TooLarge,
+    Unreadable(io::ErrorKind),
+}
 
 /// snappy-java has its own framing: these bytes, two versions, and then blocks with their lengths.
 const SNAPPY_MAGIC: &[u8] = b"\x82SNAPPY\0";

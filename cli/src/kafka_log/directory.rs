@@ -1,6 +1,6 @@
 //! Lists the partitions in a log directory (`log.dirs`) and their files.
 
-use super::{packed, swap, Finding, FindingKind};
+use super::{note, packed, swap, File, Finding, FindingKind};
 use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -36,15 +36,6 @@ pub struct PartitionFiles {
     pub snapshots: Vec<File>,
     /// The agent's `*.tollgate`, by offset.
     pub packed: BTreeMap<u64, PathBuf>,
-}
-
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct File {
-    /// The offset in its name.
-    pub offset: u64,
-    pub path: PathBuf,
-    /// Its length when it was listed. The last segment grows while the broker runs.
-    pub bytes: u64,
 }
 
 impl LogDirectory {
@@ -92,10 +83,6 @@ impl LogDirectory {
             findings,
         })
     }
-}
-
-pub(super) fn note(path: &Path, kind: FindingKind, text: &str) -> Finding {
-    Finding { path: path.to_owned(), offset: None, kind, skipped_bytes: 0, text: text.to_owned() }
 }
 
 /// Names and paths in a directory, sorted by name.

@@ -23,15 +23,24 @@ mod swap;
 pub mod transaction_log;
 
 pub use batch::{BatchHeader, HEADER_BYTES};
-pub use directory::{File, LogDirectory, PartitionFiles};
+pub use directory::{LogDirectory, PartitionFiles};
 /// Deprecated: use [`producer_snapshot`].
 pub use producer_snapshot as snapshot;
 pub use segment::{Item, Segment};
 pub use source::Source;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use serde::Serialize;
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct File {
+    /// The offset in its name.
+    pub offset: u64,
+    pub path: PathBuf,
+    /// Its length when it was listed. The last segment grows while the broker runs.
+    pub bytes: u64,
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -85,4 +94,8 @@ pub struct Finding {
     pub skipped_bytes: u64,
     /// A sentence without the path and the offset.
     pub text: String,
+}
+
+fn note(path: &Path, kind: FindingKind, text: &str) -> Finding {
+    Finding { path: path.to_owned(), offset: None, kind, skipped_bytes: 0, text: text.to_owned() }
 }

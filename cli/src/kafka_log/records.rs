@@ -1,23 +1,9 @@
 //! The keys and values in a batch (Kafka's `DefaultRecord`).
 
-use std::io;
-
 use super::compression::decompress;
+pub use super::compression::{Fault, MOST_BYTES};
 use super::cursor::Cursor;
 use super::BatchHeader;
-
-/// The limit for a batch, compressed or not. Kafka's own is 1 MiB by default.
-pub const MOST_BYTES: usize = 32 << 20;
-
-/// Why the records of a batch were not read.
-#[derive(Debug, PartialEq, Eq)]
-pub enum Fault {
-    /// Has the cause, as in "its checksum is wrong".
-    Damaged(&'static str),
-    /// They take more than [`MOST_BYTES`].
-    TooLarge,
-    Unreadable(io::ErrorKind),
-}
 
 pub struct Record<'a> {
     pub key: Option<&'a [u8]>,

@@ -3,8 +3,7 @@
 //! The log cleaner writes `*.cleaned`, renames that to `*.swap` when it is complete, deletes the
 //! old segments, and then removes the suffix. After a crash, a `*.log.swap` may be the only copy.
 
-use super::directory::{note, File};
-use super::{Finding, FindingKind, Item, Segment};
+use super::{note, File, Finding, FindingKind, Item, Segment};
 
 pub(super) const UNFINISHED: &str = "The log cleaner is writing this file. The one that it replaces is read.";
 

@@ -3,7 +3,6 @@
 //! Numbers are LEB128, and signed ones are in zigzag form. Each ID, offset and time is the
 //! difference from the one before it in the block. All sums wrap around.
 
-use super::file::Version;
 use crate::kafka_log::producer_snapshot::ProducerEntry;
 
 const MOST_ENTRIES: usize = 128;
@@ -18,6 +17,13 @@ const HAS_COORDINATOR_EPOCH: u8 = 0x10;
 const HAS_OWN_TIME: u8 = 0x20;
 const HAS_SEQUENCES: u8 = 0x40;
 const HAS_OFFSET_DELTAS: u8 = 0x80;
+
+/// The version of the file that holds a block.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Version {
+    One,
+    Two,
+}
 
 #[derive(Clone, Copy)]
 pub(super) struct Row {

@@ -6,8 +6,8 @@ use std::collections::BinaryHeap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use super::block::Row;
-use super::file::{unreadable, Identity, PackedFile, Version};
+use super::block::{Row, Version};
+use super::file::{unreadable, Identity, PackedFile};
 use super::EXTENSION;
 use crate::kafka_log::producer_snapshot::{Fault, ProducerEntry};
 use crate::kafka_log::source::Source;

@@ -11,7 +11,7 @@
 use std::io;
 use std::ops::Range;
 
-use super::block::{self, Row};
+use super::block::{self, Row, Version};
 use crate::kafka_log::batch::field;
 use crate::kafka_log::producer_snapshot::Fault;
 use crate::kafka_log::source::{Buffered, Source};
@@ -35,12 +35,6 @@ const BODY_CRC_AT: usize = 54;
 const HEADER_CRC_AT: usize = 58;
 const HEADER_BYTES_2: usize = 62;
 const NO_BASE: i64 = -1;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Version {
-    One,
-    Two,
-}
 
 /// How a snapshot names its file, and a file its base.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -12,8 +12,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, thread};
 
+use block::Version;
 use chain::{Broken, Link};
-use file::{Identity, PackedFile, Version};
+use file::{Identity, PackedFile};
 
 use super::producer_snapshot::{self, Fault, Marker, ProducerEntry, Snapshot};
 use super::source::Buffered;
