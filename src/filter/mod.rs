@@ -142,6 +142,11 @@ impl LayeredBloomFilter {
         }
     }
 
+    #[cfg(feature = "jni")]
+    pub(crate) fn clock(&self) -> &Clock {
+        &self.settings.clock
+    }
+
     #[inline(always)]
     fn window_at(&self, now_ms: u64) -> Window {
         self.settings.window.at(now_ms)

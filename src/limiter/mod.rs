@@ -67,6 +67,11 @@ impl KeyLimiter {
         }
     }
 
+    #[cfg(feature = "jni")]
+    pub(crate) fn clock(&self) -> &Clock {
+        &self.clock
+    }
+
     /// Lets a key pass if it is active, or if its tenant may have another one. Then it is active.
     ///
     /// # Errors

@@ -1,6 +1,6 @@
 //! The native methods of `io.tollgate.LayeredBloomFilter`.
 
-use super::{key::KeyBuffer, not_restored, replaced_time, window};
+use super::{call_time, key::KeyBuffer, not_restored, replaced_time, window};
 use crate::file;
 use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Refused, Untouched};
 use crate::jni::closable::{open_as, Closable};
@@ -111,10 +111,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_insert<'frame>(
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let mut key_buffer = KeyBuffer::new();
         let key = key_buffer.read(env, &key_bytes, key)?;
-        Ok(match replaced_time(now_ms) {
-            Some(now_ms) => filter.insert_at(key, || now_ms),
-            None => filter.insert(key),
-        })
+        Ok(filter.insert_at(key, || call_time(now_ms, filter.clock())))
     })
 }
 
@@ -132,10 +129,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_contains<'frame>(
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let mut key_buffer = KeyBuffer::new();
         let key = key_buffer.read(env, &key_bytes, key)?;
-        Ok(match replaced_time(now_ms) {
-            Some(now_ms) => filter.contains_at(key, || now_ms),
-            None => filter.contains(key),
-        })
+        Ok(filter.contains_at(key, || call_time(now_ms, filter.clock())))
     })
 }
 
@@ -175,10 +169,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_snapshot<'frame>(
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
-        let snapshot = match replaced_time(now_ms) {
-            Some(now_ms) => filter.snapshot_at(now_ms),
-            None => filter.snapshot(),
-        };
+        let snapshot = filter.snapshot_at(call_time(now_ms, filter.clock()));
         to_array(env, snapshot, "save")
     })
 }
@@ -195,10 +186,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_save<'frame>(
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let path = path.try_to_string(env)?;
-        let saved = match replaced_time(now_ms) {
-            Some(now_ms) => file::save(Path::new(&path), || filter.snapshot_at(now_ms)),
-            None => filter.save(Path::new(&path)),
-        };
+        let saved = file::save(Path::new(&path), || filter.snapshot_at(call_time(now_ms, filter.clock())));
         saved.map_err(|failed| Refused::Io(format!("{path}: {failed}")))
     });
 }
@@ -213,9 +201,6 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_estimatedKeys<'frame>(
     cold(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
-        Ok(count(match replaced_time(now_ms) {
-            Some(now_ms) => filter.estimated_keys_at(now_ms),
-            None => filter.estimated_keys(),
-        }))
+        Ok(count(filter.estimated_keys_at(call_time(now_ms, filter.clock()))))
     })
 }

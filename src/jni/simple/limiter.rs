@@ -1,6 +1,6 @@
 //! The native methods of `io.tollgate.KeyLimiter`.
 
-use super::{key::KeyBuffer, not_restored, replaced_time, window};
+use super::{call_time, key::KeyBuffer, not_restored, replaced_time, window};
 use crate::file;
 use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Refused, Untouched};
 use crate::jni::closable::{open_as, Closable};
@@ -126,10 +126,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_check<'frame>(
         let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
         let mut key_buffer = KeyBuffer::new();
         let key = key_buffer.read(env, &key_bytes, key)?;
-        let answer = match replaced_time(now_ms) {
-            Some(now_ms) => limiter.insert_at(tenant, key, now_ms),
-            None => limiter.insert(tenant, key),
-        };
+        let answer = limiter.insert_at(tenant, key, call_time(now_ms, limiter.clock()));
         Ok(answer.map_or_else(pack, |is_new| if is_new { NEW } else { KNOWN }))
     })
 }
@@ -152,10 +149,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_isActive<'frame>(
         let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
         let mut key_buffer = KeyBuffer::new();
         let key = key_buffer.read(env, &key_bytes, key)?;
-        Ok(match replaced_time(now_ms) {
-            Some(now_ms) => limiter.is_active_at(tenant, key, now_ms),
-            None => limiter.is_active(tenant, key),
-        })
+        Ok(limiter.is_active_at(tenant, key, call_time(now_ms, limiter.clock())))
     })
 }
 
@@ -177,10 +171,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_forget<'frame>(
         let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
         let mut key_buffer = KeyBuffer::new();
         let key = key_buffer.read(env, &key_bytes, key)?;
-        Ok(match replaced_time(now_ms) {
-            Some(now_ms) => limiter.forget_at(tenant, key, now_ms),
-            None => limiter.forget(tenant, key),
-        })
+        Ok(limiter.forget_at(tenant, key, call_time(now_ms, limiter.clock())))
     })
 }
 
@@ -194,10 +185,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_snapshot<'frame>(
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        let snapshot = match replaced_time(now_ms) {
-            Some(now_ms) => limiter.snapshot_at(now_ms),
-            None => limiter.snapshot(),
-        };
+        let snapshot = limiter.snapshot_at(call_time(now_ms, limiter.clock()));
         to_array(env, snapshot, "save")
     })
 }
@@ -214,10 +202,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_save<'frame>(
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let path = path.try_to_string(env)?;
-        let saved = match replaced_time(now_ms) {
-            Some(now_ms) => file::save(Path::new(&path), || limiter.snapshot_at(now_ms)),
-            None => limiter.save(Path::new(&path)),
-        };
+        let saved = file::save(Path::new(&path), || limiter.snapshot_at(call_time(now_ms, limiter.clock())));
         saved.map_err(|failed| Refused::Io(format!("{path}: {failed}")))
     });
 }

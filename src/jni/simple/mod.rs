@@ -10,6 +10,7 @@ mod tenant_limits;
 mod tenant_usage;
 
 use super::boundary::{as_given, Refused};
+use crate::time::source::Clock;
 use crate::ConfigError;
 use jni::sys::{jint, jlong};
 use std::io;
@@ -19,6 +20,12 @@ use std::time::Duration;
 #[inline(always)]
 fn replaced_time(now_ms: jlong) -> Option<u64> {
     u64::try_from(now_ms).ok()
+}
+
+/// The time of a call: what Java has passed, or else what the system's `clock` shows.
+#[inline(always)]
+fn call_time(now_ms: jlong, clock: &Clock) -> u64 {
+    replaced_time(now_ms).unwrap_or_else(|| clock.now_ms())
 }
 
 /// A negative duration becomes 0, which is out of range for a window.

@@ -1,6 +1,6 @@
 //! The native methods of `io.tollgate.KeyLimiter` for the default limits and for single tenants.
 
-use super::{key::KeyBuffer, limiter::CLASS, replaced_time};
+use super::{call_time, key::KeyBuffer, limiter::CLASS};
 use crate::jni::boundary::{count, warm, Refused};
 use crate::jni::closable::open_as;
 use crate::jni::quota::key_limit;
@@ -38,10 +38,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_change<'frame>(
             5 => Change::Reset,
             _ => return Err(Refused::Defect(format!("unknown change of a tenant: {kind}"))),
         };
-        let result = match replaced_time(now_ms) {
-            Some(now_ms) => limiter.change_at(tenant, change, now_ms),
-            None => limiter.change(tenant, change),
-        };
+        let result = limiter.change_at(tenant, change, call_time(now_ms, limiter.clock()));
         result.map_err(|full| Refused::Full(full.to_string()))
     });
 }
@@ -58,10 +55,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_setDefaultKeyLimit<'frame>(
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let keys = key_limit(keys)?;
-        match replaced_time(now_ms) {
-            Some(now_ms) => limiter.set_default_key_limit_at(keys, now_ms),
-            None => limiter.set_default_key_limit(keys),
-        }
+        limiter.set_default_key_limit_at(keys, call_time(now_ms, limiter.clock()));
         Ok(())
     });
 }
@@ -80,10 +74,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_setDefaultQuota<'frame>(
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let quota = if has_quota { Some(Quota::per_hour(per_hour, burst)?) } else { None };
-        match replaced_time(now_ms) {
-            Some(now_ms) => limiter.set_default_quota_at(quota, now_ms),
-            None => limiter.set_default_quota(quota),
-        }
+        limiter.set_default_quota_at(quota, call_time(now_ms, limiter.clock()));
         Ok(())
     });
 }
@@ -102,9 +93,6 @@ extern "system" fn Java_io_tollgate_KeyLimiter_remaining<'frame>(
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut tenant_buffer = KeyBuffer::new();
         let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
-        Ok(count(match replaced_time(now_ms) {
-            Some(now_ms) => limiter.usage_at(tenant, now_ms).remaining,
-            None => limiter.remaining(tenant),
-        }))
+        Ok(count(limiter.usage_at(tenant, call_time(now_ms, limiter.clock())).remaining))
     })
 }

@@ -2,7 +2,7 @@
 //!
 //! Both return bytes, which `TenantUsages.java` reads. So no Java code runs within a native call.
 
-use super::{key::KeyBuffer, limiter::CLASS, replaced_time};
+use super::{call_time, key::KeyBuffer, limiter::CLASS};
 use crate::jni::boundary::{cold, count, Refused};
 use crate::jni::closable::open_as;
 use crate::{Key, KeyLimiter, TenantUsage};
@@ -55,10 +55,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_usage<'frame>(
     cold(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        let usage = match replaced_time(now_ms) {
-            Some(now_ms) => limiter.usage_at(tenant?, now_ms),
-            None => limiter.usage(tenant?),
-        };
+        let usage = limiter.usage_at(tenant?, call_time(now_ms, limiter.clock()));
         let mut bytes = Vec::new();
         write_usage(&mut bytes, usage);
         to_array(env, &bytes)
@@ -80,10 +77,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_listTenants<'frame>(
             write_tenant(&mut bytes, tenant);
             write_usage(&mut bytes, usage);
         };
-        match replaced_time(now_ms) {
-            Some(now_ms) => limiter.for_each_tenant_at(now_ms, write),
-            None => limiter.for_each_tenant(write),
-        }
+        limiter.for_each_tenant_at(call_time(now_ms, limiter.clock()), write);
         to_array(env, &bytes)
     })
 }
