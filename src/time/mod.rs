@@ -66,7 +66,13 @@ impl EngineTime {
     /// The time of a call that only reads: what [`advance`](Self::advance) would return. Wait-free.
     #[inline]
     pub(crate) fn at(&self, now_ms: u64) -> u64 {
-        self.unchanged_by(now_ms).unwrap_or_else(|| self.with_lead_at(now_ms).0)
+        // While calls only read, the latest time stands still. So most of them are a little ahead.
+        let latest_ms = self.latest_ms();
+        let ahead_ms = now_ms.wrapping_add(self.lead_ms.load(Relaxed)).wrapping_sub(latest_ms) as i64;
+        if ahead_ms.unsigned_abs() <= LATE_BOUND_MS {
+            return latest_ms + ahead_ms.max(0) as u64;
+        }
+        self.with_lead_at(now_ms).0
     }
 
     /// The time of a call that only reads, and the lead that belongs to it.
@@ -155,6 +161,7 @@ fn change_doubt(word: &AtomicU64, before: u64, after: u64, none: u64) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use proptest::prelude::*;
 
     const HOUR: u64 = 3_600_000;
     const TODAY: u64 = 1_800_000_000_000;
@@ -169,6 +176,30 @@ mod tests {
                 let then = time.at(TODAY + 60_000);
                 assert!(first == 0 || (first..=first + 60_000).contains(&then), "{wrong}, {every}");
                 assert_eq!(time.advance(TODAY + 60_000 + HOUR), then + HOUR, "{wrong}, {every}");
+            }
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig {
+            rng_seed: prop::test_runner::RngSeed::Fixed(7),
+            ..ProptestConfig::default()
+        })]
+
+        /// The host's clock jumps, and then runs for long enough that the engine may follow it.
+        #[test]
+        fn a_call_that_only_reads_gets_the_same_time_as_one_that_writes(
+            is_monotonic: bool,
+            jumps in prop::collection::vec((-2..=2_i64, -1..=1_i64, 0..100_u64), 20),
+        ) {
+            let time = EngineTime::new(is_monotonic);
+            let mut now_ms = TODAY;
+            for (bounds, further_ms, calls) in jumps {
+                let start_ms = now_ms.wrapping_add_signed(bounds * LATE_BOUND_MS as i64 + further_ms);
+                for call in 0..=calls {
+                    now_ms = start_ms + call * 5_000;
+                    prop_assert_eq!(time.at(now_ms), time.advance(now_ms));
+                }
             }
         }
     }
