@@ -35,6 +35,7 @@ use claims::Claims;
 use crossbeam_utils::CachePadded;
 use exact_keys::ExactKeys;
 use growth::{Losses, SoleGrowth};
+use std::cell::Cell;
 use std::path::Path;
 use std::time::Duration;
 use std::{fmt, io};
@@ -43,6 +44,12 @@ use std::{fmt, io};
 const OWN_BYTES: u64 = if cfg!(tollgate_loom) { 0 } else { 1024 };
 /// The part of the memory limit that the layers cannot have.
 const MOST_BYTES_BESIDE_LAYERS: u64 = OWN_BYTES + Claims::MOST_BYTES + ExactKeys::MOST_BYTES;
+
+thread_local! {
+    /// Decides only what an insert prefetches. A recent key needs one cache line, and any other key
+    /// needs one of each layer. Most services bring mainly one kind, so the last key is the guess.
+    static LAST_INSERT_RECORDED: Cell<bool> = const { Cell::new(false) };
+}
 
 /// What a builder has checked.
 struct Settings {
@@ -171,13 +178,22 @@ impl LayeredBloomFilter {
         let key = self.hashed(key);
         let mut loaded = self.state.load();
         let state = State::of(&loaded);
-        state.ring.prefetch(key.hash);
+        let expects_to_record = LAST_INSERT_RECORDED.get();
+        if expects_to_record {
+            state.prefetch(key);
+        } else if let Some(newest) = state.ring.first() {
+            newest.prefetch(newest.place_of(key.hash));
+        }
         // The clock takes about as long as the cache misses, so the two overlap.
         let window = self.window_at(self.time.advance(read_clock_ms()));
         if state.ring.recent(window).is_some_and(|newest| newest.contains(key.hash)) {
+            LAST_INSERT_RECORDED.set(false);
             return false;
         }
-        state.claims.prefetch(key.hash);
+        if !expects_to_record {
+            LAST_INSERT_RECORDED.set(true);
+            state.prefetch(key);
+        }
         self.releases.step();
         self.record(&mut loaded, key)
     }
