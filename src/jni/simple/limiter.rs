@@ -208,6 +208,21 @@ extern "system" fn Java_io_tollgate_KeyLimiter_save<'frame>(
 }
 
 #[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_advanceTime<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    now_ms: jlong,
+) {
+    cold(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        limiter.engine.advance_time(call_time(now_ms, limiter.clock()));
+        Ok(())
+    });
+}
+
+#[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_KeyLimiter_tenants<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,

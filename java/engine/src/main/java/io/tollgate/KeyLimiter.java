@@ -547,9 +547,17 @@ public final class KeyLimiter extends NativeObject {
     public long tenants() {
         ensureOpen();
         try {
+            passReplacedTime();
             return tenants(handle);
         } finally {
             Reference.reachabilityFence(this);
+        }
+    }
+
+    /** The library reads only the system's clock by itself. */
+    private void passReplacedTime() {
+        if (clock != null) {
+            advanceTime(handle, ClockReading.of(clock));
         }
     }
 
@@ -567,6 +575,7 @@ public final class KeyLimiter extends NativeObject {
     public long memoryBytes() {
         ensureOpen();
         try {
+            passReplacedTime();
             return memoryBytes(handle);
         } finally {
             Reference.reachabilityFence(this);
@@ -850,6 +859,8 @@ public final class KeyLimiter extends NativeObject {
     private static native byte[] snapshot(long handle, long nowMs);
 
     private static native void save(long handle, String path, long nowMs) throws IOException;
+
+    private static native void advanceTime(long handle, long nowMs);
 
     private static native long tenants(long handle);
 

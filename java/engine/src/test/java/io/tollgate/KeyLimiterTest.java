@@ -221,6 +221,20 @@ class KeyLimiterTest {
     }
 
     @Test
+    void a_tenant_that_has_left_is_not_counted_although_no_key_has_come_since() {
+        try (var limiter = builder().keyLimit(1).build()) {
+            long emptyBytes = limiter.memoryBytes();
+            limiter.check("alice", 1);
+            now = now.plus(Duration.ofDays(1));
+            assertEquals(0, limiter.tenants());
+
+            limiter.check("bob", 1);
+            now = now.plus(Duration.ofDays(1));
+            assertEquals(emptyBytes, limiter.memoryBytes());
+        }
+    }
+
+    @Test
     void a_quota_spaces_new_keys() {
         try (var limiter = builder().quota(60, 0).build()) {
             assertEquals(ALLOWED, limiter.check("alice", 1));
