@@ -1,7 +1,7 @@
 // The page links to files that rustdoc does not have. The first definition of a label counts.
 //! [engine]: engine_guide
 //! [rates]: rate
-//! [speed]: #other-pages "docs/measurements.md"
+//! [speed]: #other-pages "docs/library-measurements.md"
 //! [examples]: #other-pages "examples/README.md"
 //!
 #![doc = include_str!("../docs/library.md")]
@@ -12,8 +12,8 @@
 /// How to use [`Engine`], which is below the limiter.
 ///
 /// [library]: crate
-/// [the-engines-speed]: crate#other-pages "docs/measurements.md"
-/// [the-filters-memory]: crate#other-pages "docs/measurements.md"
+/// [the-engines-speed]: crate#other-pages "docs/library-measurements.md"
+/// [the-filters-memory]: crate#other-pages "docs/library-measurements.md"
 /// [time]: crate#other-pages "src/time/clock.rs"
 /// [install]: crate#other-pages "docs/tool.md"
 /// [haproxy.cfg]: crate#other-pages "examples/haproxy/haproxy.cfg"

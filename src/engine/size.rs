@@ -31,7 +31,7 @@ impl Config {
     /// The keys are expected to come evenly over a window. The size is not limited to
     /// `max_memory_bytes`. An engine for one principal needs these bytes and 1 MiB more.
     ///
-    /// src/ring/shape.rs has the formula. docs/measurements.md has the bytes for each key.
+    /// src/ring/shape.rs has the formula. docs/library-measurements.md has the bytes for each key.
     ///
     /// # Examples
     /// ```

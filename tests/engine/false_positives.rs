@@ -1,5 +1,6 @@
 //! False positives at the settings that an operator may choose: rates and layer counts, from empty
-//! to overfull, with IDs as Kafka hands them out. Also checks the table of docs/measurements.md.
+//! to overfull, with IDs as Kafka hands them out. Also checks the table of
+//! docs/library-measurements.md.
 
 use crate::binomial::most_wrong;
 use crate::random::Random;
@@ -122,11 +123,13 @@ fn matrix(per_layer: u64, wrong: f64, least: u64, mut at_full: impl FnMut(f64, u
     }
 }
 
-/// A cell of docs/measurements.md: bytes per id and layer, and the measured rate of full layers.
+/// A cell of docs/library-measurements.md: bytes per id and layer, and the measured rate of full
+/// layers.
 fn documented(rate: f64, layers: u32) -> (&'static str, f64) {
     let start = format!("| {rate} | ");
-    let row = include_str!("../../docs/measurements.md").lines().find_map(|line| line.strip_prefix(&start));
-    let row = row.unwrap_or_else(|| panic!("docs/measurements.md has no row {start}"));
+    let page = include_str!("../../docs/library-measurements.md");
+    let row = page.lines().find_map(|line| line.strip_prefix(&start));
+    let row = row.unwrap_or_else(|| panic!("docs/library-measurements.md has no row {start}"));
     let column = [3, 4, 8, 16].iter().position(|it| *it == layers).expect("a column for these layers");
     let cell = row.trim_end_matches(" |").split(" | ").nth(column).expect("four columns");
     let (bytes, measured) = cell.trim_end_matches(')').split_once(" (").expect("two numbers");

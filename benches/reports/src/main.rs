@@ -20,7 +20,7 @@ enum Command {
         /// Directory with report.json and samples.json; report.html and demo.svg are written there
         directory: PathBuf,
     },
-    /// Write the ratios in docs/measurements.md, and their chart, from the results in target/
+    /// Write the ratios and the chart of docs/library-measurements.md from the results in target/
     Benchmarks,
     /// Write a part of a page from Markdown on standard input, and align its tables
     Part {

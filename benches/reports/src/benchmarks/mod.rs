@@ -1,4 +1,4 @@
-//! Writes the results of the benchmarks into README.md, docs/measurements.md and
+//! Writes the results of the benchmarks into README.md, docs/library-measurements.md and
 //! docs/benchmarks.svg.
 //!
 //! If a row was not measured, these stay as they are. target/bench always gets the chart, report.md
@@ -134,7 +134,7 @@ pub fn write() -> Result<(), String> {
     let is_quick = std::env::var_os("QUICK").is_some_and(|value| value != "0" && !value.is_empty());
     if missing == 0 && !is_quick {
         let table = format!("{}\n{tenants}\n{machine}\n", for_page(&on_page));
-        crate::replace_part(Path::new("docs/measurements.md"), "make bench", &table)?;
+        crate::replace_part(Path::new("docs/library-measurements.md"), "make bench", &table)?;
         crate::replace_part(Path::new("README.md"), "make bench", &for_readme(&on_page))?;
         output::write(Path::new("docs/benchmarks.svg"), &chart)?;
     }

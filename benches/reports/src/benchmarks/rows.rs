@@ -88,8 +88,8 @@ const APART: &str = "an engine for each thread";
 const SENSOR: &str = "Kafka's Sensor with a Rate";
 const SENSOR_TIME: Source = Jmh("RateRecord.kafkaSensor", None);
 
-/// What a user chooses by. docs/measurements.md and its chart show these. tenants.rs has the
-/// targets of the limiter's calls.
+/// What a user chooses by. docs/library-measurements.md and its chart show these. tenants.rs has
+/// the targets of the limiter's calls.
 #[rustfmt::skip]
 pub const ON_PAGE: &[Row] = &[
     Row::new("Filter: look up a key", simple("million/present/tollgate"), RING, simple("million/present/fastbloom")).at_most(0.8).in_readme(),
