@@ -30,6 +30,44 @@
 //! The settings may differ from those of the old engine. With a shorter window less is live. A new
 //! layer count or false-positive rate holds for new layers. What no longer fits is left out and
 //! counted ([`Restored`]): the oldest layers first, and principals only if their names do not fit.
+//! Under a key limit, the largest principals lose a part of a period. After such a restore, a few
+//! new keys can be refused for memory even though `forget` has just ended others.
+//!
+//! The periods of a table follow each other without a gap. If those of a snapshot have gaps, or
+//! another length, a restore rounds their times. An unused key may then stay up to a period longer.
+//!
+//! # Limits after a restore
+//!
+//! While the host is down, each principal's tokens refill at the rate of the quota that it had.
+//!
+//! A restore puts every name under the default quota. If a name had a quota of its own, the engine
+//! sets the tokens of that quota aside, and gives them back when the host sets the quota again.
+//! Until then, each new key is charged both to the default quota and to the tokens that were set
+//! aside. These tokens survive any number of restarts. The engine drops them if the name makes a
+//! call when a window has passed since the first of those restarts.
+//!
+//! Each principal keeps the memory that it had reserved. The memory that the limits of single names
+//! took stays reserved, too, for the next limits that the host sets.
+//!
+//! # Older versions
+//!
+//! The layout above is version 7. Versions 2 to 6 lack what the later ones have added:
+//!
+//! - **Version 3** added salted layers, and `lead_ms`, the correction for a clock that was set.
+//!   Older layers go on without a salt until they expire, and the correction is 0.
+//! - **Version 4** added `reserve`, the tokens kept for other sources. Without it, the reserve
+//!   starts empty.
+//! - **Version 5** added the tables of key limits (`periods`, `pages`). Older keys move to a table
+//!   when they are used again. It also added `period_ms`. Without that, keys can expire up to one
+//!   old period early under a shorter window. Last, it added `salt` and `has_spare_slot`. Without
+//!   them, the salt is computed again, and no principal has a spare slot.
+//! - **Version 6** added the quota of the saved tokens (`per_hour`, `burst`, `is_own_quota`). Older
+//!   tokens refill under the default quota, and under the first quota that is set for the name
+//!   within a window.
+//! - **Version 7** added the balance that is set aside. In an older snapshot, the one saved balance
+//!   stands for both. It also added the reserved memory (`first_keys`, `room_keys`, `room_bytes`,
+//!   `limits_bytes`). Without that, a table gets room for its keys, and in a full memory the limit
+//!   of a name may not fit again.
 
 use crate::file;
 use std::fmt;
@@ -39,7 +77,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 pub(crate) const MAGIC: &[u8; 8] = b"TOLLGATE";
 /// Raise it when a snapshot holds something new. Read that with [`Reader::number_since`], so that
-/// older snapshots still open.
+/// older snapshots still open. List the version above, and in docs/library-formats.md.
 pub(crate) const VERSION: u32 = 7;
 const OLDEST_VERSION: u32 = 2;
 

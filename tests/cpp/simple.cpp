@@ -191,7 +191,7 @@ void a_filter_opens_only_a_filters_file(const std::string& path) {
     CHECK(std::remove(path.c_str()) == 0);
 }
 
-// docs/formats.md lists the sample's keys.
+// src/tests/saved_filter.rs lists the sample's keys.
 void a_filter_from_rust_has_the_same_keys() {
     const std::string source = __FILE__;
     const std::string path = source.substr(0, source.rfind('/')) + "/../../src/tests/filter-1.snapshot";

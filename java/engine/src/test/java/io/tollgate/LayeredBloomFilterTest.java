@@ -190,7 +190,7 @@ class LayeredBloomFilterTest {
         }
     }
 
-    /** docs/formats.md lists the sample's keys. */
+    /** src/tests/saved_filter.rs lists the sample's keys. */
     @Test
     void a_file_from_rust_has_the_same_keys() throws IOException {
         now = Instant.EPOCH;
