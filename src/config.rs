@@ -229,6 +229,13 @@ impl ConfigBuilder {
     }
 
     /// Sets the false-positive rate P of the whole filter. Default: 0.001.
+    ///
+    /// When the memory is full, the real rate can rise above P, or the engine does not remember
+    /// the keys that it admits.
+    ///
+    /// A refused key costs its sender nothing, so a flood can try millions of them. Under a quota,
+    /// the filters therefore get spare bits that keep the real rate far below P, unless the quota
+    /// is very large.
     #[must_use]
     pub fn false_positive_rate(mut self, rate: f64) -> Self {
         self.config.false_positive_rate = rate;
@@ -275,6 +282,10 @@ impl ConfigBuilder {
     }
 
     /// Sets how many bytes of memory the engine may use. Default: 64 MiB.
+    ///
+    /// Under a key limit, two small parts of a principal are not counted. Keys from before the
+    /// limit, or from an older release's snapshot, take up to 1 kB until they have come again or
+    /// expired. More than 8 layers take up to 400 bytes.
     #[must_use]
     pub fn max_memory_bytes(mut self, max_memory_bytes: u64) -> Self {
         self.config.max_memory_bytes = max_memory_bytes;
@@ -287,6 +298,15 @@ impl ConfigBuilder {
     /// as time that has passed, unless it is ahead by millennia. That also suits the times of
     /// events that can be very late. The clock may begin again at a
     /// [restore](crate::Engine::restore).
+    ///
+    /// With this promise, one time from the future freezes expiry and refill until your clock
+    /// catches up. Without it, the engine expects that the clock can be wrong:
+    ///
+    /// - A jump of over ten minutes may be a clock error, so a busy engine accepts it only after
+    ///   five seconds. Until then its time stands still.
+    /// - If the clock is set back, or old events are replayed, expiry and refill stop for about
+    ///   fifteen minutes.
+    /// - A growing `time_jumps` in the totals shows that some call uses another clock or unit.
     #[must_use]
     pub fn monotonic_clock(mut self, is_monotonic: bool) -> Self {
         self.config.monotonic_clock = is_monotonic;

@@ -1,7 +1,14 @@
 // The page links to files that rustdoc does not have. The first definition of a label counts.
+//! [limits]: limits_guide
+//! [cleanup]: limits_guide#the-limiters-cleanup
+//! [jar]: limits_guide#the-jar
+//! [storage]: limits_guide#storage
+//! [platforms]: limits_guide#platforms
 //! [engine]: engine_guide
+//! [engine-window]: engine_guide#how-long-a-key-is-remembered
 //! [rates]: rate
 //! [speed]: #other-pages "docs/library-measurements.md"
+//! [formats]: #other-pages "docs/library-formats.md"
 //! [examples]: #other-pages "examples/README.md"
 //!
 #![doc = include_str!("../docs/library.md")]
@@ -12,15 +19,28 @@
 /// How to use [`Engine`], which is below the limiter.
 ///
 /// [library]: crate
-/// [the-engines-speed]: crate#other-pages "docs/library-measurements.md"
+/// [quotas]: crate#quotas-and-single-tenants
+/// [restarts]: crate#restarts
+/// [threads]: crate::limits_guide#many-threads
+/// [waits]: crate::limits_guide#when-a-call-can-wait
+/// [config]: crate::ConfigBuilder::monotonic_clock
 /// [the-filters-memory]: crate#other-pages "docs/library-measurements.md"
-/// [time]: crate#other-pages "src/time/clock.rs"
-/// [install]: crate#other-pages "docs/tool.md"
 /// [haproxy.cfg]: crate#other-pages "examples/haproxy/haproxy.cfg"
 ///
 #[doc = include_str!("../docs/engine.md")]
 #[cfg(doc)]
 pub mod engine_guide {}
+
+/// What to know about threads, memory, storage and platforms.
+///
+/// [library]: crate#limits
+/// [engine]: crate::engine_guide
+/// [progress]: crate::engine_guide#progress
+/// [speed]: crate#other-pages "docs/library-measurements.md"
+///
+#[doc = include_str!("../docs/library-limits.md")]
+#[cfg(doc)]
+pub mod limits_guide {}
 
 /// Compiles and runs the programs of docs/rates.md with the other examples.
 #[cfg(doctest)]

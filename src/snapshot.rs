@@ -303,6 +303,16 @@ pub(crate) fn read_snapshot_file(path: &Path) -> io::Result<Vec<u8>> {
 /// renamed. A later write removes what a killed one has left. A symbolic link stays a link. Only
 /// the file's owner may read it, because it holds the hash seed.
 ///
+/// Root gives the new file to the owner of the old one, or to the owner of the folder if there is
+/// no old file. It does so only if it may `chown`, and can still read and replace the file
+/// afterwards. In all other cases, the user who writes becomes the owner.
+///
+/// Each write lists the folder to find what killed ones have left. Where locks are missing or hold
+/// only within each host, it can remove the temporary file of a running write. That write then
+/// makes a second file, which the others remove only when it is an hour old.
+///
+/// All of the above also holds for the `save` of a filter or a limiter.
+///
 /// The calls of one process write to a path in the order in which they began. So if several threads
 /// save one engine, each must hold a lock from before its snapshot until this call has returned.
 ///
