@@ -38,6 +38,9 @@ pub enum Charge {
 /// even if its capacity is smaller than that, but only with a clock that shows each millisecond.
 /// With a coarser clock, the capacity must hold the tokens of one step of that clock.
 ///
+/// For example, at 5,000 events a second and without a burst, five events may pass together. With
+/// a clock that moves in steps of 4 ms, only 250 of 50,000 events a second pass.
+///
 /// If a time is behind by more than a minute, and by more than the bucket takes to fill, then the
 /// clock was set back. An empty bucket fills from the new time on. So the clocks of threads must
 /// not differ that much, or they would refill the bucket in turn.

@@ -66,6 +66,9 @@ impl DispatchEstimator {
     /// Creates an estimator that starts from an average, so that it is cautious before anything was
     /// pushed. Pulsar's pull request 6719 started from 1000.
     ///
+    /// If the sizes of entries differ much, start from the largest. A start value that is too high
+    /// only makes the first reads too small.
+    ///
     /// # Errors
     /// Returns an error if the average is not finite, or below 1: an entry holds at least one
     /// message.
@@ -81,6 +84,9 @@ impl DispatchEstimator {
     }
 
     /// Records that `entries` with `messages` in all were sent to the consumer.
+    ///
+    /// Without a start value, the first push sets the average. Each other push moves it a tenth of
+    /// the way to its own messages per entry.
     pub fn record_push(&self, messages: u64, entries: u64) {
         if messages == 0 || entries == 0 {
             return;
@@ -125,6 +131,8 @@ impl DispatchEstimator {
 
     /// Returns how many entries to read for `permits` messages. Without permits that is 0.
     /// Otherwise it is from 1 to `read_batch_size`, where 0 counts as 1.
+    ///
+    /// An entry is sent whole, so the last one may exceed the permits.
     #[must_use]
     pub fn entries_to_read(&self, permits: i64, read_batch_size: u32) -> u32 {
         if permits <= 0 {
