@@ -1,7 +1,8 @@
 package io.tollgate.kafka.broker;
 
 /**
- * How a refused client is slowed down.
+ * How a refused client is slowed down. A library that would mishandle a throttle time is not told
+ * it.
  *
  * @param toldMs the throttle time in the response
  * @param mutedMs for how long the broker reads nothing from the connection

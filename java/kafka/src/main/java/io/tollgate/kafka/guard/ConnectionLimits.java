@@ -11,6 +11,9 @@ import java.util.Map;
  * How many connections refusals and delays may hold. They get a sixteenth of the heap, and a
  * quarter of each limit that other clients need, too.
  *
+ * <p>As in Kafka, an override holds only for its listener or address. A dynamic change applies
+ * within ten seconds.
+ *
  * @param byAddress Kafka's limits for the addresses of {@link Connections#byHost}
  */
 record ConnectionLimits(long total, Connections kafka, Map<InetAddress, Long> byAddress) {

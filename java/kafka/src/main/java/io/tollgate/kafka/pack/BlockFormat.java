@@ -12,11 +12,35 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The bytes of a block, in the heap and on disk. docs/formats.md specifies them, and
- * they are stored data: a change needs a new version of {@link PackedFile}.
+ * The bytes of a block, in the heap and on disk. They are stored data, which the tool reads too: a
+ * change needs a new version of {@link PackedFile}.
  *
  * <p>Each number is the difference from what the numbers before it suggest, in as few bytes as that
  * takes. The differences wrap around, so every value comes back, whatever a client chose.
+ *
+ * <p>A <i>number</i> is an unsigned LEB128 of up to 64 bits. A <i>difference</i> is a signed value
+ * in zigzag encoding, stored as a number. All sums wrap around in 64 bits.
+ *
+ * <p>A block begins with the number of its entries, 1 to 128. Then comes a number for each of the
+ * rising producer IDs: the ID minus the one before it, or minus 0. The entries follow in that
+ * order.
+ *
+ * <p>An entry begins with one byte. Its lowest three bits count the batches, and 7 means that a
+ * number with the count follows. The other bits say which differences follow. In the table, offset
+ * and time start at 0 in each block, and run on through all its batches. The sequence starts at -1
+ * in each entry.
+ *
+ * <pre>
+ * difference   present with  otherwise  meaning
+ * epoch        bit 0x08       0         the producer's epoch
+ * coordinator  bit 0x10      -1         the coordinator's epoch
+ * for each batch, the oldest first:
+ *   delta      bit 0x80       0         the batch's offset delta
+ *   gap        bit 0x40       0         sequence += 1 + delta + gap gives its last sequence
+ *   step       always                   offset += delta + step gives its last offset
+ *   wait       always                   time += wait gives its timestamp
+ * own          bit 0x20       0         time + own is the entry's last timestamp
+ * </pre>
  */
 final class BlockFormat {
     static final int MOST_ENTRIES = 128;

@@ -7,8 +7,30 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * The header of the agent's file beside a snapshot of Kafka. docs/formats.md specifies
- * it. Each later release must read these versions.
+ * The header of the agent's file beside a snapshot of Kafka. docs/formats.md explains the chain of
+ * these files. Each later release must read both versions.
+ *
+ * <p>This is version 2. Numbers of fixed size are big-endian:
+ *
+ * <pre>
+ * bytes
+ * 4, 2   TGPK, and the version
+ * 8, 4   the snapshot's offset and a random number, which together name the file
+ * 8, 4   the same of its base, which has a higher offset; -1 and 0 in a whole file
+ * 8, 8   the count of its own entries, and the oldest of their times
+ * 8, 4   the length and the CRC-32C of the blocks
+ * 4      the CRC-32C of these 58 bytes
+ * rest   blocks in the order of their producer IDs, each after its length in 4 bytes
+ * </pre>
+ *
+ * <p>Version 1 has TGPK, the version, the offset, blocks in any order, and the CRC-32C of all that,
+ * which is also its number. It is always whole, its link has no time, and its entries have at most
+ * five batches.
+ *
+ * <p>For each producer ID, a load takes the first entry that it finds: in the snapshot, in its
+ * file, in that file's base, and so on. It drops that entry if its last batch is not before the
+ * snapshot's offset. An entry without a batch and with the time 0 only hides the one of the base. A
+ * load keeps only the last batch of each entry, as Kafka does. No file has an open transaction.
  *
  * @param base null if the file is whole. Otherwise it has only what differs from that newer file
  * @param entries in its own blocks; unknown in version 1

@@ -16,6 +16,11 @@ import java.util.Set;
  *
  * <p>It runs once, in a JVM that has compiled nothing yet. So it has loops in place of streams.
  *
+ * <p>It builds entries, packs and unpacks them, and lets them expire. Then Kafka and the agent read
+ * each other's snapshots. It also finds out how many batches an entry keeps, and the agent counts
+ * each entry at that size. All this takes about 30 ms. It needs one small file for a moment, which
+ * is never in a log directory.
+ *
  * @param <E> Kafka's entry
  */
 public final class PackingProof<E> {

@@ -8,6 +8,11 @@ import java.util.function.Consumer;
  * A snapshot that Kafka can read without the agent. If it has no room for all entries of its log,
  * it links to a {@link PackedFile} with the others. {@link PackedFolder} writes both, and {@link
  * Chains} reads that file.
+ *
+ * <p>The link is the snapshot's first entry. It has the producer ID -1 and the timestamp 0, so
+ * Kafka drops it as expired. Its <i>last sequence</i> is the file's number. Its <i>offset delta</i>
+ * counts the entries that only the file has. Its <i>last offset</i> is a time, and no entry of the
+ * file is newer than that. Its other fields are -1.
  */
 public final class SplitSnapshot {
     private final KafkaSnapshot snapshot;

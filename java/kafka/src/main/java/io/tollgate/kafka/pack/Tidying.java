@@ -25,6 +25,9 @@ import java.util.function.LongPredicate;
  * <p>Each step replaces one file by a rename, after the new file and its base are on the disk. So
  * after a crash or an error, each snapshot still has all its entries. It keeps nothing between two
  * rounds, so it also mends what a run without the agent has left.
+ *
+ * <p>A file whose entries have expired is emptied and not deleted, because the next startup may
+ * have a longer expiration.
  */
 public final class Tidying {
     /** The log as it is now. */

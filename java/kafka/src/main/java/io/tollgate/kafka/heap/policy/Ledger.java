@@ -27,6 +27,10 @@ import java.util.stream.Stream;
  *
  * <p>Bounded: {@value #ACCOUNTS} users and addresses, and half of that for one user. Further users
  * share one account, and so do further addresses of a user. Each call takes one lock.
+ *
+ * <p>A pool gets its bytes back when they can be freed without harm. So the pools never hand out
+ * more than the reserve, whatever the mix of floods. Even the first bytes of addresses have a cap.
+ * Without it, a client with enough addresses could force the last resort on everybody.
  */
 public final class Ledger {
     public static final int ACCOUNTS = 16_384;

@@ -12,6 +12,8 @@ import java.util.Map;
  * Kafka loads logs in many threads, and they must share one budget.
  *
  * <p>Bounded: one item for each thread that reads. It takes no log's lock.
+ *
+ * <p>Threads that replay a log ignore these reservations, so loads can briefly take two budgets.
  */
 final class Reservations {
     /** The first thread may always take this part of the budget to sort a snapshot. */

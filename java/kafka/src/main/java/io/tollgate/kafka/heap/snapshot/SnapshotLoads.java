@@ -26,6 +26,8 @@ import java.util.List;
  *
  * <p>Kafka's intact snapshot always loads, also without its packed file. A replay from an older one
  * is no way to get those entries back: it can reopen a transaction whose marker was compacted away.
+ *
+ * <p>Nor may Kafka drop such a snapshot, because tiered storage needs one for each segment.
  */
 public final class SnapshotLoads {
     /**
