@@ -52,7 +52,7 @@ final class ForecastRun implements AutoCloseable {
     }
 
     /**
-     * @param weight see {@link FakeLog#weight}. With 2, an entry has the 70 bytes that design.md
+     * @param weight see {@link FakeLog#weight}. With 2, an entry has the 70 bytes that heap.md
      *     allows
      * @param fillMs in which the flood would reach the step's threshold if nothing expired
      * @param level Kafka's expiration, in that time. Below 1 the state levels off in time

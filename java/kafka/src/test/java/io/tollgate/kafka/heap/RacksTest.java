@@ -57,7 +57,7 @@ class RacksTest {
         assertTrue(most >= 2 && most < 2.5, Arrays.toString(afterFailover) + " budgets");
     }
 
-    /** As docs/design.md says. Chance decides how the two split their partitions. */
+    /** As docs/heap.md says. Chance decides how the two split their partitions. */
     @Test
     void the_two_brokers_of_the_larger_rack_count_their_state_about_four_times() {
         List<List<Integer>> assignments = place("abb");

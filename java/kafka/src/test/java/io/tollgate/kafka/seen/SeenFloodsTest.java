@@ -27,7 +27,7 @@ class SeenFloodsTest {
         return seen.contains(id, List.of(topic), Stream::empty, other -> false, nowMs);
     }
 
-    /** docs/design.md promises a million IDs for each MiB. */
+    /** docs/quotas.md promises a million IDs for each MiB. */
     @Test
     void a_flood_of_neighbouring_ids_from_several_threads_drops_nobody() {
         SeenProducers seen = new SeenProducers(128 << 20, 1, drops::incrementAndGet);
