@@ -70,7 +70,7 @@ public final class HeapBudget {
      */
     public HeapBudget(Jvm jvm, OldProducers oldProducers, BooleanSupplier canPack) {
         this.jvm = jvm;
-        planner = new Planner(jvm, usage, this::wake);
+        planner = new Planner(jvm, usage, ForcedPacking::override, this::wake);
         TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
         situation = new Situation(jvm, planner, brokers, logs, usage, ledger);
         steps = new StepReporter(planner, situation);
@@ -147,7 +147,8 @@ public final class HeapBudget {
 
     public synchronized void startThread() {
         if (ticker == null) {
-            ticker = jvm.startTicker("tollgate-heap", tick::run, faults::add);
+            ticker = jvm.startTicker(
+                    "tollgate-heap", () -> ForcedPacking.shorten(tick.run(), planner.policy()), faults::add);
         }
     }
 

@@ -26,8 +26,6 @@ final class Tick {
      */
     static final long BUSY_MS = 500;
 
-    private static final long IN_TESTS_MS = 20;
-
     private final Jvm jvm;
     private final Planner planner;
     private final Brokers brokers;
@@ -124,9 +122,6 @@ final class Tick {
         Policy policy = plan.policy();
         if (!policy.isOn()) {
             return CALM_MS;
-        }
-        if (policy.unpackedInTests() != null) {
-            return IN_TESTS_MS;
         }
         boolean isBusy = plan.isOverBudget() || plan.hasWork() || counter.isHeapFilling() || brokers.isStarting();
         long toMarkMs = markedMs + policy.markMs() - jvm.nowMs();

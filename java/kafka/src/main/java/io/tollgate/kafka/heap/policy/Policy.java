@@ -27,8 +27,6 @@ public record Policy(
     public static final Policy OFF =
             new Policy(Limits.NONE, Limits.NONE, 0, Mode.OFF, Set.of(), 0, KafkaLimits.DEFAULTS);
 
-    private static final Long UNPACKED_IN_TESTS = Long.getLong("tollgate.test.unpacked.bytes");
-
     private static final double LEAST_SHARE_FOR_LOADS = 0.25;
     private static final int MARKS_IN_MIN_IDLE = 16;
     private static final long LEAST_WINDOW_MS = 1_000;
@@ -82,11 +80,6 @@ public record Policy(
 
     public boolean isOn() {
         return limits.budget() > 0;
-    }
-
-    /** Null, or the bytes that stay unpacked whatever the budget. */
-    public Long unpackedInTests() {
-        return UNPACKED_IN_TESTS;
     }
 
     /** For how long a new entry takes room that cannot be freed. */

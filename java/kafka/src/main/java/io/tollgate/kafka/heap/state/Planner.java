@@ -7,6 +7,7 @@ import io.tollgate.kafka.heap.policy.Census;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.jvm.Jvm;
+import java.util.function.UnaryOperator;
 
 /**
  * Keeps the {@link Conditions} of this JVM, and the {@link Plan} that follows from them for each
@@ -17,6 +18,7 @@ import io.tollgate.kafka.jvm.Jvm;
 public final class Planner {
     private final Jvm jvm;
     private final Usage usage;
+    private final UnaryOperator<Plan> override;
     private final Runnable wakeBudget;
 
     // They change only under this object's monitor.
@@ -26,9 +28,11 @@ public final class Planner {
     private volatile Plan running;
     private volatile Plan loading;
 
-    public Planner(Jvm jvm, Usage usage, Runnable wakeBudget) {
+    /** @param override may replace each new plan */
+    public Planner(Jvm jvm, Usage usage, UnaryOperator<Plan> override, Runnable wakeBudget) {
         this.jvm = jvm;
         this.usage = usage;
+        this.override = override;
         this.wakeBudget = wakeBudget;
         use(Settings.DEFAULTS, Conditions.of(Settings.DEFAULTS, false, false).withoutGuard());
     }
@@ -73,8 +77,8 @@ public final class Planner {
 
     private void plan(Policy ofRunning, Policy ofLoading) {
         Census census = usage.census();
-        running = Plan.of(ofRunning, census);
-        loading = ofLoading.equals(ofRunning) ? running : Plan.of(ofLoading, census);
+        running = override.apply(Plan.of(ofRunning, census));
+        loading = ofLoading.equals(ofRunning) ? running : override.apply(Plan.of(ofLoading, census));
     }
 
     public Conditions conditions() {

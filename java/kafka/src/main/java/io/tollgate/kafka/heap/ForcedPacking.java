@@ -1,0 +1,37 @@
+package io.tollgate.kafka.heap;
+
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Policy;
+
+/**
+ * Lets tests on real brokers pack entries without a flood. It overrides the plan and the time of
+ * the next tick, and changes neither unless its system property is set.
+ */
+final class ForcedPacking {
+    /** Null, or the bytes that stay unpacked whatever the budget. */
+    private static final Long UNPACKED_BYTES = Long.getLong("tollgate.test.unpacked.bytes");
+
+    private static final long TICK_MS = 20;
+
+    private ForcedPacking() {}
+
+    static Plan override(Plan plan) {
+        if (UNPACKED_BYTES == null) {
+            return plan;
+        }
+        Plan.Room unpacked = new Plan.Room(UNPACKED_BYTES, 0, UNPACKED_BYTES);
+        return new Plan(
+                plan.policy(),
+                plan.census(),
+                unpacked,
+                plan.growsWithUse(),
+                plan.ladder(),
+                plan.sensors(),
+                plan.limited(),
+                plan.poolBytes());
+    }
+
+    static long shorten(long pauseMs, Policy policy) {
+        return UNPACKED_BYTES != null && policy.isOn() ? Math.min(pauseMs, TICK_MS) : pauseMs;
+    }
+}
