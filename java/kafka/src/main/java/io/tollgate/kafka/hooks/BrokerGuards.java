@@ -4,26 +4,18 @@ import io.tollgate.Tollgate;
 import io.tollgate.TollgateNativeException;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.HeapAdapter;
-import io.tollgate.kafka.config.Capability;
-import io.tollgate.kafka.config.Conditions;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Part;
-import io.tollgate.kafka.config.Phase;
-import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.config.UserRoom;
 import io.tollgate.kafka.guard.BrokerGuard;
 import io.tollgate.kafka.guard.Guard;
 import io.tollgate.kafka.guard.PackingGuard;
-import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.hooks.Feature.Group;
 import io.tollgate.kafka.log.AgentLog;
-import io.tollgate.kafka.report.Version;
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -43,16 +35,15 @@ final class BrokerGuards {
         private final Object apis;
         private final Object quotaManagers;
         private final BrokerAdapter adapter;
-        /** For the log: empty for the first broker of the JVM. */
-        private final String node;
+        private final StartupLog log;
         /** Null while a broker that started in mode off has had no other mode. */
         private volatile BrokerGuard guard;
 
-        Broker(Object apis, Object quotaManagers, BrokerAdapter adapter, String node) {
+        Broker(Object apis, Object quotaManagers, BrokerAdapter adapter, StartupLog log) {
             this.apis = apis;
             this.quotaManagers = quotaManagers;
             this.adapter = adapter;
-            this.node = node;
+            this.log = log;
         }
     }
 
@@ -75,29 +66,28 @@ final class BrokerGuards {
         if (Arrays.stream(brokers).anyMatch(one -> one.quotaManagers == quotaManagers)) {
             return;
         }
-        String node = "";
+        StartupLog log = new StartupLog(runtime.budget, "");
         Settings settings = Settings.DEFAULTS;
         try {
             BrokerAdapter adapter = adapters.of(apis);
-            node = brokers.length == 0
-                    ? ""
-                    : "; node.id = " + adapter.properties().get("node.id");
+            if (brokers.length > 0) {
+                log = log.withNodeId(adapter.properties().get("node.id"));
+            }
             settings = Settings.readLeniently(adapter.properties());
-            refuseFork(apis.getClass());
+            Forks.requireKafkasHandler(apis.getClass());
             settings.warnings().forEach(AgentLog::warn);
-            Broker broker = new Broker(apis, quotaManagers, adapter, node);
+            Broker broker = new Broker(apis, quotaManagers, adapter, log);
             if (settings.mode() == Mode.OFF) {
                 runtime.standBy(settings);
                 runtime.expectCleaner(apis.getClass().getClassLoader(), adapter.properties());
-                AgentLog.notice("Tollgate is off: " + Setting.MODE.key + " = off" + node);
-                reportWrong(broker, settings, false);
+                log.off(settings);
             } else {
                 guard(broker, settings);
             }
             brokers = Stream.concat(Arrays.stream(brokers), Stream.of(broker)).toArray(Broker[]::new);
             listen(adapter, settings, changed -> change(broker, changed));
         } catch (Throwable e) {
-            AgentLog.disabled(reason(e) + node);
+            log.disabled(e);
             disable(quotaManagers, settings);
         }
     }
@@ -123,12 +113,7 @@ final class BrokerGuards {
         Guard guard =
                 new Guard(broker.adapter, engine, settings, liveQuotas, runtime.oldProducers, runtime.budget, heap);
         broker.guard = guard;
-        if (settings.hasQuotas()) {
-            AgentLog.notice("Tollgate guards this broker: " + settings
-                    + (broker.node.isEmpty() ? ", " + runtime.budget : broker.node + ", JMX " + guard.jmxName())
-                    + ", version " + Version.NUMBER + Version.AFTER_NUMBER);
-        }
-        reportWrong(broker, settings, heap != null);
+        broker.log.guarded(settings, guard.jmxName(), heap != null);
     }
 
     private LiveQuotas liveQuotasOf(Broker broker, Settings settings) {
@@ -142,26 +127,8 @@ final class BrokerGuards {
         if (!hearsOfQuotas(broker.apis.getClass().getClassLoader(), broker.adapter.properties())) {
             liveQuotas.setUnavailable();
         }
-        checkMemory(settings);
+        broker.log.warnIfMemoryIsShort(settings);
         return liveQuotas;
-    }
-
-    /** @param hasBudget whether the heap's budget runs on this broker */
-    private void reportWrong(Broker broker, Settings settings, boolean hasBudget) {
-        String wrong = settings.whatIsWrong() + broker.node;
-        if (!settings.hasQuotas()) {
-            AgentLog.withoutQuotas(wrong, whatGoesOn(settings, hasBudget));
-        } else if (settings.hasWrongHeapValue()) {
-            AgentLog.withDefaults(wrong);
-        }
-    }
-
-    private String whatGoesOn(Settings settings, boolean hasBudget) {
-        Conditions conditions = Conditions.of(settings, hasBudget, false);
-        if (Capability.allowed(conditions, Phase.RUNNING).contains(Capability.FORGET)) {
-            return "The heap stays protected (" + runtime.budget + ")";
-        }
-        return "Producer state can fill the heap (mode " + settings.mode().word() + ")";
     }
 
     private void guardWithoutEngine(Broker broker, Settings settings, TollgateNativeException why) {
@@ -171,10 +138,7 @@ final class BrokerGuards {
         }
         runtime.quotas.of(broker.quotaManagers).disable();
         broker.guard = new PackingGuard(settings, runtime.budget, heap);
-        String details = runtime.budget + ", version " + Version.NUMBER + Version.AFTER_NUMBER;
-        Set<Capability> allowed = Capability.allowed(Conditions.of(settings, true, false), Phase.RUNNING);
-        AgentLog.withoutEngine(why.getMessage() + broker.node, StepMessages.withoutEngine(allowed, details));
-        reportWrong(broker, settings, true);
+        broker.log.guardedWithoutEngine(settings, why);
     }
 
     /**
@@ -191,7 +155,7 @@ final class BrokerGuards {
             try {
                 guard(broker, settings);
             } catch (Throwable e) {
-                AgentLog.error("Tollgate stays off: " + reason(e) + broker.node, null);
+                broker.log.staysOff(e);
                 disable(broker.quotaManagers, settings);
                 remove(broker.apis);
             }
@@ -222,14 +186,6 @@ final class BrokerGuards {
         return fitting.contains(Feature.HEAP_BUDGET) ? broker.heap() : null;
     }
 
-    private static void checkMemory(Settings settings) {
-        try {
-            UserRoom.warnIfShort(settings);
-        } catch (Throwable e) {
-            AgentLog.error("Tollgate cannot tell how many users its memory holds. Please report this error", e);
-        }
-    }
-
     private static void listen(BrokerAdapter broker, Settings settings, Consumer<Settings> changed) {
         try {
             broker.listen(settings, changed);
@@ -254,40 +210,12 @@ final class BrokerGuards {
         }
     }
 
-    /**
-     * Whether KafkaApis still calls the agent. The probe passes no request, so Kafka's own code
-     * fails at its first line if it runs.
-     */
-    boolean isHooked() throws ReflectiveOperationException {
-        for (Broker one : brokers) {
-            for (Method method : one.apis.getClass().getMethods()) {
-                if (one.guard instanceof Guard && method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE)) {
-                    try {
-                        method.invoke(one.apis, new Object[method.getParameterCount()]);
-                    } catch (InvocationTargetException notHooked) {
-                        return false;
-                    }
-                }
-            }
-        }
-        return true;
-    }
-
-    /**
-     * Some forks of Kafka handle produce requests in a subclass of KafkaApis, which may never call
-     * the hooked method.
-     */
-    private static void refuseFork(Class<?> apis) {
-        for (Class<?> type = apis; type != null; type = type.getSuperclass()) {
-            if (type.getName().equals(CompatibilityCheck.KAFKA_APIS)) {
-                return;
-            }
-            if (Arrays.stream(type.getDeclaredMethods())
-                    .anyMatch(method -> method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE))) {
-                throw new IllegalStateException(
-                        "unsupported fork of Kafka, which handles produce requests in " + type.getName());
-            }
-        }
+    /** The KafkaApis of each broker whose guard sees its requests. */
+    List<Object> guardedApis() {
+        return Arrays.stream(brokers)
+                .filter(one -> one.guard instanceof Guard)
+                .map(one -> one.apis)
+                .toList();
     }
 
     /** Runs for each request, so it takes no lock and allocates nothing. */
@@ -303,11 +231,5 @@ final class BrokerGuards {
             }
         }
         return null;
-    }
-
-    private static String reason(Throwable e) {
-        return e instanceof Settings.Refused || e instanceof RuntimeException && e.getMessage() != null
-                ? e.getMessage()
-                : e.toString();
     }
 }

@@ -2,6 +2,8 @@ package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.log.AgentLog;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 
 /**
  * Says when another tool takes the agent's hooks out of {@code KafkaApis} in a running broker, and
@@ -44,7 +46,7 @@ final class HookWatch {
         try {
             while (mustLook()) {
                 Thread.sleep(LOOK_EVERY_MS);
-                boolean isLostNow = !AgentRuntime.current().guards.isHooked();
+                boolean isLostNow = !isHooked();
                 if (isLostNow && !isLost) {
                     Misfit.REPLACED_HOOKS.report("another tool has replaced kafka.server.KafkaApis");
                 } else if (!isLostNow && isLost) {
@@ -56,6 +58,25 @@ final class HookWatch {
         } catch (Throwable e) {
             giveUp(e);
         }
+    }
+
+    /**
+     * Whether KafkaApis still calls the agent. The probe passes no request, so Kafka's own code
+     * fails at its first line if it runs.
+     */
+    private static boolean isHooked() throws ReflectiveOperationException {
+        for (Object apis : AgentRuntime.current().guards.guardedApis()) {
+            for (Method method : apis.getClass().getMethods()) {
+                if (method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE)) {
+                    try {
+                        method.invoke(apis, new Object[method.getParameterCount()]);
+                    } catch (InvocationTargetException notHooked) {
+                        return false;
+                    }
+                }
+            }
+        }
+        return true;
     }
 
     /** The next change is watched again. */

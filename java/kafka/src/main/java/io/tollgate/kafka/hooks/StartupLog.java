@@ -1,0 +1,90 @@
+package io.tollgate.kafka.hooks;
+
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Conditions;
+import io.tollgate.kafka.config.Phase;
+import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.config.UserRoom;
+import io.tollgate.kafka.heap.HeapBudget;
+import io.tollgate.kafka.heap.steps.StepMessages;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.report.Version;
+import java.util.Set;
+
+/**
+ * Tells the operator whether a broker has got a guard, and what is wrong with its settings.
+ *
+ * @param node names the broker in each line; empty for the first broker of the JVM
+ */
+record StartupLog(HeapBudget budget, String node) {
+    StartupLog withNodeId(Object id) {
+        return new StartupLog(budget, "; node.id = " + id);
+    }
+
+    /** @param hasBudget whether the heap's budget runs on this broker */
+    void guarded(Settings settings, String jmxName, boolean hasBudget) {
+        if (settings.hasQuotas()) {
+            String details = node.isEmpty() ? ", " + budget : node + ", JMX " + jmxName;
+            AgentLog.notice("Tollgate guards this broker: " + settings + details + version());
+        }
+        reportWrong(settings, hasBudget);
+    }
+
+    void guardedWithoutEngine(Settings settings, Throwable why) {
+        String whatGoesOn = StepMessages.withoutEngine(allowed(settings, true), budget + version());
+        AgentLog.withoutEngine(why.getMessage() + node, whatGoesOn);
+        reportWrong(settings, true);
+    }
+
+    void off(Settings settings) {
+        AgentLog.notice("Tollgate is off: " + Setting.MODE.key + " = off" + node);
+        reportWrong(settings, false);
+    }
+
+    void disabled(Throwable why) {
+        AgentLog.disabled(reason(why) + node);
+    }
+
+    void staysOff(Throwable why) {
+        AgentLog.error("Tollgate stays off: " + reason(why) + node, null);
+    }
+
+    void warnIfMemoryIsShort(Settings settings) {
+        try {
+            UserRoom.warnIfShort(settings);
+        } catch (Throwable e) {
+            AgentLog.error("Tollgate cannot tell how many users its memory holds. Please report this error", e);
+        }
+    }
+
+    private void reportWrong(Settings settings, boolean hasBudget) {
+        String wrong = settings.whatIsWrong() + node;
+        if (!settings.hasQuotas()) {
+            AgentLog.withoutQuotas(wrong, whatGoesOn(settings, hasBudget));
+        } else if (settings.hasWrongHeapValue()) {
+            AgentLog.withDefaults(wrong);
+        }
+    }
+
+    private String whatGoesOn(Settings settings, boolean hasBudget) {
+        if (allowed(settings, hasBudget).contains(Capability.FORGET)) {
+            return "The heap stays protected (" + budget + ")";
+        }
+        return "Producer state can fill the heap (mode " + settings.mode().word() + ")";
+    }
+
+    private Set<Capability> allowed(Settings settings, boolean hasBudget) {
+        return Capability.allowed(Conditions.of(settings, hasBudget, false), Phase.RUNNING);
+    }
+
+    private static String version() {
+        return ", version " + Version.NUMBER + Version.AFTER_NUMBER;
+    }
+
+    private static String reason(Throwable e) {
+        return e instanceof Settings.Refused || e instanceof RuntimeException && e.getMessage() != null
+                ? e.getMessage()
+                : e.toString();
+    }
+}
