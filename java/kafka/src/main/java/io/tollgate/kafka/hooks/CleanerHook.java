@@ -30,7 +30,7 @@ final class CleanerHook implements Hook {
                 "lookups",
                 "probes",
                 "lastOffset");
-        return List.of(Hook.inline(BufferAdvice.class).on(map.constructor("(ILjava/lang/String;)V")));
+        return List.of(FaultHandler.around(BufferAdvice.class).on(map.constructor("(ILjava/lang/String;)V")));
     }
 
     private static final class BufferAdvice {

@@ -54,7 +54,7 @@ final class CompatibilityCheck {
     private CompatibilityCheck() {}
 
     /** The newest generation that the broker has everything for. */
-    static Generation generationOf(TypePool broker) throws Hook.Unsupported {
+    static Generation generationOf(TypePool broker) throws Unsupported {
         Generation nearest = null;
         List<String> missing = null;
         for (Generation generation : Generation.ALL) {
@@ -67,7 +67,7 @@ final class CompatibilityCheck {
                 missing = missingHere;
             }
         }
-        throw new Hook.Unsupported("compared with " + nearest.name() + " it lacks " + missing.get(0)
+        throw new Unsupported("compared with " + nearest.name() + " it lacks " + missing.get(0)
                 + (missing.size() > 1 ? " and " + (missing.size() - 1) + " more" : ""));
     }
 

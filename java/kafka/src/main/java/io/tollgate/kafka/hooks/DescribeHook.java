@@ -20,7 +20,7 @@ final class DescribeHook implements Hook {
 
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile partition) throws Unsupported {
-        return List.of(Hook.inline(DescribeAdvice.class)
+        return List.of(FaultHandler.around(DescribeAdvice.class)
                 .on(partition.method("activeProducerState", "()" + CompatibilityCheck.descriptor(ANSWER))));
     }
 

@@ -14,7 +14,7 @@ final class ExpiryHook implements Hook {
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile manager) throws Unsupported {
         String descriptor = "(J" + CompatibilityCheck.descriptor(ProducerStateHook.ENTRY) + ")Z";
-        return List.of(Hook.inline(ExpiredAdvice.class).on(manager.method("isProducerExpired", descriptor)));
+        return List.of(FaultHandler.around(ExpiredAdvice.class).on(manager.method("isProducerExpired", descriptor)));
     }
 
     private static final class ExpiredAdvice {

@@ -23,6 +23,11 @@ final class FaultHandler extends StackManipulation.AbstractBase {
 
     private FaultHandler() {}
 
+    /** The advice of a class. What it suppresses counts as an internal error. */
+    static Advice around(Class<?> advice) {
+        return Advice.to(advice).withExceptionHandler(INSTANCE);
+    }
+
     @Override
     public Size apply(MethodVisitor code, Implementation.Context context) {
         Label call = new Label();

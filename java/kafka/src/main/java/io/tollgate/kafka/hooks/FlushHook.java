@@ -23,7 +23,7 @@ final class FlushHook implements Hook {
 
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile owner) throws Unsupported {
-        return List.of(Hook.inline(FlushAdvice.class).on(owner.method("flush", "(JZ)V")));
+        return List.of(FaultHandler.around(FlushAdvice.class).on(owner.method("flush", "(JZ)V")));
     }
 
     private static final class FlushAdvice {

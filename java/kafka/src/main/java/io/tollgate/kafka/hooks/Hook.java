@@ -1,7 +1,6 @@
 package io.tollgate.kafka.hooks;
 
 import java.util.List;
-import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
@@ -9,23 +8,9 @@ import net.bytebuddy.asm.AsmVisitorWrapper;
  * applied as a whole or not at all. Its row in {@link Feature} says what is lost without it.
  *
  * <p>Advice is copied into Kafka's method. So it can call only what is public, and must suppress
- * whatever that throws.
+ * whatever that throws: see {@code FaultHandler.around}.
  */
 interface Hook {
-    /** This Kafka version lacks something. The message says what. */
-    final class Unsupported extends Exception {
-        private static final long serialVersionUID = 1L;
-
-        Unsupported(String message) {
-            super(message);
-        }
-    }
-
-    /** The advice of a class. What it suppresses counts as an internal error. */
-    static Advice inline(Class<?> advice) {
-        return Advice.to(advice).withExceptionHandler(FaultHandler.INSTANCE);
-    }
-
     /** The names that the hooked class has in the supported Kafka versions, the newest first. */
     List<String> owners();
 

@@ -96,7 +96,7 @@ public final class HookTransformer implements ClassFileTransformer {
     }
 
     /** @return null if no hook fits */
-    private static byte[] apply(KafkaClassFile owner, boolean wasLoaded) throws Hook.Unsupported {
+    private static byte[] apply(KafkaClassFile owner, boolean wasLoaded) throws Unsupported {
         List<Row> fitting = new ArrayList<>();
         List<Feature> leftOut = new ArrayList<>();
         List<AsmVisitorWrapper> advice = new ArrayList<>();
@@ -109,7 +109,7 @@ public final class HookTransformer implements ClassFileTransformer {
                 owner.requireAllUsedBy(row.hook.adapters(owner));
                 advice.addAll(ofHook);
                 fitting.add(row);
-            } catch (Hook.Unsupported e) {
+            } catch (Unsupported e) {
                 row.leaveOut(e.getMessage());
                 leftOut.add(row.feature);
             }

@@ -47,13 +47,13 @@ final class KafkaClassFile {
     }
 
     /** Another class of the same Kafka. Does not load it. */
-    KafkaClassFile other(String name) throws Hook.Unsupported {
+    KafkaClassFile other(String name) throws Unsupported {
         require(kafkaHas(name) ? List.of() : List.of(name));
         return new KafkaClassFile(files, types, types.describe(name).resolve());
     }
 
     /** The class that a method without parameters returns, whatever its name. Does not load it. */
-    KafkaClassFile returnedBy(String getter) throws Hook.Unsupported {
+    KafkaClassFile returnedBy(String getter) throws Unsupported {
         List<? extends MethodDescription> found = methods(named(getter).and(takesNoArguments()));
         require(found.isEmpty() ? List.of(name() + "." + getter + "()") : List.of());
         return other(found.get(0).getReturnType().asErasure().getName());
@@ -69,7 +69,7 @@ final class KafkaClassFile {
     }
 
     /** Found only on demand: the quota hooks also work in a Kafka of no known generation. */
-    Generation generation() throws Hook.Unsupported {
+    Generation generation() throws Unsupported {
         if (generation == null) {
             generation = CompatibilityCheck.generationOf(types);
         }
@@ -77,28 +77,28 @@ final class KafkaClassFile {
     }
 
     /** A method of KafkaApis that handles a request, and its overloads for the same request. */
-    ElementMatcher<MethodDescription> handler(String name) throws Hook.Unsupported {
+    ElementMatcher<MethodDescription> handler(String name) throws Unsupported {
         return method(name, CompatibilityCheck.handlerDescriptor(generation()))
                 .or(named(name).and(takesArgument(0, named(generation().request()))));
     }
 
     /** @param descriptor as in class files */
-    ElementMatcher.Junction<MethodDescription> method(String name, String descriptor) throws Hook.Unsupported {
+    ElementMatcher.Junction<MethodDescription> method(String name, String descriptor) throws Unsupported {
         return declared(name, descriptor, false);
     }
 
-    ElementMatcher<MethodDescription> staticMethod(String name, String descriptor) throws Hook.Unsupported {
+    ElementMatcher<MethodDescription> staticMethod(String name, String descriptor) throws Unsupported {
         return declared(name, descriptor, true);
     }
 
-    ElementMatcher<MethodDescription> constructor(String descriptor) throws Hook.Unsupported {
+    ElementMatcher<MethodDescription> constructor(String descriptor) throws Unsupported {
         ElementMatcher<MethodDescription> matcher = isConstructor().and(hasDescriptor(descriptor));
         require(methods(matcher).isEmpty() ? List.of(name() + descriptor) : List.of());
         return matcher;
     }
 
     private ElementMatcher.Junction<MethodDescription> declared(String name, String descriptor, boolean isStatic)
-            throws Hook.Unsupported {
+            throws Unsupported {
         require(CompatibilityCheck.notDeclared(type, name, descriptor, isStatic));
         return named(name).and(hasDescriptor(descriptor));
     }
@@ -113,7 +113,7 @@ final class KafkaClassFile {
     }
 
     /** Requires a field that advice or reflection uses. */
-    void field(String name, String typeName) throws Hook.Unsupported {
+    void field(String name, String typeName) throws Unsupported {
         boolean isDeclared = !type.getDeclaredFields()
                 .filter(named(name).and(fieldType(named(typeName))))
                 .isEmpty();
@@ -121,12 +121,12 @@ final class KafkaClassFile {
     }
 
     /** Requires that an object of the class has these fields, and no others. */
-    void onlyFields(String... names) throws Hook.Unsupported {
+    void onlyFields(String... names) throws Unsupported {
         requireFields(Set.copyOf(fields()).equals(Set.of(names)));
     }
 
     /** The same, but some of them may be missing. */
-    void noFieldsBut(String... names) throws Hook.Unsupported {
+    void noFieldsBut(String... names) throws Unsupported {
         requireFields(Set.of(names).containsAll(fields()));
     }
 
@@ -137,19 +137,19 @@ final class KafkaClassFile {
                 .toList();
     }
 
-    private void requireFields(boolean areKnown) throws Hook.Unsupported {
+    private void requireFields(boolean areKnown) throws Unsupported {
         if (!areKnown) {
-            throw new Hook.Unsupported(name() + " has the fields " + fields());
+            throw new Unsupported(name() + " has the fields " + fields());
         }
     }
 
-    void requireAllUsedBy(List<Class<?>> agentClasses) throws Hook.Unsupported {
+    void requireAllUsedBy(List<Class<?>> agentClasses) throws Unsupported {
         require(CompatibilityCheck.missing(agentClasses, types));
     }
 
-    private static void require(List<String> missing) throws Hook.Unsupported {
+    private static void require(List<String> missing) throws Unsupported {
         if (!missing.isEmpty()) {
-            throw new Hook.Unsupported(missing.get(0) + " is missing");
+            throw new Unsupported(missing.get(0) + " is missing");
         }
     }
 

@@ -20,8 +20,8 @@ final class KraftQuotaHook implements Hook {
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile owner) throws Unsupported {
         String descriptor = "(Lkafka/server/metadata/QuotaEntity;Ljava/lang/String;Lscala/Option;)V";
-        return List.of(
-                Hook.inline(QuotaChangeAdvice.class).on(owner.method("handleUserClientQuotaChange", descriptor)));
+        return List.of(FaultHandler.around(QuotaChangeAdvice.class)
+                .on(owner.method("handleUserClientQuotaChange", descriptor)));
     }
 
     /** Skips Kafka's code for the agent's quota. */

@@ -33,11 +33,11 @@ final class LogHook implements Hook {
         log.field("lock", "java.lang.Object");
         String map = log.name().equals(SINCE_4_1) ? "java.util.Map" : "scala.collection.mutable.Map";
         return List.of(
-                Hook.inline(OpenedAdvice.class).on(isConstructor()),
-                Hook.inline(CleanerAdvice.class)
+                FaultHandler.around(OpenedAdvice.class).on(isConstructor()),
+                FaultHandler.around(CleanerAdvice.class)
                         .on(log.method("lastRecordsOfActiveProducers", "()" + CompatibilityCheck.descriptor(map))),
-                Hook.inline(CloseAdvice.class).on(log.method("close", "()V")),
-                Hook.inline(ClosedAdvice.class)
+                FaultHandler.around(CloseAdvice.class).on(log.method("close", "()V")),
+                FaultHandler.around(ClosedAdvice.class)
                         .on(log.method("delete", "()V")
                                 // For a directory that fails. The name depends on the version.
                                 .or(namedOneOf("closeHandlers", "closeQuietly"))));

@@ -31,7 +31,7 @@ final class LogManagerHook implements Hook {
 
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile owner) {
-        return List.of(Hook.inline(CreateAdvice.class).on(CREATE));
+        return List.of(FaultHandler.around(CreateAdvice.class).on(CREATE));
     }
 
     private static final class CreateAdvice {

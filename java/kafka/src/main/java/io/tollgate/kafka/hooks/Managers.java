@@ -7,12 +7,14 @@ import java.util.Optional;
 
 /** Finds the agent's object for a log from Kafka's ProducerStateManager: it owns that one's map. */
 final class Managers {
+    static final String PRODUCERS = "producers";
+
     /** Empty in a Kafka that keeps its entries elsewhere. Its other hooks may still fit. */
     private static final ClassValue<Optional<Field>> MAP = new ClassValue<>() {
         @Override
         protected Optional<Field> computeValue(Class<?> type) {
             try {
-                Field field = type.getDeclaredField(ProducerStateHook.PRODUCERS);
+                Field field = type.getDeclaredField(PRODUCERS);
                 field.setAccessible(true);
                 return Optional.of(field);
             } catch (NoSuchFieldException e) {

@@ -21,7 +21,7 @@ final class NewEntryHook implements Hook {
     public List<AsmVisitorWrapper> advice(KafkaClassFile manager) throws Unsupported {
         manager.field(PARTITION, "org.apache.kafka.common.TopicPartition");
         String descriptor = "(J" + CompatibilityCheck.descriptor(ProducerStateHook.ENTRY) + ")V";
-        return List.of(Hook.inline(AddedAdvice.class).on(manager.method("addProducerId", descriptor)));
+        return List.of(FaultHandler.around(AddedAdvice.class).on(manager.method("addProducerId", descriptor)));
     }
 
     private static final class AddedAdvice {

@@ -24,9 +24,9 @@ final class ProduceHook implements Hook {
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile apis) throws Unsupported {
         return List.of(
-                Hook.inline(ProduceAdvice.class).on(apis.handler(CompatibilityCheck.HANDLE_PRODUCE)),
-                Hook.inline(CreatedAdvice.class).on(ElementMatchers.isConstructor()),
-                Hook.inline(ClosedAdvice.class).on(apis.method("close", "()V")));
+                FaultHandler.around(ProduceAdvice.class).on(apis.handler(CompatibilityCheck.HANDLE_PRODUCE)),
+                FaultHandler.around(CreatedAdvice.class).on(ElementMatchers.isConstructor()),
+                FaultHandler.around(ClosedAdvice.class).on(apis.method("close", "()V")));
     }
 
     /** Skips Kafka's code if the agent handles the request. */

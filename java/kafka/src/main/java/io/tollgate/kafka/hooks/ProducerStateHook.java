@@ -27,7 +27,6 @@ import net.bytebuddy.matcher.ElementMatcher;
 final class ProducerStateHook implements Hook {
     static final String MANAGER = "org.apache.kafka.storage.internals.log.ProducerStateManager";
     static final String ENTRY = "org.apache.kafka.storage.internals.log.ProducerStateEntry";
-    static final String PRODUCERS = "producers";
     private static final String BATCH = "org.apache.kafka.storage.internals.log.BatchMetadata";
     private static final String APPEND = "org.apache.kafka.storage.internals.log.ProducerAppendInfo";
     private static final String TRANSACTIONS = "ongoingTxns";
@@ -43,21 +42,21 @@ final class ProducerStateHook implements Hook {
     public List<AsmVisitorWrapper> advice(KafkaClassFile manager) throws Unsupported {
         // The adapters use these by reflection.
         manager.field("topicPartition", "org.apache.kafka.common.TopicPartition");
-        manager.field(PRODUCERS, "java.util.Map");
+        manager.field(Managers.PRODUCERS, "java.util.Map");
         manager.field("producerIdCount", "int");
         manager.field("producerStateManagerConfig", MANAGER + "Config");
         manager.field(TRANSACTIONS, "java.util.TreeMap");
         checkEntry(manager.other(ENTRY), manager.other(BATCH));
         List<AsmVisitorWrapper> advice = new ArrayList<>(List.of(
-                Hook.inline(CreatedAdvice.class).on(isConstructor()),
-                Hook.inline(UpdateAdvice.class)
+                FaultHandler.around(CreatedAdvice.class).on(isConstructor()),
+                FaultHandler.around(UpdateAdvice.class)
                         .on(manager.method("update", "(" + CompatibilityCheck.descriptor(APPEND) + ")V")),
-                Hook.inline(ExpireAdvice.class).on(manager.method("removeExpiredProducers", "(J)V")),
-                Hook.inline(TruncateAdvice.class).on(manager.method("truncateAndReload", "(JJJ)V")),
-                Hook.inline(TruncateFullyAdvice.class).on(manager.method("truncateFullyAndStartAt", "(J)V"))));
+                FaultHandler.around(ExpireAdvice.class).on(manager.method("removeExpiredProducers", "(J)V")),
+                FaultHandler.around(TruncateAdvice.class).on(manager.method("truncateAndReload", "(JJJ)V")),
+                FaultHandler.around(TruncateFullyAdvice.class).on(manager.method("truncateFullyAndStartAt", "(J)V"))));
         advice.addAll(SnapshotAdvice.on(manager));
         if (manager.hasField(VERIFICATIONS)) {
-            advice.add(Hook.inline(VerifyAdvice.class).on(verification(manager)));
+            advice.add(FaultHandler.around(VerifyAdvice.class).on(verification(manager)));
         }
         return advice;
     }
@@ -102,7 +101,7 @@ final class ProducerStateHook implements Hook {
         static void exit(
                 @Advice.This Object manager,
                 @Advice.FieldValue(SnapshotAdvice.DIRECTORY) File directory,
-                @Advice.FieldValue(value = PRODUCERS, readOnly = false) Map<?, ?> producers) {
+                @Advice.FieldValue(value = Managers.PRODUCERS, readOnly = false) Map<?, ?> producers) {
             if (producers.isEmpty()) {
                 producers = HeapCallbacks.created(manager, directory);
             }

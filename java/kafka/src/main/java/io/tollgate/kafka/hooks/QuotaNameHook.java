@@ -26,10 +26,11 @@ final class QuotaNameHook implements Hook {
     public List<AsmVisitorWrapper> advice(KafkaClassFile owner) throws Unsupported {
         String returnsNames = "()Lorg/apache/kafka/common/config/ConfigDef;";
         return List.of(
-                Hook.inline(QuotaNamesAdvice.class).on(owner.staticMethod("userAndClientQuotaConfigs", returnsNames)),
-                Hook.inline(QuotaNamesAdvice.class)
+                FaultHandler.around(QuotaNamesAdvice.class)
+                        .on(owner.staticMethod("userAndClientQuotaConfigs", returnsNames)),
+                FaultHandler.around(QuotaNamesAdvice.class)
                         .on(owner.staticMethod("scramMechanismsPlusUserAndClientQuotaConfigs", returnsNames)),
-                Hook.inline(IsQuotaNameAdvice.class).on(isQuotaName(owner)));
+                FaultHandler.around(IsQuotaNameAdvice.class).on(isQuotaName(owner)));
     }
 
     private static ElementMatcher<MethodDescription> isQuotaName(KafkaClassFile owner) throws Unsupported {

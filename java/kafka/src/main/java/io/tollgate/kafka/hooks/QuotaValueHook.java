@@ -14,8 +14,8 @@ final class QuotaValueHook implements Hook {
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile owner) throws Unsupported {
         String descriptor = "(Ljava/util/Map;Ljava/lang/String;D)Lorg/apache/kafka/common/requests/ApiError;";
-        return List.of(
-                Hook.inline(ValidateQuotaAdvice.class).on(owner.staticMethod("validateQuotaKeyValue", descriptor)));
+        return List.of(FaultHandler.around(ValidateQuotaAdvice.class)
+                .on(owner.staticMethod("validateQuotaKeyValue", descriptor)));
     }
 
     private static final class ValidateQuotaAdvice {

@@ -19,20 +19,20 @@ final class SnapshotAdvice {
 
     private SnapshotAdvice() {}
 
-    static List<AsmVisitorWrapper> on(KafkaClassFile manager) throws Hook.Unsupported {
+    static List<AsmVisitorWrapper> on(KafkaClassFile manager) throws Unsupported {
         manager.field(DIRECTORY, "java.io.File");
         return List.of(
-                Hook.inline(WriteAdvice.class).on(writer(manager)),
-                Hook.inline(LoadAdvice.class).on(manager.method("loadFromSnapshot", "(JJ)V")),
-                Hook.inline(ReadAdvice.class)
+                FaultHandler.around(WriteAdvice.class).on(writer(manager)),
+                FaultHandler.around(LoadAdvice.class).on(manager.method("loadFromSnapshot", "(JJ)V")),
+                FaultHandler.around(ReadAdvice.class)
                         .on(manager.staticMethod("readSnapshot", "(Ljava/io/File;)Ljava/util/List;")),
-                Hook.inline(DeleteAdvice.class)
+                FaultHandler.around(DeleteAdvice.class)
                         .on(manager.method("removeAndDeleteSnapshot", "(J)V")
                                 .or(manager.method("removeAndMarkSnapshotForDeletion", "(J)Ljava/util/Optional;"))));
     }
 
     /** Older versions always sync the file, and have no third parameter for that. */
-    private static ElementMatcher<MethodDescription> writer(KafkaClassFile manager) throws Hook.Unsupported {
+    private static ElementMatcher<MethodDescription> writer(KafkaClassFile manager) throws Unsupported {
         ElementMatcher<MethodDescription> withSync =
                 ElementMatchers.named("writeSnapshot").and(ElementMatchers.takesArguments(3));
         String sync = manager.methods(withSync).isEmpty() ? "" : "Z";

@@ -17,9 +17,9 @@ final class TransactionHook implements Hook {
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile apis) throws Unsupported {
         return List.of(
-                Hook.inline(AddToTransactionAdvice.class).on(apis.handler("handleAddPartitionsToTxnRequest")),
-                Hook.inline(AddToTransactionAdvice.class).on(apis.handler("handleAddOffsetsToTxnRequest")),
-                Hook.inline(EndTransactionAdvice.class).on(apis.handler("handleEndTxnRequest")));
+                FaultHandler.around(AddToTransactionAdvice.class).on(apis.handler("handleAddPartitionsToTxnRequest")),
+                FaultHandler.around(AddToTransactionAdvice.class).on(apis.handler("handleAddOffsetsToTxnRequest")),
+                FaultHandler.around(EndTransactionAdvice.class).on(apis.handler("handleEndTxnRequest")));
     }
 
     private static final class AddToTransactionAdvice {

@@ -13,7 +13,7 @@ final class TransactionalIdHook implements Hook {
 
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile apis) throws Unsupported {
-        return List.of(Hook.inline(InitAdvice.class).on(apis.handler("handleInitProducerIdRequest")));
+        return List.of(FaultHandler.around(InitAdvice.class).on(apis.handler("handleInitProducerIdRequest")));
     }
 
     /** At the method's end, a new transactional ID has a producer ID. */

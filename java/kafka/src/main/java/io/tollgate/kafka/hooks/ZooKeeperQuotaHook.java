@@ -20,7 +20,8 @@ final class ZooKeeperQuotaHook implements Hook {
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile owner) throws Unsupported {
         String descriptor = "(Lscala/Option;Lscala/Option;Ljava/util/Properties;)V";
-        return List.of(Hook.inline(ZooKeeperQuotasAdvice.class).on(owner.method("updateQuotaConfig", descriptor)));
+        return List.of(
+                FaultHandler.around(ZooKeeperQuotasAdvice.class).on(owner.method("updateQuotaConfig", descriptor)));
     }
 
     /** Kafka's code then runs for its own quotas. */

@@ -49,7 +49,8 @@ class FaultHandlerTest {
     private static LongUnaryOperator hookedBelow(ClassLoader parent) throws ReflectiveOperationException {
         Class<? extends LongUnaryOperator> hooked = new ByteBuddy()
                 .redefine(Doubler.class)
-                .visit(Hook.inline(FailingAdvice.class).on(isConstructor().or(named("applyAsLong"))))
+                .visit(FaultHandler.around(FailingAdvice.class)
+                        .on(isConstructor().or(named("applyAsLong"))))
                 .make()
                 .load(parent, ClassLoadingStrategy.Default.CHILD_FIRST)
                 .getLoaded();
