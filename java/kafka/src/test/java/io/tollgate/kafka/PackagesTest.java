@@ -61,7 +61,7 @@ class PackagesTest {
     /** The native library and the quota's settings do not depend on Kafka. */
     @Test
     void only_the_table_of_misfits_switches_a_part_off_for_this_kafka() throws IOException {
-        assertEquals(Set.of("config"), packagesWith("Part(::|\\.(?!ENGINE|QUOTAS)\\w+\\.)switchOff"));
+        assertEquals(Set.of("config"), packagesWith("\\bsetOff\\b(?!\\(Part\\.(ENGINE|QUOTAS),)"));
     }
 
     private static Set<String> packagesWith(String regex) throws IOException {

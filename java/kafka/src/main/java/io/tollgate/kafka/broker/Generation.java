@@ -22,6 +22,7 @@ import io.tollgate.kafka.compat.Records;
 import io.tollgate.kafka.compat.Requests;
 import io.tollgate.kafka.compat.TopicIds;
 import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Parts;
 import java.util.List;
 import java.util.Set;
 import kafka.server.KafkaApis;
@@ -141,10 +142,17 @@ public record Generation(
     }
 
     /** @param apis the broker's KafkaApis; null is enough to read requests */
-    public BrokerAdapter adapter(Object apis) throws ReflectiveOperationException {
-        Acls authorizer = Part.AUTHORIZATION.isOff() ? new NoAcls() : make(acls);
+    public BrokerAdapter adapter(Object apis, Parts parts) throws ReflectiveOperationException {
+        Acls authorizer = parts.isOff(Part.AUTHORIZATION) ? new NoAcls() : make(acls);
         return new KafkaAdapter(
-                (KafkaApis) apis, make(requests), make(records), make(topicIds), make(logs), make(quotas), authorizer);
+                (KafkaApis) apis,
+                make(requests),
+                make(records),
+                make(topicIds),
+                make(logs),
+                make(quotas),
+                authorizer,
+                parts);
     }
 
     private static <T> T make(Class<T> type) throws ReflectiveOperationException {

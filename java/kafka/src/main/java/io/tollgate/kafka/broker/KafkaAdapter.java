@@ -7,6 +7,7 @@ import io.tollgate.kafka.compat.Records;
 import io.tollgate.kafka.compat.Requests;
 import io.tollgate.kafka.compat.TopicIds;
 import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Settings;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -59,6 +60,7 @@ final class KafkaAdapter implements BrokerAdapter {
     private final Quotas quotas;
     private final Acls acls;
     private final KafkaSensors sensors;
+    private final Parts parts;
 
     KafkaAdapter(
             KafkaApis apis,
@@ -67,7 +69,8 @@ final class KafkaAdapter implements BrokerAdapter {
             TopicIds topicIds,
             Logs logs,
             Quotas quotas,
-            Acls acls) {
+            Acls acls,
+            Parts parts) {
         this.apis = apis;
         this.requests = requests;
         this.records = records;
@@ -76,6 +79,7 @@ final class KafkaAdapter implements BrokerAdapter {
         this.sensors = new KafkaSensors(apis, requests);
         this.quotas = new SparingQuotas(quotas, sensors);
         this.acls = acls;
+        this.parts = parts;
     }
 
     @Override
@@ -258,7 +262,7 @@ final class KafkaAdapter implements BrokerAdapter {
 
     @Override
     public boolean canResubmit(Object request) {
-        return !Part.DELAYS.isOff() && requests.canResubmit(request) && isWhole(requests.produceBody(request));
+        return !parts.isOff(Part.DELAYS) && requests.canResubmit(request) && isWhole(requests.produceBody(request));
     }
 
     /**
@@ -335,11 +339,11 @@ final class KafkaAdapter implements BrokerAdapter {
 
     @Override
     public TransactionAdapter transactions() {
-        return new KafkaTransactions(apis, requests, quotas, acls, this);
+        return new KafkaTransactions(apis, requests, quotas, acls, this, parts);
     }
 
     @Override
     public HeapAdapter heap() {
-        return new KafkaHeap(apis, sensors);
+        return new KafkaHeap(apis, sensors, parts);
     }
 }

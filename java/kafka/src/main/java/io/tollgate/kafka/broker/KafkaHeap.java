@@ -1,5 +1,6 @@
 package io.tollgate.kafka.broker;
 
+import io.tollgate.kafka.config.Parts;
 import java.util.List;
 import kafka.cluster.Partition;
 import kafka.server.KafkaApis;
@@ -17,9 +18,9 @@ public final class KafkaHeap implements HeapAdapter {
     private final QuotaSensors sensors;
     private volatile boolean hasStarted;
 
-    KafkaHeap(KafkaApis apis, QuotaSensors sensors) {
+    KafkaHeap(KafkaApis apis, QuotaSensors sensors, Parts parts) {
         this.apis = apis;
-        this.metadata = new KafkaMetadata(apis);
+        this.metadata = new KafkaMetadata(apis, parts);
         this.coordinator = new KafkaCoordinator(apis);
         this.sensors = sensors;
     }

@@ -2,6 +2,7 @@ package io.tollgate.kafka.broker;
 
 import io.tollgate.kafka.config.Misfit;
 import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Parts;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -24,11 +25,13 @@ final class KafkaMetadata {
     }
 
     private final KafkaApis apis;
+    private final Parts parts;
     /** Kafka 4.0 has replaced this method. */
     private volatile String partitionQuery = "getPartitionInfo";
 
-    KafkaMetadata(KafkaApis apis) {
+    KafkaMetadata(KafkaApis apis, Parts parts) {
         this.apis = apis;
+        this.parts = parts;
     }
 
     boolean exists(String topic, int partition) {
@@ -131,9 +134,9 @@ final class KafkaMetadata {
 
     private <T> T ask(T ifUnknown, Question<T> question) {
         try {
-            return Part.METADATA.isOff() ? ifUnknown : question.ask(Reflection.get(apis, "metadataCache"));
+            return parts.isOff(Part.METADATA) ? ifUnknown : question.ask(Reflection.get(apis, "metadataCache"));
         } catch (ReflectiveOperationException | ClassCastException | LinkageError e) {
-            Misfit.METADATA.report(e);
+            parts.report(Misfit.METADATA, e);
             return ifUnknown;
         }
     }

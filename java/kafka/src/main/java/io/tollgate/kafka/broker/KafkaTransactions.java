@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.BrokerAdapter.Presence;
 import io.tollgate.kafka.compat.Acls;
 import io.tollgate.kafka.compat.Quotas;
 import io.tollgate.kafka.compat.Requests;
+import io.tollgate.kafka.config.Parts;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -57,9 +58,9 @@ final class KafkaTransactions implements TransactionAdapter {
     private final Acls acls;
     private final BrokerAdapter broker;
 
-    KafkaTransactions(KafkaApis apis, Requests requests, Quotas quotas, Acls acls, BrokerAdapter broker) {
+    KafkaTransactions(KafkaApis apis, Requests requests, Quotas quotas, Acls acls, BrokerAdapter broker, Parts parts) {
         this.apis = apis;
-        this.metadata = new KafkaMetadata(apis);
+        this.metadata = new KafkaMetadata(apis, parts);
         this.requests = requests;
         this.quotas = quotas;
         this.acls = acls;

@@ -33,8 +33,9 @@ public enum Capability {
     }
 
     /** Whether the agent may {@link #WATCH}. Only the mode and the native library decide that. */
-    public static boolean watches(Settings settings) {
-        return allowed(Conditions.of(settings, false, false), Phase.RUNNING).contains(WATCH);
+    public static boolean watches(Settings settings, Parts parts) {
+        return allowed(Conditions.of(settings, parts, false, false), Phase.RUNNING)
+                .contains(WATCH);
     }
 
     public static Set<Capability> allowed(Conditions conditions, Phase phase) {

@@ -10,9 +10,9 @@ package io.tollgate.kafka.config;
  * @param hasPacked whether the disks have held packed entries
  */
 public record Conditions(Mode mode, boolean hasShare, boolean fits, boolean hasEngine, boolean hasPacked) {
-    public static Conditions of(Settings settings, boolean fits, boolean hasPacked) {
+    public static Conditions of(Settings settings, Parts parts, boolean fits, boolean hasPacked) {
         boolean hasShare = settings.decimal(Setting.HEAP_SHARE) > 0;
-        return new Conditions(settings.mode(), hasShare, fits, !Part.ENGINE.isOff(), hasPacked);
+        return new Conditions(settings.mode(), hasShare, fits, !parts.isOff(Part.ENGINE), hasPacked);
     }
 
     public Conditions withoutGuard() {

@@ -6,7 +6,7 @@ import java.util.function.BiConsumer;
 
 /**
  * The table of all that may not fit a Kafka, and of what follows: the {@link Part parts} that JMX
- * then shows as off, and one line for the log. Whoever finds a misfit only reports it here.
+ * then shows as off, and one line for the log. Whoever finds a misfit reports it to {@code Parts}.
  */
 public enum Misfit {
     // The table of features finds these, before a broker serves clients:
@@ -98,8 +98,8 @@ public enum Misfit {
             "Tollgate does not bound the sensors of client quotas: unsupported Kafka version",
             "With a quota by client ID, a flood of producers can fill the heap with them");
 
-    private final List<Part> parts;
-    private final BiConsumer<String, Throwable> logLine;
+    final List<Part> parts;
+    final BiConsumer<String, Throwable> logLine;
 
     Misfit(List<Part> parts, String what, String meaning) {
         this(parts, (why, cause) -> AgentLog.error(what + " (" + why + "). " + meaning, null));
@@ -108,23 +108,5 @@ public enum Misfit {
     Misfit(List<Part> parts, BiConsumer<String, Throwable> logLine) {
         this.parts = parts;
         this.logLine = logLine;
-    }
-
-    public void report(String why) {
-        report(why, null);
-    }
-
-    public void report(Throwable cause) {
-        report(cause.toString(), cause);
-    }
-
-    private void report(String why, Throwable cause) {
-        parts.forEach(Part::switchOff);
-        logLine.accept(why, cause);
-    }
-
-    /** It fits again. */
-    public void withdraw() {
-        parts.forEach(Part::switchOn);
     }
 }

@@ -87,7 +87,7 @@ public final class Guard implements BrokerGuard {
         beans.attribute("RefusedQuotas", liveQuotas::refused);
         beans.attribute("IgnoredAddresses", engine::ignoredSources);
         beans.attribute("DroppedOldProducers", oldProducers::drops);
-        Status.show(context, member);
+        Status.show(context, member, budget.parts());
         this.scheduler = new Scheduler(jvm, this::addFault);
         try {
             start(context);

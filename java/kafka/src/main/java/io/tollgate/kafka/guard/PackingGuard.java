@@ -17,7 +17,7 @@ public final class PackingGuard implements BrokerGuard {
     public PackingGuard(Settings settings, HeapBudget budget, HeapAdapter adapter) {
         this.context = Context.of(settings, budget.jvm()::nowMs);
         this.heap = new BudgetMember(context, budget, adapter, user -> "");
-        Status.show(context, heap);
+        Status.show(context, heap, budget.parts());
         try {
             heap.start(settings);
             context.beans().addOwnTotals();

@@ -1,7 +1,7 @@
 package io.tollgate.kafka.guard;
 
 import io.tollgate.kafka.config.CurrentMode;
-import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.BudgetMember;
@@ -14,11 +14,11 @@ import io.tollgate.kafka.report.Version;
 final class Status {
     private Status() {}
 
-    static void show(Context context, BudgetMember heap) {
+    static void show(Context context, BudgetMember heap, Parts parts) {
         Beans beans = context.beans();
         beans.attribute("Faults", () -> context.faults().count() + heap.faults());
-        beans.attribute("PartsOff", Part::countThoseOff);
-        beans.attribute("PartsOffNames", Part::namesOfThoseOff);
+        beans.attribute("PartsOff", parts::countThoseOff);
+        beans.attribute("PartsOffNames", parts::namesOfThoseOff);
         beans.attribute("Mode", () -> context.mode().get().word());
         beans.attribute("Version", () -> Version.NUMBER);
         beans.attribute("Commit", () -> Version.COMMIT);

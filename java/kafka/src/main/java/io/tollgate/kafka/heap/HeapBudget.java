@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.policy.Ledger;
@@ -55,6 +56,7 @@ public final class HeapBudget {
     final DiskSpace space;
     final Tick tick;
 
+    private final Parts parts;
     private final Brokers brokers = new Brokers();
     private final LogEvents events;
     private final Disks disks;
@@ -68,19 +70,20 @@ public final class HeapBudget {
      * @param oldProducers is shown the logs, and each entry that is added or forgotten
      * @param canPack whether all hooks that packing needs fit this Kafka
      */
-    public HeapBudget(Jvm jvm, OldProducers oldProducers, BooleanSupplier canPack) {
+    public HeapBudget(Jvm jvm, Parts parts, OldProducers oldProducers, BooleanSupplier canPack) {
         this.jvm = jvm;
-        planner = new Planner(jvm, usage, ForcedPacking::override, this::wake);
+        this.parts = parts;
+        planner = new Planner(jvm, usage, parts, ForcedPacking::override, this::wake);
         TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
-        situation = new Situation(jvm, planner, brokers, logs, usage, ledger);
+        situation = new Situation(jvm, planner, brokers, logs, usage, ledger, parts);
         steps = new StepReporter(planner, situation);
         forecaster = new Forecaster(brokers, logs, usage, situation, steps);
-        coordinators = new Coordinators(brokers, logs, usage, this::wake);
+        coordinators = new Coordinators(brokers, logs, usage, this::wake, parts);
         Counter counter = new Counter(jvm, brokers, logs, usage, ledger, coordinators, situation);
         packer = new Packer(jvm, planner, logs, usage, steps);
         forgetter = new Forgetter(jvm, planner, logs, usage, steps, oldProducers::record);
         refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
-        sensors = new Sensors(usage, jvm, steps, planner);
+        sensors = new Sensors(usage, jvm, steps, planner, parts);
         space = new DiskSpace(jvm, logs, usage, shares);
         disks = new Disks(jvm, planner, logs, space, canPack, faults::add);
         cleanerBuffer =
@@ -155,6 +158,10 @@ public final class HeapBudget {
     /** The clocks and threads of this budget, for the guards that use it. */
     public Jvm jvm() {
         return jvm;
+    }
+
+    public Parts parts() {
+        return parts;
     }
 
     synchronized void join(GuardedBroker broker) {

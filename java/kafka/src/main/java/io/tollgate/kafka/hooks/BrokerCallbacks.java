@@ -13,7 +13,9 @@ public final class BrokerCallbacks {
     /** A broker has created its KafkaApis, and serves no client yet. */
     public static void created(Object apis, Object quotaManagers) {
         try {
-            AgentRuntime.current().guards.created(same -> ProduceHook.generation.adapter(same), apis, quotaManagers);
+            FeatureState features = InstalledAgent.features();
+            BrokerGuards.Adapters adapters = same -> features.generation.adapter(same, features.parts);
+            InstalledAgent.runtime().guards.created(adapters, apis, quotaManagers);
         } catch (LinkageError noRuntime) {
             AgentLog.disabled(noRuntime.toString());
         }
@@ -21,7 +23,7 @@ public final class BrokerCallbacks {
 
     /** The broker has stopped serving. */
     public static void closed(Object apis) {
-        AgentRuntime.current().guards.closed(apis);
+        InstalledAgent.runtime().guards.closed(apis);
     }
 
     /** @return true: the agent answers the produce request, and KafkaApis must not handle it */
@@ -57,6 +59,6 @@ public final class BrokerCallbacks {
     }
 
     private static Guard guardOf(Object apis) {
-        return AgentRuntime.current().guards.guardOf(apis);
+        return InstalledAgent.runtime().guards.guardOf(apis);
     }
 }

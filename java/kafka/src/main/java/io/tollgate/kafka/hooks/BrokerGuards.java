@@ -12,8 +12,10 @@ import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.guard.BrokerGuard;
 import io.tollgate.kafka.guard.Guard;
 import io.tollgate.kafka.guard.PackingGuard;
+import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.hooks.Feature.Group;
 import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.seen.OldProducers;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -47,12 +49,55 @@ final class BrokerGuards {
         }
     }
 
-    private final AgentRuntime runtime;
+    private final FeatureState features;
+    private final OldProducers oldProducers;
+    private final HeapBudget budget;
+    private final NodeQuotas quotas;
     /** Replaced as a whole, so that requests read it without a lock. */
     private volatile Broker[] brokers = {};
 
-    BrokerGuards(AgentRuntime runtime) {
-        this.runtime = runtime;
+    BrokerGuards(FeatureState features, OldProducers oldProducers, HeapBudget budget, NodeQuotas quotas) {
+        this.features = features;
+        this.oldProducers = oldProducers;
+        this.budget = budget;
+        this.quotas = quotas;
+    }
+
+    /** With ZooKeeper, a broker loads its logs before it has a guard. */
+    void logsWillLoad(ClassLoader kafka, Map<String, ?> properties) {
+        boolean startsEarly = FeatureState.hasZooKeeper(properties)
+                && features.fits(Feature.REQUESTS, kafka, properties)
+                && features.fits(Feature.OLD_PRODUCERS, kafka, properties);
+        if (!startsEarly) {
+            return;
+        }
+        Settings settings = Settings.readLeniently(properties);
+        if (settings.mode() != Mode.OFF) {
+            EngineLoader.load(properties, features.parts);
+        }
+        oldProducers.configure(settings);
+        expectCleaner(kafka, properties);
+        if (features.fits(Feature.HEAP_BUDGET, kafka, properties)) {
+            budget.configure(settings);
+            budget.startThread();
+        } else {
+            budget.standBy(settings);
+        }
+    }
+
+    /** In any mode, because the broker may have packed before. */
+    private void expectCleaner(ClassLoader kafka, Map<String, ?> properties) {
+        // Only its own hook counts here, so that a broker in mode off runs no proof unless it has
+        // packed.
+        if (features.lack(Feature.CLEANER_BUFFER, kafka, properties) == null) {
+            budget.cleanerBuffer().expectCleaner();
+        }
+    }
+
+    /** A broker runs without a guard, although it may have started these for its logs. */
+    private void standBy(Settings settings) {
+        oldProducers.stopIfUnused();
+        budget.standBy(settings);
     }
 
     /**
@@ -66,7 +111,7 @@ final class BrokerGuards {
         if (Arrays.stream(brokers).anyMatch(one -> one.quotaManagers == quotaManagers)) {
             return;
         }
-        StartupLog log = new StartupLog(runtime.budget, "");
+        StartupLog log = new StartupLog(budget, "");
         Settings settings = Settings.DEFAULTS;
         try {
             BrokerAdapter adapter = adapters.of(apis);
@@ -78,8 +123,8 @@ final class BrokerGuards {
             settings.warnings().forEach(AgentLog::warn);
             Broker broker = new Broker(apis, quotaManagers, adapter, log);
             if (settings.mode() == Mode.OFF) {
-                runtime.standBy(settings);
-                runtime.expectCleaner(apis.getClass().getClassLoader(), adapter.properties());
+                standBy(settings);
+                expectCleaner(apis.getClass().getClassLoader(), adapter.properties());
                 log.off(settings);
             } else {
                 guard(broker, settings);
@@ -94,13 +139,13 @@ final class BrokerGuards {
 
     private void guard(Broker broker, Settings given) throws Settings.Refused {
         ClassLoader kafka = broker.apis.getClass().getClassLoader();
-        TollgateNativeException noEngine = EngineLoader.load(broker.adapter.properties());
+        TollgateNativeException noEngine = EngineLoader.load(broker.adapter.properties(), features.parts);
         if (noEngine != null) {
             guardWithoutEngine(broker, given, noEngine);
             return;
         }
         Settings settings = given;
-        long seed = runtime.budget.jvm().secret();
+        long seed = budget.jvm().secret();
         Tollgate engine;
         try {
             engine = settings.engine(seed);
@@ -110,21 +155,19 @@ final class BrokerGuards {
         }
         LiveQuotas liveQuotas = liveQuotasOf(broker, settings);
         HeapAdapter heap = heapOf(broker.adapter, kafka);
-        Guard guard =
-                new Guard(broker.adapter, engine, settings, liveQuotas, runtime.oldProducers, runtime.budget, heap);
+        Guard guard = new Guard(broker.adapter, engine, settings, liveQuotas, oldProducers, budget, heap);
         broker.guard = guard;
         broker.log.guarded(settings, guard.jmxName(), heap != null);
     }
 
     private LiveQuotas liveQuotasOf(Broker broker, Settings settings) {
-        LiveQuotas liveQuotas = runtime.quotas.of(broker.quotaManagers);
+        LiveQuotas liveQuotas = quotas.of(broker.quotaManagers);
+        features.parts.setOff(Part.QUOTAS, !settings.hasQuotas());
         if (!settings.hasQuotas()) {
-            Part.QUOTAS.switchOff();
             liveQuotas.disable();
             return LiveQuotas.none();
         }
-        Part.QUOTAS.switchOn();
-        if (!hearsOfQuotas(broker.apis.getClass().getClassLoader(), broker.adapter.properties())) {
+        if (!features.hearsOfQuotas(broker.apis.getClass().getClassLoader(), broker.adapter.properties())) {
             liveQuotas.setUnavailable();
         }
         broker.log.warnIfMemoryIsShort(settings);
@@ -136,8 +179,8 @@ final class BrokerGuards {
         if (heap == null) {
             throw why;
         }
-        runtime.quotas.of(broker.quotaManagers).disable();
-        broker.guard = new PackingGuard(settings, runtime.budget, heap);
+        quotas.of(broker.quotaManagers).disable();
+        broker.guard = new PackingGuard(settings, budget, heap);
         broker.log.guardedWithoutEngine(settings, why);
     }
 
@@ -163,34 +206,28 @@ final class BrokerGuards {
     }
 
     private void disable(Object quotaManagers, Settings settings) {
-        runtime.quotas.of(quotaManagers).disable();
-        runtime.standBy(settings);
+        quotas.of(quotaManagers).disable();
+        standBy(settings);
     }
 
     private void remove(Object apis) {
         brokers = Arrays.stream(brokers).filter(one -> one.apis != apis).toArray(Broker[]::new);
     }
 
-    /** Whether the broker hears of quotas that are set while it runs. */
-    static boolean hearsOfQuotas(ClassLoader kafka, Map<String, ?> properties) {
-        Set<Feature> fitting = Feature.check(Group.QUOTAS, kafka, properties);
-        return fitting.contains(Feature.hasZooKeeper(properties) ? Feature.ZOOKEEPER_QUOTAS : Feature.KRAFT_QUOTAS);
-    }
-
     /** @return null if this Kafka lacks what the heap's budget needs */
     private HeapAdapter heapOf(BrokerAdapter broker, ClassLoader kafka) {
-        Set<Feature> fitting = Feature.check(Group.LOGS, kafka, broker.properties());
+        Set<Feature> fitting = features.check(Group.LOGS, kafka, broker.properties());
         if (fitting.contains(Feature.CLEANER_BUFFER)) {
-            runtime.budget.cleanerBuffer().expectCleaner();
+            budget.cleanerBuffer().expectCleaner();
         }
         return fitting.contains(Feature.HEAP_BUDGET) ? broker.heap() : null;
     }
 
-    private static void listen(BrokerAdapter broker, Settings settings, Consumer<Settings> changed) {
+    private void listen(BrokerAdapter broker, Settings settings, Consumer<Settings> changed) {
         try {
             broker.listen(settings, changed);
         } catch (Throwable e) {
-            Misfit.DYNAMIC_SETTINGS.report(e);
+            features.parts.report(Misfit.DYNAMIC_SETTINGS, e);
         }
     }
 

@@ -3,6 +3,7 @@ package io.tollgate.kafka.hooks;
 import io.tollgate.NativeLoader;
 import io.tollgate.TollgateNativeException;
 import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Parts;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,13 +21,13 @@ final class EngineLoader {
      * @param properties the broker's own
      * @return why the library does not load, or null
      */
-    static TollgateNativeException load(Map<String, ?> properties) {
+    static TollgateNativeException load(Map<String, ?> properties, Parts parts) {
         try {
             NativeLoader.load(spareDirectories(properties));
-            Part.ENGINE.switchOn();
+            parts.setOff(Part.ENGINE, false);
             return null;
         } catch (TollgateNativeException e) {
-            Part.ENGINE.switchOff();
+            parts.setOff(Part.ENGINE, true);
             return e;
         }
     }

@@ -27,7 +27,7 @@ public final class HeapCallbacks {
     private HeapCallbacks() {}
 
     static HeapBudget budget() {
-        return AgentRuntime.current().budget;
+        return InstalledAgent.runtime().budget;
     }
 
     /** {@link FaultHandler} calls it for the advice of every hook. */
@@ -36,7 +36,8 @@ public final class HeapCallbacks {
     }
 
     public static void logsWillLoad(Object config) {
-        AgentRuntime.current().logsWillLoad(config.getClass().getClassLoader(), KafkaSettings.properties(config));
+        ClassLoader kafka = config.getClass().getClassLoader();
+        InstalledAgent.runtime().guards.logsWillLoad(kafka, KafkaSettings.properties(config));
     }
 
     /** @return the map in which a new manager is to keep its entries */
@@ -76,7 +77,7 @@ public final class HeapCallbacks {
 
     public static void added(Object manager, Object partition, long producerId) {
         TrackedLog log = budget().fits() ? Managers.logOf(manager) : null;
-        OldProducers oldProducers = AgentRuntime.current().oldProducers;
+        OldProducers oldProducers = InstalledAgent.runtime().oldProducers;
         if (log != null) {
             budget().events().added(log, producerId);
         } else if (oldProducers.isOn()) {

@@ -5,7 +5,7 @@ import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
  * One thing that the agent adds to a class of Kafka: the methods and their advice. A hook is
- * applied as a whole or not at all. Its row in {@link Feature} says what is lost without it.
+ * applied as a whole or not at all. Its {@link Feature} says what is lost without it.
  *
  * <p>Advice is copied into Kafka's method. So it can call only what is public, and must suppress
  * whatever that throws: see {@code FaultHandler.around}.
@@ -40,7 +40,4 @@ interface Hook {
     default String difference() {
         return null;
     }
-
-    /** @param wasLoaded whether the JVM runs the class already */
-    default void onApplied(KafkaClassFile owner, boolean wasLoaded) throws Unsupported {}
 }

@@ -18,21 +18,7 @@ import net.bytebuddy.asm.AsmVisitorWrapper;
  * tool may change them later.
  */
 public final class HookTransformer implements ClassFileTransformer {
-    private record Row(Feature feature, Hook hook) {
-        void leaveOut(String why) {
-            feature.recordLeftOut(hook, why);
-        }
-    }
-
-    private static final List<Row> ROWS = Arrays.stream(Feature.values())
-            .flatMap(feature -> feature.hooks().stream().map(hook -> new Row(feature, hook)))
-            .toList();
-
-    /** With slashes, as the JVM names a class. */
-    private static final Set<String> OWNERS = ROWS.stream()
-            .flatMap(row -> row.hook.owners().stream())
-            .map(owner -> owner.replace('.', '/'))
-            .collect(Collectors.toSet());
+    private record Row(Feature feature, Hook hook) {}
 
     /**
      * Only a server loads classes with these names. One of them is likely to keep its name in a
@@ -41,15 +27,36 @@ public final class HookTransformer implements ClassFileTransformer {
     private static final List<String> OF_SERVERS = List.of(
             "/KafkaApis", "/BrokerServer", "/KafkaRaftServer", "/ReplicaManager", "/ClientQuotaMetadataManager");
 
+    private final FeatureState features;
+    private final List<Row> rows;
+    /** With slashes, as the JVM names a class. */
+    private final Set<String> owners;
+
+    private final HookWatch watch = new HookWatch();
     private final AtomicBoolean hasSeenServer = new AtomicBoolean();
 
-    HookTransformer() {}
+    HookTransformer(FeatureState features) {
+        this.features = features;
+        rows = Arrays.stream(Feature.values())
+                .flatMap(feature -> features.hooksOf(feature).stream().map(hook -> new Row(feature, hook)))
+                .toList();
+        owners = rows.stream()
+                .flatMap(row -> row.hook.owners().stream())
+                .map(owner -> owner.replace('.', '/'))
+                .collect(Collectors.toSet());
+    }
 
     public static void install(Instrumentation instrumentation) {
-        instrumentation.addTransformer(new HookTransformer(), true);
+        FeatureState features = new FeatureState(Hooks::of);
+        InstalledAgent.install(features);
+        new HookTransformer(features).register(instrumentation);
+    }
+
+    private void register(Instrumentation instrumentation) {
+        instrumentation.addTransformer(this, true);
         // An agent that started earlier may have loaded some of Kafka's classes.
         for (Class<?> loaded : instrumentation.getAllLoadedClasses()) {
-            if (OWNERS.contains(loaded.getName().replace('.', '/'))) {
+            if (owners.contains(loaded.getName().replace('.', '/'))) {
                 try {
                     instrumentation.retransformClasses(loaded);
                 } catch (UnmodifiableClassException | RuntimeException | LinkageError e) {
@@ -67,7 +74,7 @@ public final class HookTransformer implements ClassFileTransformer {
         if (name.contains("kafka/") && OF_SERVERS.stream().anyMatch(name::endsWith) && !hasSeenServer.getAndSet(true)) {
             checkServer(name, loader);
         }
-        if (!OWNERS.contains(name)) {
+        if (!owners.contains(name)) {
             return null;
         }
         String owner = name.replace('/', '.');
@@ -79,24 +86,25 @@ public final class HookTransformer implements ClassFileTransformer {
         }
     }
 
-    private static void checkServer(String loaded, ClassLoader loader) {
+    private void checkServer(String loaded, ClassLoader loader) {
         String apis = CompatibilityCheck.KAFKA_APIS.replace('.', '/');
         if (!loaded.equals(apis) && loader != null && loader.getResource(apis + ".class") == null) {
             leaveOut(CompatibilityCheck.KAFKA_APIS, CompatibilityCheck.KAFKA_APIS + " is missing");
         }
     }
 
-    private static List<Row> rowsOf(String owner) {
-        return ROWS.stream().filter(row -> row.hook.owners().contains(owner)).toList();
+    private List<Row> rowsOf(String owner) {
+        return rows.stream().filter(row -> row.hook.owners().contains(owner)).toList();
     }
 
     /** The later hooks of a class all need its first one. */
-    private static void leaveOut(String owner, String why) {
-        rowsOf(owner).get(0).leaveOut(why);
+    private void leaveOut(String owner, String why) {
+        Row first = rowsOf(owner).get(0);
+        features.recordLeftOut(first.feature, first.hook, why);
     }
 
     /** @return null if no hook fits */
-    private static byte[] apply(KafkaClassFile owner, boolean wasLoaded) throws Unsupported {
+    private byte[] apply(KafkaClassFile owner, boolean wasLoaded) throws Unsupported {
         List<Row> fitting = new ArrayList<>();
         List<Feature> leftOut = new ArrayList<>();
         List<AsmVisitorWrapper> advice = new ArrayList<>();
@@ -110,7 +118,7 @@ public final class HookTransformer implements ClassFileTransformer {
                 advice.addAll(ofHook);
                 fitting.add(row);
             } catch (Unsupported e) {
-                row.leaveOut(e.getMessage());
+                features.recordLeftOut(row.feature, row.hook, e.getMessage());
                 leftOut.add(row.feature);
             }
         }
@@ -118,10 +126,13 @@ public final class HookTransformer implements ClassFileTransformer {
             return null;
         }
         byte[] hooked = owner.with(advice);
-        for (Row row : fitting) {
-            row.hook.onApplied(owner, wasLoaded);
-            row.feature.recordApplied(row.hook);
+        if (owner.name().equals(CompatibilityCheck.KAFKA_APIS)) {
+            features.generation = owner.generation();
+            if (wasLoaded) {
+                watch.changed();
+            }
         }
+        fitting.forEach(row -> features.recordApplied(row.hook));
         return hooked;
     }
 }

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.config.Misfit;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.log.AgentLog;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -43,14 +44,15 @@ final class HookWatch {
     }
 
     private void look() {
+        Parts parts = InstalledAgent.features().parts;
         try {
             while (mustLook()) {
                 Thread.sleep(LOOK_EVERY_MS);
                 boolean isLostNow = !isHooked();
                 if (isLostNow && !isLost) {
-                    Misfit.REPLACED_HOOKS.report("another tool has replaced kafka.server.KafkaApis");
+                    parts.report(Misfit.REPLACED_HOOKS, "another tool has replaced kafka.server.KafkaApis");
                 } else if (!isLostNow && isLost) {
-                    Misfit.REPLACED_HOOKS.withdraw();
+                    parts.withdraw(Misfit.REPLACED_HOOKS);
                     AgentLog.notice("Tollgate guards this broker again: its hooks are back in kafka.server.KafkaApis");
                 }
                 isLost = isLostNow;
@@ -65,7 +67,7 @@ final class HookWatch {
      * fails at its first line if it runs.
      */
     private static boolean isHooked() throws ReflectiveOperationException {
-        for (Object apis : AgentRuntime.current().guards.guardedApis()) {
+        for (Object apis : InstalledAgent.runtime().guards.guardedApis()) {
             for (Method method : apis.getClass().getMethods()) {
                 if (method.getName().equals(CompatibilityCheck.HANDLE_PRODUCE)) {
                     try {

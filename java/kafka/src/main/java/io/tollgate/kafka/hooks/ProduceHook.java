@@ -1,6 +1,5 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.broker.Generation;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
@@ -11,11 +10,6 @@ import net.bytebuddy.matcher.ElementMatchers;
  * disabled. Its adapters are those that decide on the broker's {@link KafkaClassFile#generation}.
  */
 final class ProduceHook implements Hook {
-    /** That of the hooked class. Like the outcomes in {@link Feature}, it outlives a runtime. */
-    static volatile Generation generation;
-
-    private final HookWatch watch = new HookWatch();
-
     @Override
     public List<String> owners() {
         return List.of(CompatibilityCheck.KAFKA_APIS);
@@ -48,14 +42,6 @@ final class ProduceHook implements Hook {
         @Advice.OnMethodExit(suppress = Throwable.class)
         static void exit(@Advice.This Object apis) {
             BrokerCallbacks.closed(apis);
-        }
-    }
-
-    @Override
-    public void onApplied(KafkaClassFile apis, boolean wasLoaded) throws Unsupported {
-        generation = apis.generation();
-        if (wasLoaded) {
-            watch.changed();
         }
     }
 }

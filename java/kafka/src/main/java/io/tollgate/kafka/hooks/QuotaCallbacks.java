@@ -16,7 +16,7 @@ public final class QuotaCallbacks {
     private QuotaCallbacks() {}
 
     static LiveQuotas of(Object quotaManagers) {
-        return AgentRuntime.current().quotas.of(quotaManagers);
+        return InstalledAgent.runtime().quotas.of(quotaManagers);
     }
 
     /** Adds the agent's quota to the list of quotas that Kafka has just built. */
@@ -44,7 +44,7 @@ public final class QuotaCallbacks {
      */
     public static boolean interceptChange(Object quotaManagers, Object entity, String key, Object value) {
         // In a Kafka that the agent does not support, Kafka logs that it ignores the quota.
-        if (!isOurs(key) || Feature.REQUESTS.isLeftOut()) {
+        if (!isOurs(key) || InstalledAgent.features().isLeftOut(Feature.REQUESTS)) {
             return false;
         }
         try {
@@ -70,7 +70,8 @@ public final class QuotaCallbacks {
      */
     public static void changedInZooKeeper(Object quotaManagers, Object user, Object clientId, Object quotas) {
         try {
-            if (!Feature.REQUESTS.isLeftOut() && !of(quotaManagers).isDisabled()) {
+            if (!InstalledAgent.features().isLeftOut(Feature.REQUESTS)
+                    && !of(quotaManagers).isDisabled()) {
                 ZooKeeperQuotas.apply(user, clientId, quotas, of(quotaManagers));
             } else if (((Map<?, ?>) quotas).containsKey(LiveQuotas.KEY)) {
                 AgentLog.warn("Tollgate ignores a quota, because it does not guard this broker: " + LiveQuotas.KEY

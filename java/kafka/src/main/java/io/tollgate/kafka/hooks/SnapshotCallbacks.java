@@ -29,7 +29,7 @@ public final class SnapshotCallbacks {
             return entries;
         }
         try {
-            boolean syncsNow = sync || !Feature.BACKGROUND_SYNC.isApplied(FlushHook.class);
+            boolean syncsNow = sync || !InstalledAgent.features().isApplied(Feature.BACKGROUND_SYNC);
             return budget().snapshots().write(log, file.toPath(), syncsNow) ? null : entries;
         } catch (RuntimeException | LinkageError e) {
             budget().addFault(e);
@@ -49,13 +49,13 @@ public final class SnapshotCallbacks {
     public static void willLoad(Object manager, long nowMs) {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {
-            AgentRuntime.current().search.set(budget().loads().begin(log, nowMs));
+            InstalledAgent.runtime().search.set(budget().loads().begin(log, nowMs));
         }
     }
 
     public static void hasLoaded() {
-        SnapshotLoads.Search search = AgentRuntime.current().search.get();
-        AgentRuntime.current().search.remove();
+        SnapshotLoads.Search search = InstalledAgent.runtime().search.get();
+        InstalledAgent.runtime().search.remove();
         if (search != null) {
             search.end();
         }
@@ -63,7 +63,7 @@ public final class SnapshotCallbacks {
 
     /** @return the entries that Kafka still has to add; null if Kafka is to read the snapshot */
     public static List<?> read(File file) throws IOException {
-        SnapshotLoads.Search search = AgentRuntime.current().search.get();
+        SnapshotLoads.Search search = InstalledAgent.runtime().search.get();
         if (search == null) {
             return null;
         }

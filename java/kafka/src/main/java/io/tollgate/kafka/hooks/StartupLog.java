@@ -75,7 +75,7 @@ record StartupLog(HeapBudget budget, String node) {
     }
 
     private Set<Capability> allowed(Settings settings, boolean hasBudget) {
-        return Capability.allowed(Conditions.of(settings, hasBudget, false), Phase.RUNNING);
+        return Capability.allowed(Conditions.of(settings, budget.parts(), hasBudget, false), Phase.RUNNING);
     }
 
     private static String version() {

@@ -1,6 +1,7 @@
 /**
- * Puts the agent's calls into Kafka's classes. {@code Feature} is the table of the hooks, and knows
- * which of them fit this Kafka. {@code HookTransformer} applies them. Their advice calls the
- * classes whose names end in {@code Callbacks}. No other package uses ByteBuddy.
+ * Puts the agent's calls into Kafka's classes. {@code Hooks} lists the hooks of each
+ * {@code Feature}, {@code HookTransformer} applies them, and {@code FeatureState} knows which of
+ * them fit this Kafka. Their advice calls the classes whose names end in {@code Callbacks}, which
+ * find the agent's state in {@code InstalledAgent}. No other package uses ByteBuddy.
  */
 package io.tollgate.kafka.hooks;

@@ -2,6 +2,7 @@ package io.tollgate.kafka.seen;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.Frozen;
@@ -51,6 +52,7 @@ public final class OldProducers {
     /** The budget's thread records so many at once, and then sees to its other work. */
     private static final int RECORDED_IN_TICK = 32_768;
 
+    private final Parts parts;
     private final long heapBytes;
     private final LongSupplier nowMs;
     private final LongSupplier seeds;
@@ -70,14 +72,15 @@ public final class OldProducers {
     private final Deque<Supplier<List<PackedEntry>>> partsToRecord = new ArrayDeque<>();
 
     /** @param nowMs a monotonic clock */
-    public OldProducers(long heapBytes, LongSupplier nowMs) {
-        this(heapBytes, nowMs, () -> new SecureRandom().nextLong());
+    public OldProducers(Parts parts, long heapBytes, LongSupplier nowMs) {
+        this(parts, heapBytes, nowMs, () -> new SecureRandom().nextLong());
     }
 
     /**
      * @param seeds with the hash's seed, a client could choose IDs that pass for old ones
      */
-    public OldProducers(long heapBytes, LongSupplier nowMs, LongSupplier seeds) {
+    public OldProducers(Parts parts, long heapBytes, LongSupplier nowMs, LongSupplier seeds) {
+        this.parts = parts;
         this.seeds = seeds;
         this.heapBytes = heapBytes;
         this.nowMs = nowMs;
@@ -85,7 +88,7 @@ public final class OldProducers {
 
     /** If a JVM has several brokers, the settings that came last hold for all. */
     public synchronized void configure(Settings settings) {
-        if (!Capability.watches(settings)) {
+        if (!Capability.watches(settings, parts)) {
             switchOff();
         } else if (seen == null) {
             seen = new SeenProducers(heapBytes, seeds.getAsLong(), this::countDrop);

@@ -2,6 +2,7 @@ package io.tollgate.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tollgate.kafka.config.Parts;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -44,7 +45,7 @@ class Kafka44RequestsTest {
 
     private static BrokerAdapter adapter() {
         try {
-            return Generation.ALL.get(0).adapter(null);
+            return Generation.ALL.get(0).adapter(null, new Parts());
         } catch (ReflectiveOperationException e) {
             throw new AssertionError(e);
         }

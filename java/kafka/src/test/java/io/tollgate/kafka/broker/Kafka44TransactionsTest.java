@@ -2,6 +2,7 @@ package io.tollgate.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tollgate.kafka.config.Parts;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
@@ -38,7 +39,7 @@ class Kafka44TransactionsTest {
 
     /** It has no broker, so every question to the coordinator fails. */
     private static TransactionAdapter adapter() throws Exception {
-        return Generation.ALL.get(0).adapter(null).transactions();
+        return Generation.ALL.get(0).adapter(null, new Parts()).transactions();
     }
 
     private static Request request(ApiKeys api, int version, ApiMessage body) throws Exception {

@@ -3,6 +3,7 @@ package io.tollgate.kafka.guard;
 import io.tollgate.Tollgate;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.jvm.Jvm;
@@ -14,7 +15,9 @@ public final class Guards {
     /** As in a Kafka that the heap's budget does not fit. */
     public static Guard withoutBudget(BrokerAdapter broker, Tollgate engine, Settings settings) {
         Jvm jvm = Jvm.real();
-        OldProducers old = new OldProducers(jvm.heapBytes(), jvm::nowMs);
-        return new Guard(broker, engine, settings, new LiveQuotas(), old, new HeapBudget(jvm, old, () -> true), null);
+        Parts parts = new Parts();
+        OldProducers old = new OldProducers(parts, jvm.heapBytes(), jvm::nowMs);
+        return new Guard(
+                broker, engine, settings, new LiveQuotas(), old, new HeapBudget(jvm, parts, old, () -> true), null);
     }
 }

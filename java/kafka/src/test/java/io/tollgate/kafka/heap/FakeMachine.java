@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.broker.QuotaSensors;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.jvm.Ticker;
 import io.tollgate.kafka.seen.OldProducers;
@@ -59,6 +60,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public final OldProducers oldProducers;
 
     private final long heapBytes;
+    private final Parts parts = new Parts();
     private final LongSupplier secrets;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final List<FakeTicker> tickers = new ArrayList<>();
@@ -70,11 +72,11 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     FakeMachine(long heapBytes, LongSupplier secrets) {
         this.heapBytes = heapBytes;
         this.secrets = secrets;
-        this.oldProducers = new OldProducers(heapBytes, this::nowMs, secrets);
+        this.oldProducers = new OldProducers(parts, heapBytes, this::nowMs, secrets);
     }
 
     public HeapBudget budget() {
-        return new HeapBudget(this, oldProducers, () -> true);
+        return new HeapBudget(this, parts, oldProducers, () -> true);
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.pack.Entries;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.List;
@@ -20,7 +21,7 @@ class OldProducersTest {
     private final FakeMachine machine = new FakeMachine();
     private final HeapBudget budget = machine.budget();
     /** Its filter has room for all these producers. */
-    private final OldProducers old = new OldProducers(1L << 30, machine::nowMs);
+    private final OldProducers old = new OldProducers(new Parts(), 1L << 30, machine::nowMs);
 
     private void switchOn() {
         old.configure(Simulation.settings(Map.of()));

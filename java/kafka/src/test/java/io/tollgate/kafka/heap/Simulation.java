@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.tollgate.kafka.config.Conditions;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
@@ -70,7 +71,8 @@ abstract class Simulation {
 
     /** Of a running broker that lacks nothing. */
     static Policy policy(Settings settings, long heapBytes, long workingBytes) {
-        return Policy.of(settings, Conditions.of(settings, true, false), Phase.RUNNING, heapBytes, workingBytes);
+        return Policy.of(
+                settings, Conditions.of(settings, new Parts(), true, false), Phase.RUNNING, heapBytes, workingBytes);
     }
 
     @AfterEach

@@ -4,24 +4,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.config.Part;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** If the agent cannot count one kind of state on this Kafka, it says so once and still packs. */
 class UnknownStateTest extends Simulation {
-    @AfterEach
-    void switchOn() {
-        Part.TRANSACTIONAL_IDS_IN_BUDGET.switchOn();
-        Part.CLIENT_SENSORS.switchOn();
-    }
-
     private void assertPacksWithout(Part part, String line) {
         FakeLog log = log("flooded");
         fill(log, 0, 3 * UNPACKED);
         idle(MINUTE);
         assertTrue(log.producers().unpackedCount() <= UNPACKED);
         assertEquals(3 * UNPACKED, log.entries());
-        assertTrue(part.isOff());
+        assertTrue(budget.parts().isOff(part));
         assertEquals(1, lines(line).size());
     }
 

@@ -113,13 +113,15 @@ class BrokerCallbacksTest {
         }
     }
 
+    private final AgentRuntime runtime = Runtimes.fresh();
+    private final FeatureState features = runtime.features;
     private final Lines lines = new Lines();
     private final List<Broker> started = new ArrayList<>();
 
     @BeforeEach
     void hooked() {
-        Features.assumeApplied(Feature.REQUESTS);
-        ProduceHook.generation = Generation.ALL.get(0);
+        features.hooksOf(Feature.REQUESTS).forEach(features::recordApplied);
+        features.generation = Generation.ALL.get(0);
     }
 
     @AfterEach
@@ -179,7 +181,7 @@ class BrokerCallbacksTest {
                 .make()
                 .getBytes();
         String name = ProducerStateHook.MANAGER.replace('.', '/');
-        assertNull(new HookTransformer().transform(kafka, name, null, null, without));
+        assertNull(new HookTransformer(features).transform(kafka, name, null, null, without));
         assertEquals(List.of(), lines.soFar(), "a tool that loads the class gets no line");
 
         broker(1).start();
@@ -200,9 +202,7 @@ class BrokerCallbacksTest {
     @Test
     void where_entries_cannot_be_packed_old_producers_are_still_known(@TempDir File folder) throws Exception {
         byte[] hooked = ProducerStateHookTest.hookedManager(
-                ProducerStateHookTest.kafkaWithField(ProducerStateEntry.class, Modifier.PRIVATE));
-        Part.OLD_PRODUCERS.switchOn();
-        Part.HEAP_BUDGET.switchOn();
+                features, ProducerStateHookTest.kafkaWithField(ProducerStateEntry.class, Modifier.PRIVATE));
         broker(1).start();
         String partsOff = attribute(1, "PartsOffNames").toString();
         assertTrue(partsOff.contains("heap-budget") && !partsOff.contains("old-producers"), partsOff);
@@ -221,8 +221,8 @@ class BrokerCallbacksTest {
         load.setAccessible(true);
         PackedEntry entry = new PackedEntry(7, (short) 0, 0, 0, PackedEntry.NONE, new long[0]);
         load.invoke(manager, KafkaEntries.fromPacked(List.of(entry)).get(0));
-        assertTrue(AgentRuntime.current().oldProducers.contains(7, List.of("other"), "orders"::equals));
-        assertFalse(AgentRuntime.current().oldProducers.contains(8, List.of("orders"), topic -> true));
+        assertTrue(runtime.oldProducers.contains(7, List.of("other"), "orders"::equals));
+        assertFalse(runtime.oldProducers.contains(8, List.of("orders"), topic -> true));
         assertEquals(0L, attribute(1, "Faults"));
         Reference.reachabilityFence(manager);
     }
@@ -382,7 +382,7 @@ class BrokerCallbacksTest {
         ObjectName bean = new ObjectName(FIRST);
         assertEquals(Double.NaN, JMX.getAttribute(bean, "DefaultQuotaPerHour"));
         assertEquals(mode, JMX.getAttribute(bean, "Mode"));
-        assertTrue(Part.QUOTAS.isOff());
+        assertTrue(features.parts.isOff(Part.QUOTAS));
         assertEquals(
                 false,
                 QuotaCallbacks.interceptChange(
@@ -390,7 +390,6 @@ class BrokerCallbacksTest {
         String beginning = "Tollgate is disabled, so producer ID quotas are not enforced on this broker: "
                 + "producer.id.quota." + name + " = " + value + ": must be ";
         assertTrue(lines.soFar().stream().anyMatch(line -> line.startsWith(beginning)), lines.soFar()::toString);
-        Part.QUOTAS.switchOn();
     }
 
     @Test

@@ -6,7 +6,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.IllegalClassFormatException;
-import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -38,9 +37,8 @@ final class ChangedKafka extends ClassLoader {
         if (Arrays.equals(changedCode, edit(stock, method, code -> new MethodVisitor(Opcodes.ASM9, code) {}))) {
             throw new IllegalArgumentException("the edit does not change " + owner + "." + method);
         }
-        Constructor<?> transformer = loadClass(HookTransformer.class.getName()).getDeclaredConstructor();
-        transformer.setAccessible(true);
-        agent = (ClassFileTransformer) transformer.newInstance();
+        agent = (ClassFileTransformer)
+                loadClass(Runtimes.class.getName()).getMethod("install").invoke(null);
     }
 
     private static byte[] edit(byte[] stock, String method, UnaryOperator<MethodVisitor> edit) {

@@ -15,7 +15,6 @@ import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.ObjectSizes;
-import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -305,8 +304,9 @@ class ChangedKafkaTest {
         }
 
         private static String partsOffAfterStart() {
-            Feature.check(Feature.Group.LOGS, Inside.class.getClassLoader(), Map.of("process.roles", "broker"));
-            return Part.namesOfThoseOff();
+            FeatureState features = InstalledAgent.features();
+            features.check(Feature.Group.LOGS, Inside.class.getClassLoader(), Map.of("process.roles", "broker"));
+            return features.parts.namesOfThoseOff();
         }
 
         private static ProducerStateManager manager(Path folder) throws IOException {

@@ -5,7 +5,6 @@ import static net.bytebuddy.matcher.ElementMatchers.named;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tollgate.kafka.heap.BudgetProbe;
-import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.Lines;
 import java.util.function.LongUnaryOperator;
 import net.bytebuddy.ByteBuddy;
@@ -36,14 +35,12 @@ class FaultHandlerTest {
         }
     }
 
-    private final AgentRuntime ofOtherTests = AgentRuntime.current();
-    private final BudgetProbe budget = new BudgetProbe(Runtimes.start(Jvm.real()));
+    private final BudgetProbe budget = new BudgetProbe(Runtimes.fresh().budget);
     private final Lines lines = new Lines();
 
     @AfterEach
     void close() {
         lines.close();
-        ofOtherTests.install();
     }
 
     private static LongUnaryOperator hookedBelow(ClassLoader parent) throws ReflectiveOperationException {

@@ -2,6 +2,7 @@ package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.Generation;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.guard.Guard;
@@ -44,7 +45,7 @@ public final class KnownRequestMain {
             kafkaApis = code.readAllBytes();
         }
         Generation generation = new KafkaClassFile(CompatibilityCheck.KAFKA_APIS, kafkaApis, kafka).generation();
-        BrokerAdapter adapter = generation.adapter(null);
+        BrokerAdapter adapter = generation.adapter(null, new Parts());
         Object request =
                 request(Class.forName(generation.request()), HexFormat.of().parseHex(arguments[0]));
         System.out.println("generation " + generation.name());

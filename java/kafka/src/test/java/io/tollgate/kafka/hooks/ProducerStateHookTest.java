@@ -18,6 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ProducerStateHookTest {
+    private final FeatureState features = new FeatureState(Hooks::of);
+
     /** The real Kafka, but one of its classes has a further field. */
     static ClassLoader kafkaWithField(Class<?> type, int modifiers) {
         byte[] code = new ByteBuddy()
@@ -35,9 +37,10 @@ class ProducerStateHookTest {
         };
     }
 
-    static byte[] hookedManager(ClassLoader kafka) {
+    static byte[] hookedManager(FeatureState features, ClassLoader kafka) {
         byte[] code = ClassFileLocator.ForClassLoader.read(ProducerStateManager.class);
-        return new HookTransformer().transform(kafka, ProducerStateHook.MANAGER.replace('.', '/'), null, null, code);
+        return new HookTransformer(features)
+                .transform(kafka, ProducerStateHook.MANAGER.replace('.', '/'), null, null, code);
     }
 
     /** The class has a further hook, which fits in any case. */
@@ -49,13 +52,13 @@ class ProducerStateHookTest {
     @ValueSource(classes = {ProducerStateEntry.class, BatchMetadata.class})
     void a_field_that_packing_would_lose_leaves_the_hook_out(Class<?> type) {
         ClassLoader kafka = kafkaWithField(type, Modifier.PRIVATE);
-        assertFalse(replacesMap(hookedManager(kafka)));
-        String why = Feature.HEAP_BUDGET.lack(kafka, Map.of());
+        assertFalse(replacesMap(hookedManager(features, kafka)));
+        String why = features.lack(Feature.HEAP_BUDGET, kafka, Map.of());
         assertTrue(why.startsWith(type.getName() + " has the fields") && why.contains("novelty"), why);
     }
 
     @Test
     void a_new_constant_does_not() {
-        assertTrue(replacesMap(hookedManager(kafkaWithField(ProducerStateEntry.class, Modifier.STATIC))));
+        assertTrue(replacesMap(hookedManager(features, kafkaWithField(ProducerStateEntry.class, Modifier.STATIC))));
     }
 }

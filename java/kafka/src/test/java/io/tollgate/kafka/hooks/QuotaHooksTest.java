@@ -32,7 +32,6 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.server.quota.QuotaFactory;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -78,15 +77,10 @@ class QuotaHooksTest {
         }
     }
 
+    private final FeatureState features = Runtimes.fresh().features;
     private final Lines lines = new Lines();
     /** Stands for a broker's QuotaManagers. */
     private final Object managers = new Object();
-
-    /** Other tests may have changed this in the same JVM. */
-    @BeforeEach
-    void supported() {
-        Features.assumeApplied(Feature.REQUESTS);
-    }
 
     @AfterEach
     void close() {
@@ -97,11 +91,11 @@ class QuotaHooksTest {
         return ClassFileLocator.ForClassLoader.of(KAFKA).locate(name).resolve();
     }
 
-    private static byte[] transform(String name, byte[] code) {
-        return new HookTransformer().transform(KAFKA, name.replace('.', '/'), null, null, code);
+    private byte[] transform(String name, byte[] code) {
+        return new HookTransformer(features).transform(KAFKA, name.replace('.', '/'), null, null, code);
     }
 
-    private static Class<?> hooked(String name) throws Exception {
+    private Class<?> hooked(String name) throws Exception {
         byte[] code = transform(name, codeOf(name));
         assertNotNull(code);
         return Class.forName(name, true, new Single(name, code));
@@ -228,7 +222,7 @@ class QuotaHooksTest {
     @Test
     void no_other_class_is_touched() throws Exception {
         assertNull(transform("kafka.server.metadata.UserEntity", codeOf("kafka.server.metadata.UserEntity")));
-        assertNull(new HookTransformer().transform(KAFKA, null, null, null, codeOf(CONFIG)));
+        assertNull(new HookTransformer(features).transform(KAFKA, null, null, null, codeOf(CONFIG)));
         assertEquals(List.of(), lines.soFar());
     }
 
@@ -250,7 +244,7 @@ class QuotaHooksTest {
         assertTrue(line.endsWith(" is missing). " + consequence), line);
     }
 
-    private static void hookAll() throws Exception {
+    private void hookAll() throws Exception {
         for (String name : List.of(CONFIG, CONTROLLER, MANAGER)) {
             assertNotNull(transform(name, codeOf(name)));
         }
@@ -259,7 +253,7 @@ class QuotaHooksTest {
     @Test
     void a_broker_with_all_hooks_hears_of_live_quotas() throws Exception {
         hookAll();
-        assertTrue(BrokerGuards.hearsOfQuotas(KAFKA, Map.of("process.roles", "broker")));
+        assertTrue(features.hearsOfQuotas(KAFKA, Map.of("process.roles", "broker")));
         assertEquals(List.of(), lines.soFar());
     }
 
@@ -276,7 +270,7 @@ class QuotaHooksTest {
                 return super.loadClass(name, resolve);
             }
         };
-        assertFalse(BrokerGuards.hearsOfQuotas(without, Map.of("process.roles", "broker")));
+        assertFalse(features.hearsOfQuotas(without, Map.of("process.roles", "broker")));
         assertEquals(
                 List.of("Tollgate ignores the quota producer_ids_rate: unsupported Kafka version (" + MANAGER
                         + " is missing). producer.id.quota.default.rate applies to all users"),
@@ -292,7 +286,7 @@ class QuotaHooksTest {
                 return resource.equals("kafka/server/KafkaApis.class") ? null : super.getResource(resource);
             }
         };
-        new HookTransformer().transform(without, MANAGER.replace('.', '/'), null, null, codeOf(MANAGER));
+        new HookTransformer(features).transform(without, MANAGER.replace('.', '/'), null, null, codeOf(MANAGER));
         assertEquals(1, lines.soFar().size(), lines.soFar().toString());
         assertTrue(lines.soFar().get(0).matches("Tollgate is disabled.*kafka.server.KafkaApis is missing.*"));
         assertFalse(QuotaCallbacks.interceptChange(
@@ -344,7 +338,8 @@ class QuotaHooksTest {
                         : super.getResourceAsStream(resource);
             }
         };
-        assertNull(new HookTransformer().transform(other, MANAGER.replace('.', '/'), null, null, codeOf(MANAGER)));
+        assertNull(
+                new HookTransformer(features).transform(other, MANAGER.replace('.', '/'), null, null, codeOf(MANAGER)));
         assertEquals(
                 List.of("Tollgate ignores the quota producer_ids_rate: unsupported Kafka version"
                         + " (kafka.server.metadata.UserEntity.user()Ljava/lang/String; is missing)."

@@ -59,9 +59,11 @@ class RequestHooksTest {
 
     private record Outcome(byte[] code, List<String> log) {}
 
-    private static Outcome transform(String internalName, byte[] code) {
+    private final FeatureState features = new FeatureState(Hooks::of);
+
+    private Outcome transform(String internalName, byte[] code) {
         try (Lines lines = new Lines()) {
-            byte[] result = new HookTransformer().transform(KAFKA, internalName, null, null, code);
+            byte[] result = new HookTransformer(features).transform(KAFKA, internalName, null, null, code);
             return new Outcome(result, lines.soFar());
         }
     }
@@ -180,7 +182,7 @@ class RequestHooksTest {
         };
         try (Lines lines = new Lines()) {
             byte[] apis = withCoordinator(moved, realKafkaApis());
-            byte[] code = new HookTransformer().transform(later, "kafka/server/KafkaApis", null, null, apis);
+            byte[] code = new HookTransformer(features).transform(later, "kafka/server/KafkaApis", null, null, apis);
             assertEquals(List.of(), lines.soFar());
             assertTrue(new String(code, StandardCharsets.ISO_8859_1).contains("interceptAddToTransaction"));
         }
@@ -208,8 +210,8 @@ class RequestHooksTest {
             }
         };
         try (Lines lines = new Lines()) {
-            byte[] code =
-                    new HookTransformer().transform(without, "kafka/server/KafkaApis", null, null, realKafkaApis());
+            byte[] code = new HookTransformer(features)
+                    .transform(without, "kafka/server/KafkaApis", null, null, realKafkaApis());
             assertEquals(
                     List.of("Tollgate does not check transactions"),
                     lines.soFar().stream().map(line -> line.split(":")[0]).toList());
@@ -320,24 +322,21 @@ class RequestHooksTest {
     void an_optional_part_that_is_missing_leaves_all_hooks(String owner, String method, Part part, String line)
             throws Exception {
         try (Lines lines = new Lines()) {
-            byte[] code = new HookTransformer()
+            byte[] code = new HookTransformer(features)
                     .transform(kafkaWithout(owner, method), "kafka/server/KafkaApis", null, null, realKafkaApis());
             String text = new String(code, StandardCharsets.ISO_8859_1);
             assertTrue(text.contains("interceptProduce") && text.contains("interceptInit"));
             assertEquals(
                     line == null ? List.of() : List.of(line),
                     lines.soFar().stream().map(said -> said.split(":")[0]).toList());
-            assertTrue(part == null || part.isOff());
-        } finally {
-            Part.AUTHORIZATION.switchOn();
-            Part.DELAYS.switchOn();
+            assertTrue(part == null || features.parts.isOff(part));
         }
     }
 
     @Test
     void a_kafka_that_has_renamed_all_hooked_classes_gets_one_line_and_a_client_none() {
         ClassLoader renamed = new ClassLoader(null) {};
-        HookTransformer transformer = new HookTransformer();
+        HookTransformer transformer = new HookTransformer(features);
         try (Lines lines = new Lines()) {
             transformer.transform(renamed, "org/apache/kafka/clients/producer/KafkaProducer", null, null, new byte[0]);
             assertEquals(List.of(), lines.soFar());
@@ -346,8 +345,6 @@ class RequestHooksTest {
             }
             assertEquals(1, lines.soFar().size(), lines.soFar().toString());
             assertTrue(lines.soFar().get(0).matches("Tollgate is disabled.*KafkaApis is missing.*"));
-        } finally {
-            Features.assumeApplied(Feature.REQUESTS);
         }
     }
 }

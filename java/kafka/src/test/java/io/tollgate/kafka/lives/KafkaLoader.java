@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.IllegalClassFormatException;
-import java.lang.reflect.Constructor;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.Set;
@@ -31,10 +30,9 @@ final class KafkaLoader extends URLClassLoader {
     KafkaLoader(URL[] classPath, boolean hasAgent) throws ReflectiveOperationException {
         super(classPath, ClassLoader.getPlatformClassLoader());
         if (hasAgent) {
-            Constructor<?> constructor =
-                    loadClass("io.tollgate.kafka.hooks.HookTransformer").getDeclaredConstructor();
-            constructor.setAccessible(true);
-            hooks = (ClassFileTransformer) constructor.newInstance();
+            hooks = (ClassFileTransformer) loadClass("io.tollgate.kafka.hooks.Runtimes")
+                    .getMethod("install")
+                    .invoke(null);
         }
     }
 

@@ -6,6 +6,7 @@ import io.tollgate.kafka.broker.Coordinator.Count;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Misfit;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.heap.policy.Plan;
 import java.util.HashMap;
 import java.util.List;
@@ -27,6 +28,7 @@ public final class Coordinators {
     private final TrackedLogs logs;
     private final Usage usage;
     private final Runnable wakeBudget;
+    private final Parts parts;
     /** What requests may have added since the latest measurement. */
     private final AtomicLong announcedBytes = new AtomicLong();
 
@@ -37,11 +39,12 @@ public final class Coordinators {
     private double measuredFactor = 1;
     private boolean hasFailed;
 
-    public Coordinators(Brokers brokers, TrackedLogs logs, Usage usage, Runnable wakeBudget) {
+    public Coordinators(Brokers brokers, TrackedLogs logs, Usage usage, Runnable wakeBudget, Parts parts) {
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
         this.wakeBudget = wakeBudget;
+        this.parts = parts;
     }
 
     /** A request for a new transactional ID has passed. Any thread may call it. */
@@ -86,7 +89,7 @@ public final class Coordinators {
             return measuredFactor;
         } catch (ReflectiveOperationException | ClassCastException e) {
             hasFailed = true;
-            Misfit.TRANSACTIONAL_IDS_IN_BUDGET.report(e);
+            parts.report(Misfit.TRANSACTIONAL_IDS_IN_BUDGET, e);
             return 1;
         }
     }

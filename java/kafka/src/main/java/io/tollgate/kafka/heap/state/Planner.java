@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap.state;
 
 import io.tollgate.kafka.config.Conditions;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.policy.Census;
@@ -18,6 +19,7 @@ import java.util.function.UnaryOperator;
 public final class Planner {
     private final Jvm jvm;
     private final Usage usage;
+    private final Parts parts;
     private final UnaryOperator<Plan> override;
     private final Runnable wakeBudget;
 
@@ -29,22 +31,28 @@ public final class Planner {
     private volatile Plan loading;
 
     /** @param override may replace each new plan */
-    public Planner(Jvm jvm, Usage usage, UnaryOperator<Plan> override, Runnable wakeBudget) {
+    public Planner(Jvm jvm, Usage usage, Parts parts, UnaryOperator<Plan> override, Runnable wakeBudget) {
         this.jvm = jvm;
         this.usage = usage;
+        this.parts = parts;
         this.override = override;
         this.wakeBudget = wakeBudget;
-        use(Settings.DEFAULTS, Conditions.of(Settings.DEFAULTS, false, false).withoutGuard());
+        use(
+                Settings.DEFAULTS,
+                Conditions.of(Settings.DEFAULTS, parts, false, false).withoutGuard());
     }
 
     /** The settings of a broker that packing fits. They hold at once, before the next tick. */
     public synchronized void guard(Settings next) {
-        use(next, Conditions.of(next, true, conditions.hasPacked()));
+        use(next, Conditions.of(next, parts, true, conditions.hasPacked()));
     }
 
     /** Those of a broker without a budget. Its logs may have packed entries all the same. */
     public synchronized void standBy(Settings next) {
-        use(next, Conditions.of(next, conditions.fits(), conditions.hasPacked()).withoutGuard());
+        use(
+                next,
+                Conditions.of(next, parts, conditions.fits(), conditions.hasPacked())
+                        .withoutGuard());
     }
 
     /** Call it only if packing fits this Kafka. */

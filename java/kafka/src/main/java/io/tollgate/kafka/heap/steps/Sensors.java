@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.QuotaSensors;
 import io.tollgate.kafka.broker.QuotaSensors.Swept;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Misfit;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
@@ -30,6 +31,7 @@ public final class Sensors {
     private final Jvm jvm;
     private final StepReporter steps;
     private final Planner planner;
+    private final Parts parts;
     private final List<QuotaSensors> watched = new CopyOnWriteArrayList<>();
     private final AtomicLong expired = new AtomicLong();
 
@@ -37,11 +39,12 @@ public final class Sensors {
     private boolean isInRound;
     private long nextRoundMs = Long.MIN_VALUE;
 
-    public Sensors(Usage usage, Jvm jvm, StepReporter steps, Planner planner) {
+    public Sensors(Usage usage, Jvm jvm, StepReporter steps, Planner planner, Parts parts) {
         this.usage = usage;
         this.jvm = jvm;
         this.steps = steps;
         this.planner = planner;
+        this.parts = parts;
     }
 
     public void watch(QuotaSensors sensors) {
@@ -49,7 +52,7 @@ public final class Sensors {
             sensors.watch(this::add);
             watched.add(sensors);
         } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
-            Misfit.CLIENT_SENSORS.report(e);
+            parts.report(Misfit.CLIENT_SENSORS, e);
         }
     }
 

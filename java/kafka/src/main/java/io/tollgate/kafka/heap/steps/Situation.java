@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
@@ -54,19 +55,22 @@ public final class Situation {
     private final TrackedLogs logs;
     private final Usage usage;
     private final Ledger ledger;
+    private final Parts parts;
 
     /** Only for the thread that ticks. */
     private final Growth addedEntries = new Growth();
     /** Those that were added or loaded within the window, by anybody. */
     private volatile long recentEntries;
 
-    public Situation(Jvm jvm, Planner planner, Brokers brokers, TrackedLogs logs, Usage usage, Ledger ledger) {
+    public Situation(
+            Jvm jvm, Planner planner, Brokers brokers, TrackedLogs logs, Usage usage, Ledger ledger, Parts parts) {
         this.jvm = jvm;
         this.planner = planner;
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
         this.ledger = ledger;
+        this.parts = parts;
     }
 
     public void observe(Policy policy, long nowMs) {
@@ -196,7 +200,7 @@ public final class Situation {
 
     /** @param grownBytes what anybody has added lately */
     private String culprits(Kind kind, long grownBytes, Policy policy) {
-        if (Part.ENGINE.isOff()) {
+        if (parts.isOff(Part.ENGINE)) {
             return "Without its native library, Tollgate cannot tell which clients added it.";
         }
         List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());

@@ -1,0 +1,29 @@
+package io.tollgate.kafka.hooks;
+
+import io.tollgate.kafka.broker.Generation;
+import java.util.List;
+
+/** The hooks of each feature. They stand apart from {@link Feature}, which their callbacks use. */
+final class Hooks {
+    private Hooks() {}
+
+    static List<Hook> of(Feature feature) {
+        return switch (feature) {
+            case REQUESTS -> List.of(new ProduceHook());
+            case TRANSACTIONS -> List.of(new TransactionHook());
+            case TRANSACTIONAL_IDS -> List.of(new TransactionalIdHook());
+            case AUTHORIZATION -> List.of(new AdapterHook(Generation::acls));
+            case DELAYS -> List.of(new AdapterHook(Generation::requests));
+            case QUOTA_NAME -> List.of(new QuotaNameHook());
+            case QUOTA_VALUES -> List.of(new QuotaValueHook());
+            case KRAFT_QUOTAS -> List.of(new KraftQuotaHook());
+            case ZOOKEEPER_QUOTAS -> List.of(new ZooKeeperQuotaHook());
+            case OLD_PRODUCERS -> List.of(new NewEntryHook(), new LogManagerHook());
+            case HEAP_BUDGET -> List.of(new ProducerStateHook(), new LogHook(), new ReplayHook());
+            case EXPIRED_PRODUCERS -> List.of(new ExpiryHook());
+            case BACKGROUND_SYNC -> List.of(new FlushHook());
+            case DESCRIBE_PRODUCERS -> List.of(new DescribeHook());
+            case CLEANER_BUFFER -> List.of(new CleanerHook());
+        };
+    }
+}
