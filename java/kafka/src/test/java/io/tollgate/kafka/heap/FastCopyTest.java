@@ -27,21 +27,6 @@ class FastCopyTest extends Simulation {
         return quiet;
     }
 
-    private FakeLog newReplica(String topic) {
-        FakeLog log = log(topic);
-        log.replicas = 0;
-        log.isCatchingUp = true;
-        return log;
-    }
-
-    private void copyOldProducer(FakeLog log) {
-        copyOld(log, newProducerId());
-    }
-
-    private void copyOld(FakeLog log, long id) {
-        write(log, id, () -> log.append(id, machine.wallMs() - HOUR));
-    }
-
     private void assertBounded() {
         double budgets = (double) broker.stateBytes() / BUDGET_BYTES;
         assertTrue(budgets < Bound.BUDGETS, () -> budgets + " budgets");

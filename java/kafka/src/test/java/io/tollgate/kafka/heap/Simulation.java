@@ -90,6 +90,21 @@ abstract class Simulation {
         return log;
     }
 
+    FakeLog newReplica(String topic) {
+        FakeLog log = log(topic);
+        log.replicas = 0;
+        log.isCatchingUp = true;
+        return log;
+    }
+
+    void copyOldProducer(FakeLog log) {
+        copyOld(log, newProducerId());
+    }
+
+    void copyOld(FakeLog log, long id) {
+        write(log, id, () -> log.append(id, machine.wallMs() - HOUR));
+    }
+
     void fill(FakeLog log, long from, long count) {
         LongStream.range(from, from + count).forEach(id -> write(log, id));
     }
