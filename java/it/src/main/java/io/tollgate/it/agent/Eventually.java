@@ -1,13 +1,16 @@
 package io.tollgate.it.agent;
 
+import io.tollgate.it.broker.Wait;
+import java.time.Duration;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import javax.management.JMException;
 
 /** Assertions that wait. */
 public final class Eventually {
     private static final long PATIENCE_S = 60;
+    private static final Wait WAIT = new Wait(Duration.ofSeconds(PATIENCE_S), Duration.ofMillis(20));
 
     private Eventually() {}
 
@@ -34,21 +37,19 @@ public final class Eventually {
     /** A failure shows the last reading. A JMX attribute may be missing at first. */
     public static <T> void assertThat(String expected, Callable<T> reading, Predicate<? super T> holds)
             throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
-        Object last = null;
-        while (System.nanoTime() < deadline) {
+        AtomicReference<Object> last = new AtomicReference<>();
+        Callable<Boolean> reached = () -> {
             try {
                 T value = reading.call();
-                if (holds.test(value)) {
-                    return;
-                }
-                last = value;
+                last.set(value);
+                return holds.test(value);
             } catch (JMException e) {
-                last = e;
+                last.set(e);
+                return false;
             }
-            Thread.sleep(20);
-        }
-        throw new AssertionError(
-                "expected " + expected + " within " + PATIENCE_S + " s, but the last reading was " + last);
+        };
+        WAIT.until(
+                reached,
+                () -> "expected " + expected + " within " + PATIENCE_S + " s, but the last reading was " + last.get());
     }
 }

@@ -1,6 +1,7 @@
 package io.tollgate.it.broker;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -244,13 +245,7 @@ public final class BrokerCluster implements AutoCloseable {
 
     /** Waits for something that may take minutes on a busy machine. */
     public static void await(String what, Callable<Boolean> reached) throws Exception {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_S);
-        while (!reached.call()) {
-            if (System.nanoTime() > deadline) {
-                throw new IllegalStateException("waited " + PATIENCE_S + " s for " + what);
-            }
-            Thread.sleep(200);
-        }
+        new Wait(Duration.ofSeconds(PATIENCE_S), Duration.ofMillis(200)).until(what, reached);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.tollgate.it.tool;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Topics;
+import io.tollgate.it.broker.Wait;
 import io.tollgate.it.client.RawProducer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -46,7 +46,7 @@ final class ManyClients implements AutoCloseable {
     private static final String MEBIBYTE = "1048576";
     private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
     /** Limit for each wait, with room for slow machines. */
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Wait WAIT = new Wait(Duration.ofSeconds(90), Duration.ofMillis(100));
 
     private static final String ORDERS = "orders";
     private static final String EVENTS = "events";
@@ -81,10 +81,14 @@ final class ManyClients implements AutoCloseable {
      * A broker that keeps all segments, compacts and forgets soon, and writes nothing when idle.
      */
     static BrokerBuilder broker(String name) {
-        return BrokerProcess.builder(name).property("log.retention.ms", "-1").property("log.cleaner.backoff.ms", "100")
+        return BrokerProcess.builder(name)
+                .property("log.retention.ms", "-1")
+                .property("log.cleaner.backoff.ms", "100")
                 .property("log.cleaner.min.cleanable.ratio", "0.01")
-                .property("log.index.size.max.bytes", "65536").property("log.retention.check.interval.ms", "300")
-                .property("log.initial.task.delay.ms", "300").property("metadata.max.idle.interval.ms", "0")
+                .property("log.index.size.max.bytes", "65536")
+                .property("log.retention.check.interval.ms", "300")
+                .property("log.initial.task.delay.ms", "300")
+                .property("metadata.max.idle.interval.ms", "0")
                 // Forget producer IDs soon after they have expired.
                 .property("producer.id.expiration.check.interval.ms", "300")
                 // Keep deleted files to the end, under another name.
@@ -134,7 +138,8 @@ final class ManyClients implements AutoCloseable {
         }
     }
 
-    private static void create(Admin admin, String topic, int partitions, Map<String, String> settings) throws InterruptedException {
+    private static void create(Admin admin, String topic, int partitions, Map<String, String> settings)
+            throws InterruptedException {
         Topics.create(admin, new NewTopic(topic, partitions, (short) 1).configs(settings), partitions);
     }
 
@@ -156,7 +161,10 @@ final class ManyClients implements AutoCloseable {
         for (long period : periods) {
             KafkaProducer<byte[], byte[]> producer = time.keep(time.producer(Map.of()));
             int[] count = {0};
-            time.every(period, period < 5 * MINUTE ? endMs - HOUR : startMs, endMs,
+            time.every(
+                    period,
+                    period < 5 * MINUTE ? endMs - HOUR : startMs,
+                    endMs,
                     atMs -> time.send(producer, ORDERS, count[0]++ % 3, atMs));
         }
         // The clock of this one is set back by three hours halfway.
@@ -168,23 +176,27 @@ final class ManyClients implements AutoCloseable {
     private void shortLivedAndRogue() {
         for (int n = 0; n < SHORT_LIVED; n++) {
             int partition = n % 4;
-            time.at(anyTime(), atMs -> time.inBackground(() -> {
-                try (KafkaProducer<byte[], byte[]> producer = time.producer(Map.of())) {
-                    for (int i = 0; i < 8; i++) {
-                        time.send(producer, EVENTS, partition, atMs + i * 17 * SECOND);
-                    }
-                }
-            }));
+            time.at(
+                    anyTime(),
+                    atMs -> time.inBackground(() -> {
+                        try (KafkaProducer<byte[], byte[]> producer = time.producer(Map.of())) {
+                            for (int i = 0; i < 8; i++) {
+                                time.send(producer, EVENTS, partition, atMs + i * 17 * SECOND);
+                            }
+                        }
+                    }));
         }
         for (int n = 0; n < ROGUES; n++) {
             int partition = n % 4;
             // Half of them within one hour.
             long atMs = n % 2 == 0 ? anyTime() : endMs - 30 * HOUR + (long) (random.nextDouble() * HOUR);
-            time.at(atMs, ignored -> time.inBackground(() -> {
-                try (KafkaProducer<byte[], byte[]> producer = time.producer(Map.of())) {
-                    time.send(producer, EVENTS, partition, atMs);
-                }
-            }));
+            time.at(
+                    atMs,
+                    ignored -> time.inBackground(() -> {
+                        try (KafkaProducer<byte[], byte[]> producer = time.producer(Map.of())) {
+                            time.send(producer, EVENTS, partition, atMs);
+                        }
+                    }));
         }
     }
 
@@ -199,7 +211,11 @@ final class ManyClients implements AutoCloseable {
             List<KafkaProducer<byte[], byte[]>> instance = new ArrayList<>();
             time.at(startMs, atMs -> begin(instance, settings));
             int[] count = {0};
-            time.every(3 * HOUR, startMs + n * 7 * MINUTE, endMs, atMs -> transact(instance.get(0), number, count[0]++, atMs));
+            time.every(
+                    3 * HOUR,
+                    startMs + n * 7 * MINUTE,
+                    endMs,
+                    atMs -> transact(instance.get(0), number, count[0]++, atMs));
             if (n == 1) {
                 time.at(startMs + SPAN / 2, atMs -> begin(instance, settings));
             }
@@ -229,8 +245,8 @@ final class ManyClients implements AutoCloseable {
             time.send(producer, LEDGER, 0, atMs + 2 * SECOND);
         }
         if (count % 4 == 0) {
-            producer.sendOffsetsToTransaction(Map.of(new TopicPartition(ORDERS, 0), new OffsetAndMetadata(count)),
-                    group.groupMetadata());
+            producer.sendOffsetsToTransaction(
+                    Map.of(new TopicPartition(ORDERS, 0), new OffsetAndMetadata(count)), group.groupMetadata());
         }
         if (count % 3 == 2) {
             producer.flush();
@@ -241,7 +257,8 @@ final class ManyClients implements AutoCloseable {
     }
 
     private void withoutIdempotence() {
-        KafkaProducer<byte[], byte[]> plain = time.keep(time.producer(Map.of("enable.idempotence", "false", "acks", "1")));
+        KafkaProducer<byte[], byte[]> plain =
+                time.keep(time.producer(Map.of("enable.idempotence", "false", "acks", "1")));
         time.every(HOUR, startMs, endMs, atMs -> time.send(plain, PLAIN, 0, atMs));
         // The same partition also has one with a producer ID.
         KafkaProducer<byte[], byte[]> idempotent = time.keep(time.producer(Map.of()));
@@ -251,7 +268,9 @@ final class ManyClients implements AutoCloseable {
     private void ofCompactedTopics() {
         KafkaProducer<byte[], byte[]> keyed = time.keep(time.producer(Map.of()));
         // The only record with this key. It stays, and offsets are missing behind it.
-        time.at(startMs, atMs -> time.send(keyed, COMPACTED, 1, atMs, "key".getBytes(StandardCharsets.UTF_8), new byte[20]));
+        time.at(
+                startMs,
+                atMs -> time.send(keyed, COMPACTED, 1, atMs, "key".getBytes(StandardCharsets.UTF_8), new byte[20]));
         int[] count = {0};
         time.every(30 * MINUTE, startMs, endMs, atMs -> {
             int n = count[0]++;
@@ -342,15 +361,21 @@ final class ManyClients implements AutoCloseable {
             admin.deleteTopics(Set.of(DELETED)).all().get(60, TimeUnit.SECONDS);
             // This offset is in the ninth segment. The six clients of a day ago are then gone from
             // the log, but the broker remembers them.
-            admin.deleteRecords(Map.of(trimmed, RecordsToDelete.beforeOffset(65))).all().get(60, TimeUnit.SECONDS);
+            admin.deleteRecords(Map.of(trimmed, RecordsToDelete.beforeOffset(65)))
+                    .all()
+                    .get(60, TimeUnit.SECONDS);
         }
         for (String partition : List.of(COMPACTED + "-0", COMPACTED + "-1", VERSIONS + "-0")) {
-            await(partition + " to be compacted", () -> isCompacted(partition));
+            WAIT.until(partition + " to be compacted", () -> isCompacted(partition));
         }
-        await("the oldest segments to be removed", () -> !Files.exists(broker.data().resolve(TRIMMED + "-0/00000000000000000049.log")));
-        await("the deleted topic to be removed", () -> !Files.exists(broker.data().resolve(DELETED + "-0")));
+        WAIT.until(
+                "the oldest segments to be removed",
+                () -> !Files.exists(broker.data().resolve(TRIMMED + "-0/00000000000000000049.log")));
+        WAIT.until(
+                "the deleted topic to be removed",
+                () -> !Files.exists(broker.data().resolve(DELETED + "-0")));
         // The cleaner runs again while there is anything to clean.
-        await("the broker to be idle", this::isAtRest);
+        WAIT.until("the broker to be idle", this::isAtRest);
     }
 
     private boolean isAtRest() throws IOException, InterruptedException {
@@ -367,17 +392,8 @@ final class ManyClients implements AutoCloseable {
     private boolean isCompacted(String partition) throws IOException {
         Path checkpoint = broker.data().resolve("cleaner-offset-checkpoint");
         String start = partition.replace('-', ' ') + " ";
-        return Files.exists(checkpoint) && Files.readAllLines(checkpoint).stream().anyMatch(line -> line.startsWith(start));
-    }
-
-    private static void await(String what, Callable<Boolean> reached) throws Exception {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
-        while (!reached.call()) {
-            if (System.nanoTime() > deadline) {
-                throw new AssertionError("waited " + PATIENCE.toSeconds() + " s for " + what);
-            }
-            Thread.sleep(100);
-        }
+        return Files.exists(checkpoint)
+                && Files.readAllLines(checkpoint).stream().anyMatch(line -> line.startsWith(start));
     }
 
     @Override
