@@ -10,17 +10,14 @@ import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** Runs Kafka's own command kafka-configs from the published jars, with or without the agent. */
 public final class KafkaConfigs {
     /** @param output standard output and error */
-    public record Result(int exitCode, String output) {
-    }
+    public record Result(int exitCode, String output) {}
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -45,39 +42,24 @@ public final class KafkaConfigs {
         return run(new String[0], arguments);
     }
 
-    /**
-     * Runs shell commands as in Kafka's directory, where {@code bin/kafka-configs.sh} logs in by
-     * itself.
-     */
-    public Result shell(String commands) throws IOException, InterruptedException {
-        List<String> command = command(new String[] {"@"}, "@");
-        String words = command.stream().map(word -> "'" + word + "'").collect(Collectors.joining(" "));
-        Path script = Files.createDirectories(home.resolve("bin")).resolve("kafka-configs.sh");
-        Files.writeString(script, "#!/bin/sh\nexec " + words.replaceFirst("'@'", "\\$KAFKA_OPTS").replace("'@'", "\"$@\"") + "\n");
-        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
-        return run(List.of("bash", "-euo", "pipefail", "-c", commands));
-    }
-
-    private Result run(String[] jvmOptions, String... arguments) throws IOException, InterruptedException {
-        List<String> command = command(jvmOptions, "--bootstrap-server", broker.bootstrap());
-        command.addAll(List.of(arguments));
-        return run(command);
-    }
-
-    private List<String> command(String[] jvmOptions, String... arguments) throws IOException, InterruptedException {
+    /** The command line, with the admin's login. The caller appends the arguments. */
+    public List<String> command(String... jvmOptions) throws IOException, InterruptedException {
         Path settings = home.resolve("command.properties");
         try (Writer writer = Files.newBufferedWriter(settings)) {
             broker.clientSettings(SaslUsers.ADMIN).store(writer, null);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
-        List<String> command = new ArrayList<>(KafkaTool.command(broker.kafkaVersion(), "kafka.admin.ConfigCommand", jvmOptions));
+        List<String> command =
+                new ArrayList<>(KafkaTool.command(broker.kafkaVersion(), "kafka.admin.ConfigCommand", jvmOptions));
         command.addAll(List.of("--command-config", settings.toString()));
-        command.addAll(List.of(arguments));
         return command;
     }
 
-    private Result run(List<String> command) throws IOException, InterruptedException {
+    private Result run(String[] jvmOptions, String... arguments) throws IOException, InterruptedException {
+        List<String> command = command(jvmOptions);
+        command.addAll(List.of("--bootstrap-server", broker.bootstrap()));
+        command.addAll(List.of(arguments));
         Path output = Files.createTempFile(home, "kafka-configs", ".txt");
         ChildProcess process = ChildProcess.start(command, home, output);
         if (!process.waitFor(PATIENCE)) {

@@ -4,14 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.ManualShell;
 import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
-import io.tollgate.it.broker.ChildProcess;
-import io.tollgate.it.broker.KafkaTool;
 import io.tollgate.it.broker.Topics;
 import io.tollgate.it.client.BatchSender;
 import io.tollgate.it.client.BatchSender.Stored;
@@ -43,11 +42,8 @@ class RemovalIT {
 
     private BrokerProcess broker;
 
-    @TempDir
-    private Path folder;
-
     @Test
-    void a_stock_broker_survives_a_crash_only_after_the_segment_has_rolled() throws Exception {
+    void a_stock_broker_survives_a_crash_only_after_the_segment_has_rolled(@TempDir Path home) throws Exception {
         try (BrokerProcess started = builder.start()) {
             broker = started;
             floodAndLetItExpire();
@@ -58,13 +54,14 @@ class RemovalIT {
 
             builder.agent(BuildTree.agentJar());
             start();
-            runFromPage("--add-config segment.ms");
+            ManualShell shell = new ManualShell(broker, home, Duration.ofMinutes(2));
+            shell.run(commandWith("--add-config segment.ms"));
             try (BatchSender client = new BatchSender(broker, "", "127.0.0.1")) {
                 // As if the minute had passed.
                 client.setClockAhead(120_000);
                 assertEquals(new Stored(Errors.NONE, PRODUCERS), client.send(TOPIC, 1, 0));
             }
-            runFromPage("--delete-config segment.ms");
+            shell.run(commandWith("--delete-config segment.ms"));
             removeAgentAndCrash();
             start();
             try (BatchSender client = new BatchSender(broker, "", "127.0.0.1")) {
@@ -122,22 +119,14 @@ class RemovalIT {
         }
     }
 
-    /** Runs the page's one command of kafka-configs that has these words. */
-    private void runFromPage(String words) throws Exception {
+    /** The page's one command of kafka-configs that has these words. */
+    private static String commandWith(String words) throws Exception {
         String page = Files.readString(BuildTree.repository().resolve("docs/install.md"));
-        String tool =
-                "'" + String.join("' '", KafkaTool.command(broker.kafkaVersion(), "kafka.admin.ConfigCommand")) + "'";
-        String command = page.replace("\\\n", "")
+        return page.replace("\\\n", "")
                 .lines()
                 .filter(line -> line.contains("bin/kafka-configs.sh") && line.contains(words))
                 .findFirst()
                 .orElseThrow()
-                .replace("bin/kafka-configs.sh", tool)
-                .replace("localhost:9092", broker.bootstrap())
                 .replace("TOPIC", TOPIC);
-        Path output = folder.resolve("output.txt");
-        ChildProcess shell = ChildProcess.start(List.of("bash", "-c", command), folder, output);
-        assertTrue(shell.waitFor(Duration.ofMinutes(2)));
-        assertEquals(0, shell.exitCode(), Files.readString(output));
     }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.Ci;
+import io.tollgate.it.ManualShell;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaConfigs;
@@ -17,6 +18,7 @@ import io.tollgate.it.client.RawProducer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -289,14 +291,11 @@ class LiveQuotasIT {
     void the_first_command_of_the_troubleshooting_page_lets_all_producers_pass(@TempDir Path temp) throws Exception {
         String command = Files.readString(BuildTree.repository().resolve("docs/troubleshooting.md"))
                 .split("```sh\n")[1]
-                .split("```")[0]
-                .replace("localhost:9092", broker.bootstrap());
-        KafkaConfigs configs = new KafkaConfigs(broker, temp);
-        KafkaConfigs.Result result = configs.shell(command);
-        assertEquals(0, result.exitCode(), result.output());
+                .split("```")[0];
+        ManualShell shell = new ManualShell(broker, temp, Duration.ofMinutes(1));
+        shell.run(command);
         Eventually.assertEquals("pack", () -> total("Mode"));
-        result = configs.shell(command.replaceFirst("--add-config (\\S+)=pack", "--delete-config $1"));
-        assertEquals(0, result.exitCode(), result.output());
+        shell.run(command.replaceFirst("--add-config (\\S+)=pack", "--delete-config $1"));
         Eventually.assertEquals("enforce", () -> total("Mode"));
     }
 
