@@ -363,7 +363,7 @@ header: ## include/tollgate.h, THIRD-PARTY.txt, and the texts of the statistics
 
 # One after the other even with -j: at the same time, they would slow each other down. A neighbour
 # can slow the machine for minutes, so each benchmark runs in each of several rounds.
-bench: ## docs/measurements.md: Tollgate and other libraries, in ROUNDS=7 rounds of five to ten minutes; QUICK=1 only tries them
+bench: ## docs/library-measurements.md: Tollgate and other libraries, in ROUNDS=7 rounds of five to ten minutes; QUICK=1 only tries them
 	rm -rf target/bench
 	set -e; for round in $$(seq $(or $(ROUNDS),$(if $(QUICK),1,7))); do \
 		$(CARGO) bench --locked -p tollgate-benches; \
