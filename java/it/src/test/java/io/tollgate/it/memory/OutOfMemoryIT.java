@@ -6,7 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tollgate.it.Release;
+import io.tollgate.it.Ci;
+import io.tollgate.it.Size;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -34,12 +35,14 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Fills the heap of a stock broker, and follows docs/out-of-memory.md. It prints the times, and asserts none. */
-@Release
+@Ci
+@Order(1)
 class OutOfMemoryIT {
     private static final int HEAP_MB = 128;
     private static final int PARTITIONS = 50;
@@ -59,10 +62,11 @@ class OutOfMemoryIT {
     static Stream<String> versions() {
         List<String> all =
                 KafkaVersion.supported().stream().map(KafkaVersion::version).toList();
-        // The newest one of each major version.
+        // The newest one of each major version. CI has time for only the first.
         return Stream.of("4.", "3.")
                 .flatMap(major ->
-                        all.stream().filter(one -> one.startsWith(major)).limit(1));
+                        all.stream().filter(one -> one.startsWith(major)).limit(1))
+                .limit(Size.of(1, 2));
     }
 
     @ParameterizedTest
