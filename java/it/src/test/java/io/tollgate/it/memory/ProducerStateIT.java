@@ -16,7 +16,7 @@ import javax.management.JMException;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
-/** Tests both factors of the memory bound in docs/design.md: size and number of entries. */
+/** Tests both factors of the memory bound in docs/quotas.md: size and number of entries. */
 @Release
 class ProducerStateIT {
     private static final int PARTITIONS = 20;

@@ -336,7 +336,7 @@ public final class Disk {
     }
 
     /**
-     * A crash must not cost the snapshot whose file this one replaces. formats.md has the
+     * A crash must not cost the snapshot whose file this one replaces. PackedFile has the
      * header.
      */
     private void checkReplacement(Path file) throws IOException {
