@@ -99,8 +99,8 @@ fn a_file_of_the_other_type_is_named_and_kept() {
 /// Rust wrote the sample, with a window of an hour. C++ and Java open it, too. Never write it
 /// again.
 ///
-/// The integers 0 to 199 came 30 minutes before the save. These came just before it: -1, `zoë`, the
-/// addresses 192.0.2.1 and 2001:db8::1, and the `u128` 0x00112233445566778899aabbccddeeff.
+/// The integers 0 to 199 came 30 minutes before the save. These came just before it: -1, `zoë`,
+/// the addresses 192.0.2.1 and 2001:db8::1, and the `u128` 0x00112233445566778899aabbccddeeff.
 #[test]
 fn a_stored_file_keeps_its_keys_and_their_ages() {
     let clock = TestClock::default();
