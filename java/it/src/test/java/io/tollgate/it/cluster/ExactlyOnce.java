@@ -146,7 +146,6 @@ class ExactlyOnce {
         assertLog();
     }
 
-    /** Each partition gets a writer that pauses, and a busy one. */
     /** Each ID writes to the partitions that one broker led at first, wherever they are now. */
     private Flood floodAllLeaders() {
         List<Flood.Client> clients = new ArrayList<>();
@@ -165,6 +164,7 @@ class ExactlyOnce {
         return flood.totals().accepted() * PARTITIONS_EACH;
     }
 
+    /** Each partition gets a writer that pauses, and a busy one. */
     private void startWriters() throws Exception {
         for (int partition = 0; partition < PARTITIONS; partition++) {
             writers.add(APP, partition, Kind.values()[partition % Kind.values().length]);
