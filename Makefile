@@ -1,6 +1,18 @@
 # `make help` lists the targets. CONTRIBUTING.md says which of them tests the folder that you
 # changed.
 
+# Each command gets this environment, whatever the user's is. Scripts read the output of tools,
+# Kafka does not start in Turkish, and Java needs UTF-8 to open a folder such as Büro.
+export LC_ALL := C.UTF-8
+unexport LANGUAGE
+# The manual and the scripts name paths in target/. With CDPATH, a script's `cd` prints a line.
+unexport CARGO_TARGET_DIR CARGO_BUILD_TARGET_DIR CARGO_BUILD_TARGET CDPATH
+# _JAVA_OPTIONS would override the heap that a test gives its broker. JAVA_TOOL_OPTIONS does not.
+ifdef _JAVA_OPTIONS
+export JAVA_TOOL_OPTIONS := $(value JAVA_TOOL_OPTIONS) $(value _JAVA_OPTIONS)
+unexport _JAVA_OPTIONS
+endif
+
 CARGO ?= cargo
 CLI := target/release/tollgate
 C_LIBRARY := target/c/release/libtollgate.so
@@ -21,8 +33,9 @@ ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long tes
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
-# All targets are commands, except the files that are built.
-.PHONY: $(shell sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
+# All targets are commands, except the files that are built. Before make 4.4, $(shell) runs in the
+# user's locale.
+.PHONY: $(shell LC_ALL=C sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
 
 DESCRIBE := awk -F ':.*\#\# ' '/^\#\# / {print "\n" substr($$0, 4)} /^[a-z-]+:.*\#\# / {printf "  make %-17s %s\n", $$1, $$2}'
 
@@ -117,7 +130,7 @@ java: engine-jni
 
 # The program that writes measured results into docs/.
 reports:
-	$(CARGO) build --locked --release -p tollgate-reports
+	$(CARGO) build --locked --release -p tollgate-reports --target-dir target
 
 tools:
 	@scripts/check-tools
