@@ -13,6 +13,14 @@ export JAVA_TOOL_OPTIONS := $(value JAVA_TOOL_OPTIONS) $(value _JAVA_OPTIONS)
 unexport _JAVA_OPTIONS
 endif
 
+# WERROR=1 turns the warnings of javac, C and C++ into errors. That is the default, except for the
+# targets that users run: a newer compiler may have new warnings. WERROR=0 turns it off.
+FOR_USERS := demo build test examples install install-cli image release java cli lib bench
+WERROR ?= $(if $(filter $(FOR_USERS),$(MAKECMDGOALS)),0,1)
+# Commands see 1 or nothing.
+override WERROR := $(filter 1,$(WERROR))
+export WERROR
+
 CARGO ?= cargo
 CLI := target/release/tollgate
 C_LIBRARY := target/c/release/libtollgate.so

@@ -6,7 +6,7 @@
 OUT ?= ../target/examples-c
 TOLLGATE_CFLAGS ?= -I../include
 TOLLGATE_LIBS ?= ../target/c/release/libtollgate.a $(shell cat ../target/c/static-libs)
-WARNINGS := -Wall -Wextra -Werror -pedantic
+WARNINGS := -Wall -Wextra -pedantic $(if $(filter 1,$(WERROR)),-Werror)
 CFLAGS ?= -O2
 CXXFLAGS ?= -O2
 # Links a program again when the library was rebuilt.

@@ -101,7 +101,6 @@
               <compilerArgs>
                 <!-- New JDKs warn about Java 8. -->
                 <arg>-Xlint:all,-options,-classfile,-path</arg>
-                <arg>-Werror</arg>
               </compilerArgs>
             </configuration>
           </execution>

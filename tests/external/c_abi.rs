@@ -11,6 +11,16 @@ enum Link {
     Shared,
 }
 
+/// The C compiler with its warnings. They are errors with `WERROR=1`, as in the Makefile.
+fn compiler() -> Command {
+    let mut cc = Command::new("cc");
+    cc.args(["-Wall", "-Wextra", "-pedantic"]);
+    if std::env::var("WERROR").is_ok_and(|value| value == "1") {
+        cc.arg("-Werror");
+    }
+    cc
+}
+
 /// Compiles `source`, links and runs it. Returns what it printed.
 fn compile_and_run(source: &str, standard: &str, link: Link) -> String {
     let libraries = library();
@@ -20,9 +30,9 @@ fn compile_and_run(source: &str, standard: &str, link: Link) -> String {
         Link::Shared => "shared",
     };
     let program = scratch(&format!("{name}-{standard}-{how}"));
-    let mut cc = Command::new("cc");
+    let mut cc = compiler();
     cc.arg(format!("-std={standard}"))
-        .args(["-Wall", "-Wextra", "-Werror", "-pedantic", "-O1", "-I"])
+        .args(["-O1", "-I"])
         .arg(root().join("include"))
         .arg(root().join(source))
         .arg("-o")
@@ -89,11 +99,7 @@ fn no_panic_leaves_any_exported_function() {
         exported(&library).into_iter().filter(|name| !name.starts_with("tollgate_test_")).collect();
     assert!(functions.len() > 35, "{functions:?}");
     let program = scratch("panics");
-    run(Command::new("cc")
-        .args(["-std=c11", "-Wall", "-Wextra", "-Werror", "-pedantic", "-o"])
-        .arg(&program)
-        .arg(root().join("tests/c/panics.c"))
-        .arg("-ldl"));
+    run(compiler().args(["-std=c11", "-o"]).arg(&program).arg(root().join("tests/c/panics.c")).arg("-ldl"));
     let printed = run(Command::new(program).arg(library).args(&functions)).stdout;
     let printed = String::from_utf8(printed).expect("names and numbers");
     let wanted: Vec<_> = functions.iter().map(|name| format!("{name} 1")).collect();
