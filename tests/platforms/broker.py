@@ -71,7 +71,8 @@ class Broker:
     def write_settings(self, name: str, volume: Path) -> Path:
         settings = {**self.settings, "log.dirs": volume / "data"}
         file = self.config / name
-        file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
+        # Java reads the file as Latin-1, and knows the escapes of JSON.
+        file.write_text("".join(f"{key}={json.dumps(str(value))[1:-1]}\n" for key, value in settings.items()))
         return file
 
     def start(self, system: list[str], java: list[str]) -> None:

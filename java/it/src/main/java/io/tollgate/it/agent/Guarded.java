@@ -4,11 +4,13 @@ import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.stream.Stream;
 import javax.management.JMException;
 import org.apache.kafka.clients.admin.Admin;
@@ -38,7 +40,9 @@ public final class Guarded {
 
     /** The agent's log lines from all runs of the broker, without those about single users. */
     public static List<String> lines(BrokerProcess broker) {
-        return all(broker).filter(line -> !line.contains(THROTTLED) && !line.contains(FLOOD)).toList();
+        return all(broker)
+                .filter(line -> !line.contains(THROTTLED) && !line.contains(FLOOD))
+                .toList();
     }
 
     /** The agent's log lines about users without a quota who flood the broker. */
@@ -66,8 +70,11 @@ public final class Guarded {
     /** Changes the mode of the running cluster, and waits until this broker has it. */
     public static void setMode(BrokerProcess broker, String mode) throws Exception {
         try (Admin admin = broker.admin()) {
-            admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""),
-                    List.of(new AlterConfigOp(new ConfigEntry(MODE, mode), AlterConfigOp.OpType.SET)))).all().get();
+            admin.incrementalAlterConfigs(Map.of(
+                            new ConfigResource(ConfigResource.Type.BROKER, ""),
+                            List.of(new AlterConfigOp(new ConfigEntry(MODE, mode), AlterConfigOp.OpType.SET))))
+                    .all()
+                    .get();
         }
         Eventually.assertEquals(mode, () -> broker.attribute(TOTALS, "Mode"));
     }
@@ -75,6 +82,10 @@ public final class Guarded {
     /** Adds a setting for the broker's next run. It overrides an earlier one. */
     public static void append(BrokerProcess broker, String key, String value) throws IOException {
         Path properties = broker.logFile().resolveSibling("server.properties");
-        Files.writeString(properties, key + "=" + value + "\n", StandardOpenOption.APPEND);
+        Properties setting = new Properties();
+        setting.setProperty(key, value);
+        try (OutputStream file = Files.newOutputStream(properties, StandardOpenOption.APPEND)) {
+            setting.store(file, null);
+        }
     }
 }

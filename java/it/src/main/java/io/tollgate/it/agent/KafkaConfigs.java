@@ -6,8 +6,8 @@ import io.tollgate.it.broker.ChildProcess;
 import io.tollgate.it.broker.KafkaTool;
 import io.tollgate.it.broker.SaslUsers;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -45,8 +45,8 @@ public final class KafkaConfigs {
     /** The command line, with the admin's login. The caller appends the arguments. */
     public List<String> command(String... jvmOptions) throws IOException, InterruptedException {
         Path settings = home.resolve("command.properties");
-        try (Writer writer = Files.newBufferedWriter(settings)) {
-            broker.clientSettings(SaslUsers.ADMIN).store(writer, null);
+        try (OutputStream file = Files.newOutputStream(settings)) {
+            broker.clientSettings(SaslUsers.ADMIN).store(file, null);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }

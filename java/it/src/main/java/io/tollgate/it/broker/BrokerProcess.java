@@ -175,7 +175,7 @@ public final class BrokerProcess implements AutoCloseable {
         Files.write(
                 properties,
                 List.of(
-                        "dataDir=" + zooKeeperData(),
+                        "dataDir=" + BrokerSettings.escaped(zooKeeperData().toString()),
                         "clientPort=" + controllerPort,
                         "clientPortAddress=127.0.0.1",
                         "admin.enableServer=false"));

@@ -17,7 +17,13 @@ final class BrokerSettings {
      *     {@code controller.quorum.voters} in {@code extra}
      * @param zooKeeper whether ZooKeeper listens at the controller's port; there are no roles then
      */
-    static String render(String roles, boolean zooKeeper, int port, int controllerPort, Path data, SaslUsers users,
+    static String render(
+            String roles,
+            boolean zooKeeper,
+            int port,
+            int controllerPort,
+            Path data,
+            SaslUsers users,
             Map<String, String> extra) {
         Map<String, String> all = new LinkedHashMap<>();
         all.put("process.roles", roles);
@@ -52,7 +58,9 @@ final class BrokerSettings {
         // be nearly full before the first client connects.
         all.put("log.cleaner.dedupe.buffer.size", "2097152");
         if (zooKeeper) {
-            all.keySet().removeAll(Set.of("process.roles", "node.id", "controller.quorum.voters", "controller.listener.names"));
+            all.keySet()
+                    .removeAll(Set.of(
+                            "process.roles", "node.id", "controller.quorum.voters", "controller.listener.names"));
             all.put("broker.id", "1");
             all.put("zookeeper.connect", "127.0.0.1:" + controllerPort);
             // ZooKeeper starts at the same time.
@@ -67,14 +75,17 @@ final class BrokerSettings {
         }
         all.putAll(extra);
         StringBuilder text = new StringBuilder();
-        all.forEach((key, value) -> text.append(key).append('=').append(escaped(value)).append('\n'));
+        all.forEach((key, value) ->
+                text.append(key).append('=').append(escaped(value)).append('\n'));
         return text.toString();
     }
 
     /** Escapes a value for java.util.Properties, which reads the file as Latin-1. */
-    private static String escaped(String value) {
+    static String escaped(String value) {
         StringBuilder text = new StringBuilder();
-        value.replace("\\", "\\\\").chars().forEach(c -> text.append(c < 127 ? Character.toString(c) : String.format("\\u%04x", c)));
+        value.replace("\\", "\\\\")
+                .chars()
+                .forEach(c -> text.append(c < 127 ? Character.toString(c) : String.format("\\u%04x", c)));
         return text.toString();
     }
 
@@ -91,6 +102,6 @@ final class BrokerSettings {
                 appender.file.layout.pattern = [%%d] %%p %%m (%%c)%%n
                 rootLogger.level = INFO
                 rootLogger.appenderRef.file.ref = File
-                """.formatted(file);
+                """.formatted(escaped(file.toString()));
     }
 }

@@ -70,7 +70,9 @@ class EachVersionIT {
     @BeforeParameterizedClassInvocation
     static void start(KafkaVersion version) throws Exception {
         PassedVersions.begin(version);
-        broker = QUOTA.on(version.guarded("version"))
+        // The name is that of the broker's folder. The agent's output must not depend on the language.
+        broker = QUOTA.on(version.guarded("version im Büro"))
+                .jvmArgument("-Duser.language=de")
                 // The same quota over a longer window: on a busy machine, seconds pass between two
                 // requests of one producer.
                 .property(Guarded.WINDOW, "20")
