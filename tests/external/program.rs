@@ -30,21 +30,25 @@ pub fn library() -> &'static Path {
 }
 
 /// Builds a program in C or C++.
+///
+/// Make splits paths at spaces, so it gets only relative ones, in a copy of the sources. The name of
+/// that folder has a space, so that an absolute path fails on every machine.
 pub fn program(name: &str) -> PathBuf {
     static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
     let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
-    let programs = scratch("examples-c");
-    let program = programs.join(name);
+    let copy = scratch("examples im Büro");
+    std::fs::create_dir_all(&copy).expect("a folder for the copy");
+    // With -p, the files keep their times, and make builds only what has changed.
+    run(Command::new("cp").current_dir(root()).args(["-Rp", "examples", "include"]).arg(&copy));
+    run(Command::new("ln").arg("-sf").arg(library().join("libtollgate.a")).arg(&copy));
     run(Command::new("make")
+        .current_dir(copy.join("examples"))
         // If make runs this test, its own settings must not reach this make.
         .env_remove("MAKEFLAGS")
-        .args(["--quiet", "CFLAGS=-O0", "CXXFLAGS=-O0"])
-        .arg("-C")
-        .arg(root().join("examples"))
-        .arg(format!("OUT={}", programs.display()))
-        .arg(format!("TOLLGATE_LIBS={} -lpthread -ldl -lm", library().join("libtollgate.a").display()))
-        .arg(&program));
-    program
+        .args(["--quiet", "CFLAGS=-O0", "CXXFLAGS=-O0", "OUT=../programs"])
+        .arg("TOLLGATE_LIBS=../libtollgate.a -lpthread -ldl -lm")
+        .arg(format!("../programs/{name}")));
+    copy.join("programs").join(name)
 }
 
 /// Builds with rustc, because `cargo build --example` would first build all libraries of the tests.

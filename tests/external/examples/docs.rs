@@ -71,9 +71,11 @@ fn the_tour_shows_a_key_expire_and_a_quota_refuse() {
 #[test]
 fn login_guard_prints_what_is_shown() {
     let command = blocks(EXAMPLES, "sh").pop().expect("the last command");
-    let built = program("login_guard");
-    let command = command.replace("target/examples-c/login_guard", &built.display().to_string());
-    let output = run(Command::new("bash").current_dir(root()).args(["-euo", "pipefail", "-c", &command]));
+    let command = command.replace("target/examples-c/login_guard", r#""$BUILT""#);
+    let output = run(Command::new("bash")
+        .current_dir(root())
+        .env("BUILT", program("login_guard"))
+        .args(["-euo", "pipefail", "-c", &command]));
     assert!(
         blocks(EXAMPLES, "text").contains(&printed(&output).trim_end().to_owned()),
         "{}",
