@@ -24,6 +24,7 @@ export WERROR
 CARGO ?= cargo
 CLI := target/release/tollgate
 C_LIBRARY := target/c/release/libtollgate.so
+PORTABLE_JAR := dist/tollgate-kafka-agent.jar
 comma := ,
 JAVA := $(if $(JAVA_HOME),$(JAVA_HOME)/bin/)java
 ANY_TESTS := -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
@@ -97,7 +98,7 @@ lib: $(C_LIBRARY) ## The library for C and C++: target/c/release
 examples: lib ## The C and C++ examples: target/examples-c
 	@$(MAKE) --no-print-directory -C examples
 
-image: ## The agent as an image for Kubernetes, into dist/
+image: $(PORTABLE_JAR) ## The agent's jar for other machines with this processor, and its image: dist/
 	@scripts/image
 
 install: $(C_LIBRARY) ## The C library under PREFIX; see make uninstall
@@ -127,6 +128,15 @@ $(C_LIBRARY): $(shell find src -name '*.rs') Cargo.toml Cargo.lock include/tollg
 $(CLI): $(shell find src cli/src -type f) Cargo.toml cli/Cargo.toml Cargo.lock scripts/build-cli
 	scripts/build-cli
 	@touch $@
+
+# This target is a file, so that `make image` after `make release` keeps the jar for both processors.
+$(PORTABLE_JAR): $(shell find src java -name target -prune -o -type f -print) Cargo.toml Cargo.lock scripts/build-native
+	@scripts/check-tools image
+	scripts/build-native --own-jar
+	scripts/maven clean package -Prelease -Dmaven.test.skip -Dmaven.javadoc.skip -am -pl kafka
+	cp java/kafka/target/$(@F) target/native
+	scripts/sbom target/native/$(@F) > /dev/null
+	install -D -m 644 target/native/$(@F) $@
 
 engine-jni:
 	$(CARGO) build --locked --release -p tollgate --features jni --target-dir target/jni
