@@ -26,6 +26,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
+      - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
       - uses: actions/upload-artifact@v4
         if: failure()
@@ -56,4 +57,5 @@ jobs:
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
-      - run: cargo test --locked -p tollgate --lib --test engine -- --skip corpus:: --skip flood:: --skip false_positives::
+      - run: >-
+          cargo test --locked -p tollgate --lib --test engine -- --skip corpus:: --skip flood:: --skip false_positives::
