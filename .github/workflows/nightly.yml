@@ -1,5 +1,5 @@
 # What changes without a commit: advisories, and what fresh seeds find. A failure prints its seed.
-# Coverage is here because it is too slow for each commit.
+# The quick start and coverage are here because they are too slow for each commit.
 #
 # Checked with actionlint only: this file has never run on GitHub's runners.
 name: nightly
@@ -27,6 +27,17 @@ jobs:
           distribution: temurin
           java-version: 17
       - run: make ${{ matrix.target }}
+
+  quick-start:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo apt-get update -qq && sudo apt-get install -y locales language-pack-tr
+      - name: The user is not root
+        run: test "$(id -u)" != 0
+      - run: .ci/quick-start "$RUNNER_TEMP/home"
 
   coverage:
     runs-on: ubuntu-24.04
