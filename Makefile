@@ -36,9 +36,9 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 # at the same time. ALONE are measurements and long tests, which run one by one at the end.
 TEST_COMPUTES := test-rust
 TEST_WAITS := test-java
-CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients test-rust-long test-loom test-search test-c-all
+CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers test-rust-long test-loom test-search test-c-all
 CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-schedules test-demo
-ALL_COMPUTES := lint lint-benches lint-scripts docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
+ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 
@@ -182,7 +182,7 @@ lint:
 	scripts/check-links
 	scripts/generate --check
 
-# These three need libraries or tools that `make test` does not.
+# These need libraries or tools that `make test` does not.
 lint-benches:
 	$(CARGO) clippy --locked --workspace --benches --features jni -- -D warnings
 
@@ -191,6 +191,9 @@ lint-scripts:
 
 lint-clients:
 	scripts/lint-clients
+
+lint-compilers:
+	scripts/check-compilers
 
 # With --examples, the dependencies have the same features as in `lint`, which has checked them.
 docs:
