@@ -55,6 +55,8 @@ class LivesIT {
             "start with a longer expiration",
             "retention",
             "crash",
+            "crash in a steady leak",
+            "truncation without the agent",
             "removal",
             "safe removal",
             "last expiry",

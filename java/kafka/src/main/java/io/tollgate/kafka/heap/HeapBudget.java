@@ -8,6 +8,7 @@ import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.snapshot.Disks;
 import io.tollgate.kafka.heap.snapshot.Removal;
+import io.tollgate.kafka.heap.snapshot.SavedClocks;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
 import io.tollgate.kafka.heap.snapshot.SnapshotShares;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
@@ -86,6 +87,7 @@ public final class HeapBudget {
         sensors = new Sensors(usage, jvm, steps, planner, parts);
         space = new DiskSpace(jvm, logs, usage, shares);
         disks = new Disks(jvm, planner, logs, space, canPack, faults::add);
+        SavedClocks clocks = new SavedClocks(jvm, logs, space, faults::add);
         cleanerBuffer =
                 new CleanerBuffer(jvm, () -> planner.latest(Phase.LOADING).policy(), usage::allAsUnpacked);
         events = new LogEvents(
@@ -99,6 +101,7 @@ public final class HeapBudget {
                 refuser,
                 shares,
                 disks,
+                clocks,
                 oldProducers,
                 cleanerBuffer,
                 this::wake,
@@ -116,6 +119,7 @@ public final class HeapBudget {
                 refuser,
                 sensors,
                 snapshots,
+                clocks,
                 removal,
                 steps,
                 forecaster,

@@ -6,6 +6,7 @@ import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.snapshot.Disks;
+import io.tollgate.kafka.heap.snapshot.SavedClocks;
 import io.tollgate.kafka.heap.snapshot.SnapshotShares;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
@@ -43,6 +44,7 @@ public final class LogEvents implements TrackedLog.Listener {
     private final Refuser refuser;
     private final SnapshotShares shares;
     private final Disks disks;
+    private final SavedClocks clocks;
     private final OldProducers oldProducers;
     private final CleanerBuffer cleanerBuffer;
     private final Runnable wakeBudget;
@@ -63,6 +65,7 @@ public final class LogEvents implements TrackedLog.Listener {
             Refuser refuser,
             SnapshotShares shares,
             Disks disks,
+            SavedClocks clocks,
             OldProducers oldProducers,
             CleanerBuffer cleanerBuffer,
             Runnable wakeBudget,
@@ -77,6 +80,7 @@ public final class LogEvents implements TrackedLog.Listener {
         this.refuser = refuser;
         this.shares = shares;
         this.disks = disks;
+        this.clocks = clocks;
         this.oldProducers = oldProducers;
         this.cleanerBuffer = cleanerBuffer;
         this.wakeBudget = wakeBudget;
@@ -85,7 +89,9 @@ public final class LogEvents implements TrackedLog.Listener {
 
     /** @param newState makes the log's map for its owner, and reads Kafka's state around it */
     public TrackedLog created(Function<ProducerMap.Owner, ProducerState> newState) {
-        return logs.create(newState, this);
+        TrackedLog log = logs.create(newState, this);
+        clocks.load(log);
+        return log;
     }
 
     /** Kafka has loaded a log's state, and guards it with this lock from now on. */

@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.snapshot.Removal;
+import io.tollgate.kafka.heap.snapshot.SavedClocks;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
@@ -35,6 +36,7 @@ final class Tick {
     private final Refuser refuser;
     private final Sensors sensors;
     private final Snapshots snapshots;
+    private final SavedClocks clocks;
     private final Removal removal;
     private final StepReporter steps;
     private final Forecaster forecaster;
@@ -53,6 +55,7 @@ final class Tick {
             Refuser refuser,
             Sensors sensors,
             Snapshots snapshots,
+            SavedClocks clocks,
             Removal removal,
             StepReporter steps,
             Forecaster forecaster,
@@ -67,6 +70,7 @@ final class Tick {
         this.refuser = refuser;
         this.sensors = sensors;
         this.snapshots = snapshots;
+        this.clocks = clocks;
         this.removal = removal;
         this.steps = steps;
         this.forecaster = forecaster;
@@ -96,6 +100,7 @@ final class Tick {
         Plan plan = planner.renew();
         sensors.tick(plan);
         snapshots.tick(policy);
+        clocks.tick();
         steps.tick(policy, jvm.nowMs());
         forecaster.tick(plan, jvm.nowMs());
         boolean hasBacklog = oldProducers.catchUp();

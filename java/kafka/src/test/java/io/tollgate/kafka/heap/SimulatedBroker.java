@@ -41,6 +41,8 @@ final class SimulatedBroker implements AutoCloseable {
     final FakeMachine machine;
     final List<FakeLog> logs = new ArrayList<>();
     HeapBudget budget;
+    /** Null until {@link #useDisk}. */
+    FakeDisk disk;
 
     /** The agent's threads get a processor after so many requests, and when time passes. */
     int lag = Integer.MAX_VALUE;
@@ -54,6 +56,8 @@ final class SimulatedBroker implements AutoCloseable {
     ObjLongConsumer<FakeLog> beforeWrite = (log, producerId) -> {};
 
     Runnable afterRefusal = () -> {};
+    /** Runs after a crash, when the logs have loaded and the dynamic configs have yet to come. */
+    Runnable duringStartup = () -> {};
 
     private final FakeRequests requests = new FakeRequests();
     /**
@@ -89,7 +93,11 @@ final class SimulatedBroker implements AutoCloseable {
                 machine.oldProducers,
                 budget,
                 machine);
-        logs.forEach(this::open);
+    }
+
+    /** Gives each later log a directory, and lets the agent's background thread run. */
+    void useDisk() {
+        disk = new FakeDisk();
     }
 
     private void open(FakeLog log) {
@@ -100,11 +108,32 @@ final class SimulatedBroker implements AutoCloseable {
 
     /** The logs keep their entries, as with a clean stop. */
     void restart() {
-        close();
+        stop();
+        start();
+        logs.forEach(this::open);
+    }
+
+    /** Kafka replays each log from its start, so the forgotten entries come back. */
+    void crash() {
+        stop();
+        List<List<PackedEntry>> records = logs.stream().map(FakeLog::erase).toList();
+        machine.isStarting = true;
+        start();
+        for (int i = 0; i < logs.size(); i++) {
+            FakeLog log = logs.get(i);
+            records.get(i).forEach(record -> copy(log, record));
+            budget.events().opened(log.in(budget), log, () -> log.isCompacted);
+        }
+        duringStartup.run();
+        machine.isStarting = false;
+        advance(0);
+    }
+
+    private void stop() {
+        guard.close();
         logs.forEach(log -> budget.events().closed(log.in(budget)));
         logs.forEach(log -> log.verifications.clear());
         machine.sensors.clear();
-        start();
     }
 
     /** A follower copies records as fast as it can, and then joins the ISR. */
@@ -188,6 +217,9 @@ final class SimulatedBroker implements AutoCloseable {
             log.replicas = i == 0 ? copies : 0;
             log.isFirstOrSecondReplica = i < 2;
             log.beforeUnpacking = same -> budget.events().willUnpack(log.in(budget));
+            if (disk != null) {
+                disk.add(log);
+            }
             logs.add(log);
             all.add(log);
             replicas.put(log, all);
@@ -237,6 +269,9 @@ final class SimulatedBroker implements AutoCloseable {
             }
         }
         machine.tickIfDue();
+        if (disk != null) {
+            machine.runBackground();
+        }
     }
 
     /** Kafka's own check for expired producers and verifications. */
@@ -432,5 +467,8 @@ final class SimulatedBroker implements AutoCloseable {
     @Override
     public void close() {
         guard.close();
+        if (disk != null) {
+            disk.close();
+        }
     }
 }

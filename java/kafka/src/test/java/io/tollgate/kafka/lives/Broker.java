@@ -39,10 +39,12 @@ final class Broker {
 
     private final Twins twins;
     private final Losses losses;
+    private final Writes writes = new Writes();
     private final Random secrets;
     private final long heapBytes;
     private volatile long nowMs = 1_800_000_000_000L;
     private int expirationMs = Log.DAY_MS;
+    private int leaderEpoch;
     private boolean wasClean = true;
     /** Whether the last stop was one after which a removal forgets nobody. */
     private boolean wasSafeToRemove = true;
@@ -93,7 +95,7 @@ final class Broker {
     /** The JVM starts with the agent. */
     void startAgent() throws Exception {
         agent = twins.agents.start(heapBytes, this::nowMs, secrets::nextLong, twins.guardedDisk::freeBytes);
-        harm = new Harm(agent, this::nowMs, heapBytes, twins.excuses);
+        harm = new Harm(agent, writes, this::nowMs, heapBytes, twins.excuses);
         losses.agentStarts();
         agent.setStarting(true);
     }
@@ -127,7 +129,9 @@ final class Broker {
 
     void tick() throws Exception {
         if (agent != null) {
+            long beforeMs = agent.uptimeMs();
             agent.tick();
+            writes.pass(agent.uptimeMs() - beforeMs);
             compare(List.of());
             long closedEntries = 0;
             for (Partition one : partitions) {
@@ -149,18 +153,29 @@ final class Broker {
                 twins.guardedDisk.harmed.addAllIn(one.guardedFolder, Excuse.SWAP_WITHOUT_AGENT);
             }
             one.histories.willReplay();
+            writes.willReplay(one.name);
             one.guarded = open(kafka, one);
         }
         follow(crash);
         for (Partition one : order) {
             one.stock = twins.stockKafka.open(one.stockFolder, this::nowMs, wasClean, one.checkpoint, expirationMs);
         }
+        electLeaders();
         if (agent != null && hasPacked && agent.usedBytes() > heapBytes + OPEN_TRANSACTIONS_BYTES) {
             throw new AssertionError("a start has taken " + agent.usedBytes() + " bytes of a heap of " + heapBytes);
         }
         twins.saw("loaded packed", agent == null ? 0 : agent.packedEntries());
         end(partitions, crash);
         wasSafeToRemove = false;
+    }
+
+    /** A partition gets a new leader epoch when its broker comes back, and before a truncation. */
+    private void electLeaders() {
+        leaderEpoch++;
+        for (Partition one : partitions) {
+            one.guarded.setLeaderEpoch(leaderEpoch);
+            one.stock.setLeaderEpoch(leaderEpoch);
+        }
     }
 
     private Log open(Log.Opener kafka, Partition partition) throws Exception {
@@ -263,7 +278,7 @@ final class Broker {
         partition.assertSame("answer to " + batch, answers.get(1), answers.get(0));
         compare(List.of());
         if (answers.get(0).startsWith("stored")) {
-            stored(partition, List.of(batch));
+            writes.stored(partition.name, List.of(batch), nowMs);
         }
         return answers.get(0);
     }
@@ -274,20 +289,13 @@ final class Broker {
         step(partition, log -> answers.add(log.appendAsFollower(batches)), crash);
         partition.assertSame("answer to a fetch", answers.get(1), answers.get(0));
         if (answers.get(0).startsWith("stored")) {
-            stored(partition, batches);
-        }
-    }
-
-    private void stored(Partition partition, List<RawBatch> batches) {
-        if (agent != null) {
-            harm.stored(partition.name, batches);
+            writes.stored(partition.name, batches, nowMs);
         }
     }
 
     void truncate(Partition partition, long offset, Crash crash) throws Exception {
-        if (agent != null) {
-            harm.truncated(partition.name);
-        }
+        electLeaders();
+        writes.willReplay(partition.name);
         partition.histories.willReplay();
         step(partition, log -> log.truncateTo(offset), crash);
     }

@@ -1,7 +1,7 @@
 package io.tollgate.kafka.lives;
 
 import io.tollgate.kafka.lives.Agent.Answer;
-import java.util.HashMap;
+import io.tollgate.kafka.lives.Writes.Write;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,17 +20,12 @@ final class Harm {
 
     private record Producer(String partition, long id) {}
 
-    private record Write(long uptimeMs, long wallMs, boolean isTransactional) {
-        static final Write BEFORE_START = new Write(0, 0, false);
-    }
-
     private final Agent agent;
     private final LongSupplier wallMs;
     private final long heapBytes;
     private final Excuses excuses;
     private final Set<Producer> refused = new HashSet<>();
-    /** When each producer's latest records were stored. */
-    private final Map<Producer, Write> writes = new HashMap<>();
+    private final Writes writes;
 
     // A wrong value leaves these as they are.
     private String mode = "observe";
@@ -43,8 +38,9 @@ final class Harm {
     private boolean hasSaidForgetting;
     private boolean hasSaidRefusing;
 
-    Harm(Agent agent, LongSupplier wallMs, long heapBytes, Excuses excuses) {
+    Harm(Agent agent, Writes writes, LongSupplier wallMs, long heapBytes, Excuses excuses) {
         this.agent = agent;
+        this.writes = writes;
         this.wallMs = wallMs;
         this.heapBytes = heapBytes;
         this.excuses = excuses;
@@ -107,22 +103,6 @@ final class Harm {
         hasSaidRefusing |= lines.stream().anyMatch(line -> line.startsWith("Tollgate refuses new producers"));
     }
 
-    void stored(String partition, List<RawBatch> batches) {
-        for (RawBatch batch : batches) {
-            if (!batch.isMarker()) {
-                boolean isTransactional = batch.kind() == RawBatch.Kind.TRANSACTIONAL;
-                writes.put(
-                        new Producer(partition, batch.producerId()),
-                        new Write(agent.uptimeMs(), wallMs.getAsLong(), isTransactional));
-            }
-        }
-    }
-
-    /** Older entries come back, and they may be idle. */
-    void truncated(String partition) {
-        writes.keySet().removeIf(producer -> producer.partition.equals(partition));
-    }
-
     void checkRefusal(Answer answer, String partition, long producerId) {
         boolean isFirst = refused.add(new Producer(partition, producerId));
         if (answer == Answer.NOT_NEXT) {
@@ -139,16 +119,16 @@ final class Harm {
         check(isStart || enforces(), "forgets entries");
         check(hasSaidForgetting, "forgets entries, and its log does not say so");
         if (!wereActive) {
-            check(agent.uptimeMs() >= minIdleMs, "takes the time before its start for idle time");
+            check(writes.uptimeMs() >= minIdleMs, "takes the time between its runs for idle time");
             removed.forEach((partition, ids) -> ids.forEach(id -> checkIdle(new Producer(partition, id))));
         }
     }
 
     private void checkIdle(Producer producer) {
-        Write write = writes.getOrDefault(producer, Write.BEFORE_START);
-        long idleMs = agent.uptimeMs() - write.uptimeMs;
-        if (idleMs < minIdleMs && excuses.useIf(write.isTransactional, Excuse.IDLE_BY_WALL_CLOCK)) {
-            idleMs = wallMs.getAsLong() - write.wallMs;
+        Write write = writes.of(producer.partition, producer.id);
+        long idleMs = writes.uptimeMs() - write.uptimeMs();
+        if (idleMs < minIdleMs && excuses.useIf(write.isTransactional(), Excuse.IDLE_BY_WALL_CLOCK)) {
+            idleMs = wallMs.getAsLong() - write.wallMs();
         }
         check(idleMs >= minIdleMs, "takes " + producer + " for idle after " + idleMs + " ms");
     }

@@ -24,6 +24,9 @@ final class Life {
     static final int ENTRY_BYTES = 440;
 
     private static final int STEPS = 40;
+    /** The producers whose packed entries take a little less than the smallest budget. */
+    private static final int LEAK_WAVE = 700;
+
     private static final int EMPTY_FILE_BYTES = 62;
     private static final long HOUR_MS = 3_600_000;
     private static final String PREFIX = "producer.id.quota.";
@@ -161,8 +164,12 @@ final class Life {
                 }
             }
             healDisk();
-            if (usualMode.equals("pack") && budgetEntries == 10 && broker.agent != null && isGuarded) {
-                outgrowHeap();
+            if (budgetEntries == 10 && broker.agent != null && isGuarded) {
+                if (usualMode.equals("pack")) {
+                    outgrowHeap();
+                } else {
+                    crashInSteadyLeak();
+                }
             }
             twins.saw("failed call", twins.guardedDisk.failedCalls);
             end();
@@ -182,6 +189,47 @@ final class Life {
         replicate(partition, partition.clients.flood(budgetEntries * ENTRY_BYTES, 0), null);
         broker.tick();
         requests(partition, null);
+    }
+
+    /**
+     * A replay brings back more than the last resort allows, but all of it is idle. Few lives leak
+     * for that long by chance.
+     */
+    private void crashInSteadyLeak() throws Exception {
+        Partition partition = anyPartition();
+        tell("crash in a steady leak", partition.name);
+        broker.change(usualSettings());
+        letAllExpire(partition);
+        long leakOffset = partition.stock.endOffset();
+        for (int wave = 0; wave < 4; wave++) {
+            replicate(partition, partition.clients.flood(LEAK_WAVE, 0), null);
+            quietMinutes(minIdleMinutes + 1);
+        }
+        broker.tidy(null);
+        broker.tidy(new Crash(0, null));
+        startWithAgent(usualSettings(), broker.partitions, null);
+        if (broker.agent.forgottenEarly() > 0) {
+            throw new AssertionError("idle producers that a replay has brought back count as active");
+        }
+        broker.stop(null);
+        rewriteWithoutAgent(partition, leakOffset);
+    }
+
+    /** Active producers get offsets that the agent has saved as idle. {@link Harm} checks them. */
+    private void rewriteWithoutAgent(Partition partition, long offset) throws Exception {
+        tell("truncation without the agent", partition.name);
+        broker.load(broker.partitions, null);
+        truncate(partition, offset, null);
+        replicate(partition, partition.clients.flood(2 * LEAK_WAVE, 0), null);
+        broker.stop(null);
+        startWithAgent(usualSettings(), broker.partitions, null);
+        broker.tick();
+    }
+
+    private void quietMinutes(int minutes) throws Exception {
+        for (int left = minutes; left >= 0; left--) {
+            broker.tick();
+        }
     }
 
     /** Many operators install the agent because of a flood, of which Kafka has whole snapshots. */
@@ -344,11 +392,7 @@ final class Life {
                 broker.tick();
                 broker.tidy(crash);
             }
-            case QUIET_MINUTES -> {
-                for (int left = random.nextInt(2 * minIdleMinutes) + minIdleMinutes; left >= 0; left--) {
-                    broker.tick();
-                }
-            }
+            case QUIET_MINUTES -> quietMinutes(random.nextInt(2 * minIdleMinutes) + minIdleMinutes);
             case EXPIRY -> expire(partition, crash);
             case CLOCK -> broker.setClock(broker.nowMs() + oneOf(-3, 12, 25) * HOUR_MS);
             case QUIET_DAY -> quietDay(partition, crash);
@@ -612,6 +656,7 @@ final class Life {
         tell("last expiry", partition.name);
         broker.setClock(broker.nowMs() + 10L * Log.DAY_MS);
         broker.step(partition, Log::expire, null);
+        broker.tick();
         broker.tidy(null);
         for (Path file : Partition.files(partition.guardedFolder, Disk::isOfAgent)) {
             boolean hasSnapshot = Partition.snapshots(partition.guardedFolder).contains(Partition.offsetOf(file));

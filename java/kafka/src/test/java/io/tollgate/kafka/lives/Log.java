@@ -23,6 +23,9 @@ public interface Log {
                 throws Exception;
     }
 
+    /** For all later appends. */
+    void setLeaderEpoch(int epoch);
+
     /** @return the offsets that the client gets, or its error */
     String appendAsLeader(RawBatch batch, short transactionVersion) throws Exception;
 

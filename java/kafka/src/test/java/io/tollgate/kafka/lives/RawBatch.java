@@ -27,10 +27,10 @@ public record RawBatch(
         return kind == Kind.ABORT || kind == Kind.COMMIT;
     }
 
-    public void writeTo(ByteBuffer out, long baseOffset) {
+    public void writeTo(ByteBuffer out, long baseOffset, int leaderEpoch) {
         int start = out.position();
         int attributes = (kind == Kind.PLAIN ? 0 : TRANSACTIONAL) | (isMarker() ? CONTROL : 0);
-        out.putLong(baseOffset).putInt(0).putInt(0).put((byte) 2).putInt(0);
+        out.putLong(baseOffset).putInt(0).putInt(leaderEpoch).put((byte) 2).putInt(0);
         out.putShort((short) attributes).putInt(records - 1).putLong(timeMs).putLong(timeMs);
         out.putLong(producerId).putShort(epoch).putInt(sequence).putInt(records);
         for (int i = 0; i < records; i++) {

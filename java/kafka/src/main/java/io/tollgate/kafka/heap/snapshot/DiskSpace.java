@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class DiskSpace {
     /** Even the smallest file takes so much of a disk. */
-    private static final int BLOCK_BYTES = 4_096;
+    static final int BLOCK_BYTES = 4_096;
     /** For Kafka's indexes and checkpoints. */
     private static final long LEAST_HEADROOM_BYTES = 1 << 20;
     /** With this part of the free space for each, 32 threads still leave half of it. */

@@ -68,6 +68,10 @@ public final class Planner {
         }
     }
 
+    public synchronized boolean isStarting() {
+        return isStarting;
+    }
+
     private void use(Settings nextSettings, Conditions nextConditions) {
         settings = nextSettings;
         plan(policyOf(nextConditions, Phase.RUNNING), policyOf(nextConditions, Phase.LOADING));

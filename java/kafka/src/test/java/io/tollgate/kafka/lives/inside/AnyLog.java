@@ -78,6 +78,7 @@ public final class AnyLog implements Log {
     private final Object lock;
     private final ProducerStateManager manager;
     private final ProducerStateManagerConfig stateConfig;
+    private int leaderEpoch;
 
     private AnyLog(
             Class<?> type, Path folder, LongSupplier nowMs, boolean wasClean, Checkpoint checkpoint, int expirationMs)
@@ -115,14 +116,19 @@ public final class AnyLog implements Log {
     }
 
     @Override
+    public void setLeaderEpoch(int epoch) {
+        leaderEpoch = epoch;
+    }
+
+    @Override
     public String appendAsLeader(RawBatch batch, short transactionVersion) throws Exception {
         AppendOrigin origin = batch.isMarker() ? AppendOrigin.COORDINATOR : AppendOrigin.CLIENT;
-        return append("appendAsLeader", records(List.of(batch), 0), 0, origin, transactionVersion);
+        return append("appendAsLeader", records(List.of(batch), 0), leaderEpoch, origin, transactionVersion);
     }
 
     @Override
     public String appendAsFollower(List<RawBatch> batches) throws Exception {
-        return append("appendAsFollower", records(batches, endOffset()), 0);
+        return append("appendAsFollower", records(batches, endOffset()), leaderEpoch);
     }
 
     private String append(String method, Object... given) throws Exception {
@@ -144,7 +150,7 @@ public final class AnyLog implements Log {
         ByteBuffer bytes = ByteBuffer.allocate(batches.size() * RawBatch.MOST_BYTES);
         long offset = baseOffset;
         for (RawBatch batch : batches) {
-            batch.writeTo(bytes, offset);
+            batch.writeTo(bytes, offset, leaderEpoch);
             offset += batch.records();
         }
         Class<?> type = Calls.longest(log.getClass(), "appendAsLeader").getParameterTypes()[0];

@@ -1,0 +1,84 @@
+package io.tollgate.kafka.heap.state;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+
+/**
+ * The topic and the latest leader epoch of a log at one moment. They tell later which offsets still
+ * hold the records of that moment, also if the broker has run without the agent in between.
+ *
+ * <p>This is Kafka's own rule for replicas that diverge: records that replace truncated ones have a
+ * higher leader epoch. Both values come from Kafka's files, because the agent needs them before
+ * Kafka has opened the log.
+ *
+ * @param topicChecksum the CRC-32C of the file that has the topic's ID; 0 if there is no such file
+ * @param leaderEpoch the highest in the log's epoch checkpoint; -1 if that is empty
+ */
+public record LogIdentity(int topicChecksum, int leaderEpoch) {
+    private static final String TOPIC_FILE = "partition.metadata";
+    private static final String EPOCH_FILE = "leader-epoch-checkpoint";
+    /** Kafka writes 43 bytes. */
+    private static final int MAX_TOPIC_FILE_BYTES = 1_024;
+
+    /** Returns the current identity of the log in this directory. */
+    public static LogIdentity of(Path directory) throws IOException {
+        NavigableMap<Integer, Long> epochs = readEpochs(directory);
+        return new LogIdentity(readTopicChecksum(directory), epochs.isEmpty() ? -1 : epochs.lastKey());
+    }
+
+    /**
+     * Returns the first offset of the log in this directory that may have been written after this
+     * identity was taken. That is 0 if the topic was created again, or if the log has only later
+     * epochs.
+     */
+    public long firstLaterOffset(Path directory) throws IOException {
+        NavigableMap<Integer, Long> epochs = readEpochs(directory);
+        if (readTopicChecksum(directory) != topicChecksum || epochs.floorKey(leaderEpoch) == null) {
+            return 0;
+        }
+        Map.Entry<Integer, Long> next = epochs.higherEntry(leaderEpoch);
+        return next == null ? Long.MAX_VALUE : next.getValue();
+    }
+
+    private static int readTopicChecksum(Path directory) throws IOException {
+        try (InputStream in = Files.newInputStream(directory.resolve(TOPIC_FILE))) {
+            CRC32C checksum = new CRC32C();
+            checksum.update(in.readNBytes(MAX_TOPIC_FILE_BYTES));
+            return (int) checksum.getValue();
+        } catch (NoSuchFileException topicWithoutId) {
+            return 0;
+        }
+    }
+
+    /** Returns the start offset of each epoch. Kafka has all of these in its heap, too. */
+    private static NavigableMap<Integer, Long> readEpochs(Path directory) throws IOException {
+        Path file = directory.resolve(EPOCH_FILE);
+        NavigableMap<Integer, Long> epochs = new TreeMap<>();
+        // A line with the version, one with the count, and then one for each epoch.
+        try (BufferedReader in = Files.newBufferedReader(file, StandardCharsets.ISO_8859_1)) {
+            String version = in.readLine();
+            if (version == null) {
+                return epochs;
+            }
+            if (!version.equals("0")) {
+                throw new IOException(file + " does not have version 0");
+            }
+            for (int left = Integer.parseInt(in.readLine()); left > 0; left--) {
+                String[] fields = String.valueOf(in.readLine()).split(" ");
+                epochs.put(Integer.parseInt(fields[0]), Long.parseLong(fields[1]));
+            }
+        } catch (NumberFormatException | IndexOutOfBoundsException e) {
+            throw new IOException(file + " is damaged", e);
+        }
+        return epochs;
+    }
+}
