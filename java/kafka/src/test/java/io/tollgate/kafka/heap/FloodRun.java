@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap;
 
+import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -129,6 +130,9 @@ final class FloodRun implements AutoCloseable {
     /** The most fixed state in each step so far, in bytes. */
     private final NavigableMap<Long, Long> fixedByStep = new TreeMap<>();
 
+    /** The end offset of each log at the beginning of each step, by time. */
+    private final NavigableMap<Long, Map<FakeLog, Long>> endOffsets = new TreeMap<>();
+
     private long forgottenBeforeStep;
     private long forgottenActive;
     private double peakBudgets;
@@ -146,6 +150,9 @@ final class FloodRun implements AutoCloseable {
         budgetBytes = scenario.budgetBytes();
         broker = new SimulatedBroker(
                 new FakeMachine(scenario.heapBytes(), random::nextLong), Simulation.settings(settings));
+        if (scenario.has(Change.RESTART)) {
+            broker.useDisk();
+        }
         broker.lag = scenario.lag();
         broker.fetchedDuringCut = scenario.fetchedDuringCut();
         broker.beforeWrite = (log, id) -> active.add(new Write(log, id, nowMs(), nowMs() + minIdleMs));
@@ -198,6 +205,7 @@ final class FloodRun implements AutoCloseable {
         broker.advance(0);
         assertTrue(broker.init(Sender.of("committer", 1), COMMITTER));
         for (; step < Scenario.WINDOWS * STEPS_IN_WINDOW || pausedUntil >= 0; step++) {
+            endOffsets.put(nowMs(), broker.logs.stream().collect(toMap(log -> log, FakeLog::endOffset)));
             if (step == pausedUntil) {
                 endPause();
             }
@@ -331,8 +339,12 @@ final class FloodRun implements AutoCloseable {
                 broker.advance(Tick.BUSY_MS);
             }
             case RESTART -> {
-                restart();
-                loseControl();
+                if (random.nextBoolean()) {
+                    crash();
+                } else {
+                    restart(broker::restart);
+                    loseControl();
+                }
             }
             case REASSIGNMENT -> reassign();
             case REPLACEMENT -> replace();
@@ -355,13 +367,34 @@ final class FloodRun implements AutoCloseable {
         }
     }
 
-    private void restart() {
+    /** Entries that the replay brings back excuse nothing, unless they are still active. */
+    private void crash() {
+        loseControl();
+        checkThatForgettingHasCause();
+        allowLastResortInDanger(forgottenButActive());
+        restart(broker::crash);
+    }
+
+    /** They went at the last resort, or by a guess, or before the idle time was raised. */
+    private long forgottenButActive() {
+        Map.Entry<Long, Map<FakeLog, Long>> idle = endOffsets.floorEntry(nowMs() - minIdleMs);
+        long count = 0;
+        for (FakeLog log : broker.logs) {
+            count += log.records.stream()
+                    .skip(idle == null ? 0 : idle.getValue().getOrDefault(log, 0L))
+                    .filter(record -> !log.has(record.producerId()))
+                    .count();
+        }
+        return count;
+    }
+
+    private void restart(Runnable stopAndStart) {
         checkCountersAndLines();
         linesBefore = lines.soFar().size();
         forgottenBefore = forgotten();
         observedRefusals = 0;
         copied.clear();
-        broker.restart();
+        stopAndStart.run();
     }
 
     /** The leak was slow, so it brings hardly any active entries. */
@@ -383,7 +416,8 @@ final class FloodRun implements AutoCloseable {
         checkThatForgettingHasCause();
         Map<FakeLog, List<PackedEntry>> records = new HashMap<>();
         broker.logs.forEach(log -> records.put(log, log.erase()));
-        restart();
+        endOffsets.clear();
+        restart(broker::restart);
         broker.logs.forEach(log -> catchUp(log, records.get(log)));
     }
 
@@ -428,7 +462,11 @@ final class FloodRun implements AutoCloseable {
 
     /** Only if the state is beyond step 2 now, and only until today's entries are idle. */
     private void allowLastResortInDanger() {
-        if (entries() * scenario.entryBytes() + broker.fixedBytes() > STEP_2 * budgetBytes) {
+        allowLastResortInDanger(0);
+    }
+
+    private void allowLastResortInDanger(long furtherEntries) {
+        if ((entries() + furtherEntries) * scenario.entryBytes() + broker.fixedBytes() > STEP_2 * budgetBytes) {
             allowLastResort(FloodExcuse.BEYOND_STEP_2_AFTER_A_CHANGE, nowMs() + minIdleMs * 5 / 4);
         }
     }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -19,10 +20,18 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RandomFloodsTest {
     /** Those that each flood has needed. */
     private static final List<Set<FloodExcuse>> EXCUSES = new ArrayList<>();
+    /** Whether each {@link RestartRun}'s twin did no harm. Otherwise that run checks nothing. */
+    private static final List<Boolean> HARMLESS_TWINS = new ArrayList<>();
 
     static LongStream seeds() {
         long first = Long.getLong("floods.seed", 1);
         return LongStream.range(first, first + Long.getLong("floods.seeds", 50));
+    }
+
+    /** With the first one, so that a single seed can be repeated. */
+    static LongStream everyFourthSeed() {
+        long first = seeds().findFirst().orElseThrow();
+        return seeds().filter(seed -> (seed - first) % 4 == 0);
     }
 
     @ParameterizedTest(name = "seed {0}")
@@ -60,6 +69,26 @@ class RandomFloodsTest {
                         e);
             }
         }
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("everyFourthSeed")
+    void crashes_and_restarts_harm_nobody_whom_a_broker_that_never_stops_would_spare(long seed) {
+        RestartRun.Drawn drawn = RestartRun.Drawn.of(FloodRun.randomOf(seed));
+        try {
+            HARMLESS_TWINS.add(RestartRun.check(drawn));
+        } catch (AssertionError e) {
+            throw new AssertionError(
+                    "%s.%nRepeat it with make test-policy SEED=%d SEEDS=1%n%s".formatted(e.getMessage(), seed, drawn),
+                    e);
+        }
+    }
+
+    @AfterAll
+    static void most_twins_that_never_stop_do_no_harm() {
+        int count = Collections.frequency(HARMLESS_TWINS, true);
+        System.out.printf("%d of %d twins that never stop do no harm%n", count, HARMLESS_TWINS.size());
+        assertTrue(count >= HARMLESS_TWINS.size() / 2 - 2, "the restarts are hardly ever checked");
     }
 
     @Test

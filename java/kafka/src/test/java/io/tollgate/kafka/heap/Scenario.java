@@ -65,6 +65,7 @@ record Scenario(
     enum Change {
         LEADER_MOVE,
         TAKEOVER,
+        /** A clean stop, or a crash after which Kafka replays all logs. */
         RESTART,
         SMALLER_SHARE,
         LONGER_IDLE_TIME,
