@@ -5,9 +5,12 @@ import static io.tollgate.kafka.heap.Simulation.DAY;
 import static io.tollgate.kafka.heap.Simulation.HOUR;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
+import io.tollgate.kafka.heap.state.IdleFile;
+import io.tollgate.kafka.pack.PackedEntry;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
@@ -22,7 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;
 
 /**
- * The scenarios of {@code make test-schedules}. Each has more state than the last resort allows,
+ * The scenarios of {@code make test-schedules}. Most have more state than the last resort allows,
  * and enough of it may go without harm. Keep them tiny, or a scheduler will not find the one bad
  * order. Each needs a row in scripts/plant-faults.
  */
@@ -175,13 +178,52 @@ public final class HeapRaces {
         broker.assertPromises();
     }
 
+    /** A clock is saved, while Kafka truncates its log and active producers get the offsets. */
+    public static void savedClock() {
+        TinyBroker broker = new TinyBroker();
+        try (FakeDisk disk = new FakeDisk()) {
+            FakeLog clicks = logWithSaveDue(broker, disk);
+            Executable kafka = () -> {
+                broker.truncate(clicks);
+                disk.newEpoch(clicks);
+                broker.addPacked(clicks, 5, 0);
+            };
+            race(broker.machine::runBackground, kafka);
+
+            PackedEntry active = clicks.packedEntries().findAny().orElseThrow();
+            assertEquals(0, clicks.in(new FakeMachine().budget()).idleMs(active), "idle after a crash");
+        }
+    }
+
+    /** Kafka closes a log and deletes its files, while its clock is saved. */
+    public static void deletion() {
+        TinyBroker broker = new TinyBroker();
+        try (FakeDisk disk = new FakeDisk()) {
+            FakeLog clicks = logWithSaveDue(broker, disk);
+            Path file = clicks.directory.resolve(IdleFile.NAME);
+            Executable kafka = () -> {
+                broker.budget.events().closed(broker.tracked(clicks));
+                Files.deleteIfExists(file);
+            };
+            race(broker.machine::runBackground, kafka);
+            assertFalse(Files.exists(file), "a file was written after its log had closed");
+        }
+    }
+
+    private static FakeLog logWithSaveDue(TinyBroker broker, FakeDisk disk) {
+        FakeLog clicks = broker.log("clicks");
+        disk.add(clicks);
+        broker.addPacked(clicks, 110, HOUR);
+        broker.letBecomeIdle(clicks);
+        broker.tick();
+        assertTrue(broker.tracked(clicks).savedClock().isDue());
+        return clicks;
+    }
+
     /** The directory of one log. */
     private record Folder(TinyBroker broker, FakeLog log) implements Closeable {
         Folder {
-            // Each schedule syncs several files.
-            Path memory = Path.of("/dev/shm");
-            Path parent = Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));
-            log.directory = assertDoesNotThrow(() -> Files.createTempDirectory(parent, "race"));
+            log.directory = assertDoesNotThrow(() -> Files.createTempDirectory(FakeDisk.fastFolder(), "race"));
         }
 
         private Path snapshot(long offset) {
