@@ -101,6 +101,7 @@ fn files_without_a_snapshot_are_no_finding() {
         &Header { id: 2, ..unused }.with_rows(&[]),
     );
     log.write(PARTITION, "tollgate.tmp", b"TGP");
+    log.write(PARTITION, "tollgate.idle", include_bytes!("../../../tests/compat/idle-1/tollgate.idle"));
     fs::write(log.0.join("tollgate.packed"), "").unwrap();
     assert_eq!(advise(&log).0, json!([0, 3, {}]));
 }
