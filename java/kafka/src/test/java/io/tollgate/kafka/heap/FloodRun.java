@@ -56,6 +56,8 @@ final class FloodRun implements AutoCloseable {
     private static final double LEAST_PACKED = 0.125;
     /** Beside fixed state, step 1 begins so far below step 2. */
     private static final double BEFORE_STEP_2 = 1.0 / 16;
+    /** A topic with no more than this loses nothing by timestamps while fuller ones have more. */
+    private static final double SMALL_TOPIC = 1.0 / 16;
     /** A cut goes so far below its threshold. */
     private static final double CUT_BELOW = 1.0 / 16;
     /** The plan follows each kind of state in steps of a 64th. */
@@ -435,7 +437,7 @@ final class FloodRun implements AutoCloseable {
         assertTrue(state <= most, "a copy has brought the state to " + state + " budgets");
     }
 
-    /** The quiet topic has lost an entry, so no fuller one may have history left to give. */
+    /** The quiet topic has lost an entry, so only small topics may have history left. */
     private void checkThatHistoryWentFirst() {
         long idleBeforeMs = broker.machine.wallMs() - minIdleMs;
         copied.forEach((log, records) -> {
@@ -443,7 +445,13 @@ final class FloodRun implements AutoCloseable {
             long history = log.packedEntries()
                     .filter(entry -> ofLeader.contains(entry) && entry.lastTimeMs() < idleBeforeMs)
                     .count();
-            assertTrue(history <= quiet.get(0).added, "a quiet topic pays for " + history + " entries of history");
+            long ofTopic = broker.logs.stream()
+                    .filter(other -> other.topic().equals(log.topic()))
+                    .mapToLong(FakeLog::packedBytes)
+                    .sum();
+            assertTrue(
+                    history <= quiet.get(0).added || ofTopic <= SMALL_TOPIC * budgetBytes,
+                    "a quiet topic pays for " + history + " entries of history");
         });
     }
 

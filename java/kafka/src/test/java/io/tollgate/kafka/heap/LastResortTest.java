@@ -214,6 +214,20 @@ class LastResortTest extends Simulation {
         assertEquals(0, broker.jmx("ForgottenEarly"));
     }
 
+    @Test
+    void a_small_mirrored_topic_that_was_behind_does_not_pay_for_a_flood() {
+        FakeLog mirror = follower("mirror");
+        broker.recordsAheadMs = -HOUR;
+        fill(mirror, 0, BUDGET / 20);
+        broker.recordsAheadMs = 0;
+        broker.catchUp(mirror, broker.history(1, 0, 1));
+
+        fill(follower("flooded"), 0, 3 * BUDGET);
+        idle(MINUTE);
+        assertTrue(broker.jmx("ForgottenEarly") > 0);
+        assertEquals(BUDGET / 20 + 1, mirror.entries());
+    }
+
     /** A snapshot has its entries in the order of a hash map. */
     private FakeLog load(String topic, int size) {
         FakeLog log = new FakeLog(topic);

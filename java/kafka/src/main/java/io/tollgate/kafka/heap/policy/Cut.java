@@ -22,7 +22,9 @@ public record Cut(long plainUpTo, long transactionalUpTo) {
         EXPIRED,
         /** Idle ones without transactions, unless their topic is compacted. */
         IDLE_PLAIN,
-        /** Idle ones and the history that a replica has copied. Transactional producers go last. */
+        /** All that the broker has measured as idle. Transactional producers go last. */
+        IDLE_MEASURED,
+        /** Also the history of a replica that was behind, whose timestamps suggest it is idle. */
         IDLE,
         /**
          * Active ones, too. The kind with more entries pays. Otherwise a flood of transactional

@@ -40,6 +40,7 @@ public record LogView(
         return switch (scope) {
             case EXPIRED -> false;
             case IDLE_PLAIN -> !isCompacted && idle != null && idle.covers(entry) && !entry.isTransactional();
+            case IDLE_MEASURED -> idle != null && idle.covers(entry);
             case IDLE -> isIdle(entry);
             case ACTIVE -> true;
         };
@@ -53,6 +54,7 @@ public record LogView(
         return switch (scope) {
             case EXPIRED -> false;
             case IDLE_PLAIN -> !isCompacted && idle != null && idle.mayCoverPlain(part);
+            case IDLE_MEASURED -> idle != null && idle.mayCover(part);
             case IDLE -> idle != null && idle.mayCover(part) || history != null && history.mayCover(part);
             case ACTIVE -> true;
         };

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap.steps;
 
+import io.tollgate.kafka.heap.policy.Cut.Scope;
 import io.tollgate.kafka.heap.policy.Plan.Rung;
 import io.tollgate.kafka.heap.policy.WaterLevel;
 import io.tollgate.kafka.heap.state.LogView;
@@ -13,11 +14,12 @@ import java.util.stream.IntStream;
 /**
  * What one rung frees in one log.
  *
+ * @param scope the rung's, or a narrower one in a small topic
  * @param log an index into the views
  * @param viewedBytes what the log's view had
  * @param keptBytes what is left of that after this rung and the milder ones
  */
-record Eviction(Rung rung, int log, long viewedBytes, long keptBytes) {
+record Eviction(Rung rung, Scope scope, int log, long viewedBytes, long keptBytes) {
     /**
      * A pure function. It credits each rung with the most that it could free, so a harsher one gets
      * only what the milder ones cannot free.
@@ -26,22 +28,24 @@ record Eviction(Rung rung, int log, long viewedBytes, long keptBytes) {
      * only on what each topic holds, not on what is idle. So a quiet topic loses nothing, until its
      * idle entries are all that stands between the flood and a greater harm.
      *
+     * @param smallTopicBytes a rung that spares no topic takes from one with at most these bytes
+     *     only what was measured as idle. A mirror's active producers have old timestamps, too
      * @return in the order of harm, and within a rung the fullest topics first
      */
-    static List<Eviction> decide(List<LogView> views, List<Rung> ladder) {
+    static List<Eviction> decide(List<LogView> views, List<Rung> ladder, long smallTopicBytes) {
         long[] left =
                 views.stream().mapToLong(view -> view.packed().heapBytes()).toArray();
         List<Eviction> evictions = new ArrayList<>();
         for (Rung rung : ladder) {
             if (Arrays.stream(left).sum() > rung.room().bytes()) {
-                evictions.addAll(ofRung(rung, views, left));
+                evictions.addAll(ofRung(rung, views, left, smallTopicBytes));
             }
         }
         return evictions;
     }
 
     /** @param left the bytes of each log, from which this subtracts what the rung frees */
-    private static List<Eviction> ofRung(Rung rung, List<LogView> views, long[] left) {
+    private static List<Eviction> ofRung(Rung rung, List<LogView> views, long[] left, long smallTopicBytes) {
         List<Topic> topics = fullestFirst(views, left);
         long[] topicBytes = topics.stream().mapToLong(Topic::bytes).toArray();
         long topicLevel =
@@ -50,16 +54,18 @@ record Eviction(Rung rung, int log, long viewedBytes, long keptBytes) {
 
         List<Eviction> evictions = new ArrayList<>();
         for (Topic topic : topics) {
+            boolean isBystander = !rung.sparesSmallTopics() && topic.bytes <= smallTopicBytes;
+            Scope scope = isBystander && rung.scope() == Scope.IDLE ? Scope.IDLE_MEASURED : rung.scope();
             long level = WaterLevel.of(
                     topic.logs.stream().mapToLong(log -> left[log]).toArray(), topicLevel);
             for (int log : topic.logs) {
                 long viewed = views.get(log).packed().heapBytes();
                 long kept = Math.max(level, left[log] - excess);
                 if (kept < left[log]) {
-                    kept = Math.max(kept, viewed - views.get(log).evictableBytes(rung.scope()));
+                    kept = Math.max(kept, viewed - views.get(log).evictableBytes(scope));
                 }
                 if (kept < left[log]) {
-                    evictions.add(new Eviction(rung, log, viewed, kept));
+                    evictions.add(new Eviction(rung, scope, log, viewed, kept));
                     excess -= left[log] - kept;
                     left[log] = kept;
                 }

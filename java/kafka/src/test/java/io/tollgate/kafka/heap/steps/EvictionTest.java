@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 @TestInstance(Lifecycle.PER_CLASS)
 class EvictionTest {
     private static final int SPAN = 1_000;
+    private static final long SMALL_TOPIC_BYTES = 1_000;
 
     private record Drawn(long seed, List<LogView> views, List<Rung> ladder, List<Eviction> evictions) {}
 
@@ -51,7 +53,7 @@ class EvictionTest {
                 new Rung(Scope.IDLE, true, room(limits[1])),
                 new Rung(Scope.IDLE, false, room(limits[1])),
                 new Rung(Scope.ACTIVE, true, room(limits[2])));
-        return new Drawn(seed, views, ladder, Eviction.decide(views, ladder));
+        return new Drawn(seed, views, ladder, Eviction.decide(views, ladder, SMALL_TOPIC_BYTES));
     }
 
     private static Room room(long bytes) {
@@ -96,11 +98,18 @@ class EvictionTest {
         }
     }
 
-    /** What the logs would take if all entries within the scope went. */
-    private static long bytesWithout(Scope scope, Drawn drawn) {
+    private static long bytesOfTopic(LogView log, Drawn drawn) {
+        return drawn.views.stream()
+                .filter(view -> view.topic().equals(log.topic()))
+                .mapToLong(view -> view.packed().heapBytes())
+                .sum();
+    }
+
+    /** What the logs would take if all entries within each log's scope went. */
+    private static long bytesWithout(Function<LogView, Scope> scopeOf, Drawn drawn) {
         return drawn.views.stream()
                 .map(view -> Entries.of(view.packed()).stream()
-                        .filter(view.evictable(scope).negate())
+                        .filter(view.evictable(scopeOf.apply(view)).negate())
                         .toList())
                 .mapToLong(left -> PackedEntries.EMPTY.with(left).heapBytes())
                 .sum();
@@ -122,12 +131,31 @@ class EvictionTest {
                 .map(Eviction::rung)
                 .distinct()
                 .forEach(rung -> {
-                    Scope milder = rung.scope() == Scope.ACTIVE ? Scope.IDLE : Scope.EXPIRED;
+                    Function<LogView, Scope> milder =
+                            view -> rung.scope() == Scope.ACTIVE ? idleIn(view, drawn) : Scope.EXPIRED;
                     assertTrue(
                             rung.scope() == Scope.EXPIRED
                                     || bytesWithout(milder, drawn) > rung.room().bytes(),
                             rung.toString());
                 }));
+    }
+
+    /** The milder rungs may leave a large topic small, and its history then stays. */
+    private static Scope idleIn(LogView log, Drawn drawn) {
+        long left = 0;
+        for (int index = 0; index < drawn.views.size(); index++) {
+            if (drawn.views.get(index).topic().equals(log.topic())) {
+                left += keptByFirstThreeRungs(index, drawn);
+            }
+        }
+        return left > SMALL_TOPIC_BYTES ? Scope.IDLE : Scope.IDLE_MEASURED;
+    }
+
+    private static long keptByFirstThreeRungs(int log, Drawn drawn) {
+        return drawn.evictions.stream()
+                .filter(one -> one.log() == log && drawn.ladder.indexOf(one.rung()) < 3)
+                .mapToLong(Eviction::keptBytes)
+                .reduce(drawn.views.get(log).packed().heapBytes(), Math::min);
     }
 
     @Test
@@ -151,11 +179,7 @@ class EvictionTest {
         forEachSeed(drawn -> {
             long topics = drawn.views.stream().map(LogView::topic).distinct().count();
             for (Eviction eviction : drawn.evictions) {
-                long ofTopic = drawn.views.stream()
-                        .filter(view -> view.topic()
-                                .equals(drawn.views.get(eviction.log()).topic()))
-                        .mapToLong(view -> view.packed().heapBytes())
-                        .sum();
+                long ofTopic = bytesOfTopic(drawn.views.get(eviction.log()), drawn);
                 assertTrue(!eviction.rung().sparesSmallTopics()
                         || ofTopic > eviction.rung().room().target() / topics);
             }
@@ -172,7 +196,7 @@ class EvictionTest {
             assertTrue(bytes <= drawn.ladder.get(4).room().bytes() || !drawn.evictions.isEmpty());
             for (Eviction eviction : drawn.evictions) {
                 LogView view = drawn.views.get(eviction.log());
-                Scope scope = eviction.rung().scope();
+                Scope scope = eviction.scope();
                 Cut cut = Cut.of(scope, view.packed().blocks(), view.evictable(scope), 1);
                 assertTrue(Entries.of(view.packed()).stream()
                         .anyMatch(view.evictable(scope).and(cut::takes)));
