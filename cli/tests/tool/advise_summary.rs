@@ -107,6 +107,21 @@ fn the_advice_on_quotas_agrees_with_the_summary_about_a_likely_leak() {
 }
 
 #[test]
+fn no_topic_is_blamed_for_a_leak_that_spreads_over_many() {
+    let log = LogDir::new(directory("spread"), 1);
+    for tenant in 0..50 {
+        let own: Vec<Batch> = (0..220).map(|n| batch(tenant * 1_000 + n, 0, START_MS + 35 * n)).collect();
+        log.segment(&format!("tenant{tenant}-0"), 0, &own);
+    }
+    let text = summary(&log, &["--heap", "512m"]);
+    assert_says(
+        &text,
+        &["New entries keep coming, spread over many topics.", "They are spread over 50 topics."],
+    );
+    assert!(!text.contains("tenant"), "{text}");
+}
+
+#[test]
 fn a_deployment_at_the_end_of_a_log_is_no_flood() {
     let old = (0..=24).map(|hour| batch(9_000, 5, START_MS + hour * HOUR_MS));
     let deployed = (0..900).map(|id| batch(id, 0, START_MS + 24 * HOUR_MS));

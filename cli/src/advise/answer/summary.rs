@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Answer, QUOTA_RISK};
-use crate::advise::forecast::Forecast;
+use crate::advise::forecast::{Forecast, TopTopic};
 use crate::advise::quota::Leak;
 use crate::advise::times::HOUR_MS;
 use crate::advise::STATUS;
@@ -68,7 +68,11 @@ impl Answer {
         let leaks = self.recommendation.as_ref().map_or(&[][..], |recommended| &recommended.leaks);
         let verdict = match growing_topic {
             _ if !leaks.is_empty() => self.proven(leaks),
-            Some(topic) => format!(
+            Some(TopTopic::Spread) => {
+                "likely. New entries keep coming, spread over many topics. Let each client reuse one producer."
+                    .to_owned()
+            }
+            Some(TopTopic::Named(topic)) => format!(
                 "likely. New entries keep coming, and {topic} has most new producer IDs. Let each client there \
                  reuse one producer."
             ),
@@ -114,17 +118,20 @@ impl Answer {
         for partition in &self.partitions {
             *of_topics.entry(&partition.topic).or_default() += partition.measured.entries;
         }
+        let topics = of_topics.values().filter(|own| **own > 0).count();
         let fullest = of_topics.into_iter().max_by_key(|(_, own)| *own).filter(|_| entries > 0);
         let Some((topic, own)) = fullest else { return "the broker keeps no producer IDs.".to_owned() };
+        let place = match TopTopic::of(topic, own, entries) {
+            TopTopic::Named(topic) => format!("{topic} has {} of them", share(own, entries)),
+            TopTopic::Spread => format!("They are spread over {topics} topics"),
+        };
         let Forecast { new_entries_per_hour, measured_ms, .. } = self.forecast;
         format!(
-            "{} in {} {}: {} unpacked. {topic} has {} of them. The next lines assume {} new entries per hour, as in the \
-             last {}.",
+            "{} in {} {}: {} unpacked. {place}. The next lines assume {} new entries per hour, as in the last {}.",
             count(self.total.counts.alive, "producer ID"),
             thousands(entries),
             if entries == 1 { "entry" } else { "entries" },
             heap_size(self.total.heap_bytes),
-            share(own, entries),
             thousands(new_entries_per_hour),
             about(measured_ms)
         )

@@ -44,9 +44,9 @@ pub struct Forecast {
     pub refuses_entries_in_ms: Option<u64>,
     pub refuses_transactional_ids_in_ms: Option<u64>,
     pub forgets_active_in_ms: Option<u64>,
-    /// If the entries keep growing: the topic with most new producer IDs.
+    /// If the entries keep growing: where the new producer IDs are.
     #[serde(skip)]
-    pub growing_topic: Option<String>,
+    pub growing_topic: Option<TopTopic>,
     #[serde(skip)]
     pub has_growing_ids: bool,
     /// The heap of `peak_entries`.
@@ -57,6 +57,23 @@ pub struct Forecast {
     past_step: Step,
     #[serde(skip)]
     idle_kept_ms: Option<u64>,
+}
+
+/// The topic that has most of some entries or producer IDs.
+pub enum TopTopic {
+    Named(String),
+    /// No topic has a quarter. The fullest one may then be healthy, so the agent names none either.
+    Spread,
+}
+
+impl TopTopic {
+    pub fn of(topic: &str, own: u64, all: u64) -> Self {
+        if own * 4 >= all {
+            Self::Named(topic.to_owned())
+        } else {
+            Self::Spread
+        }
+    }
 }
 
 /// The state of all kinds, at any later time.
@@ -174,11 +191,12 @@ impl Forecast {
         for producer in census.scan.producers.iter().filter(|it| it.is_new() && it.first_data_s >= since_s) {
             *new_ids.entry((producer.topic, producer.is_transactional)).or_default() += 1;
         }
+        let all = new_ids.values().sum();
         match new_ids.into_iter().max_by_key(|(_, ids)| *ids) {
             // Such a client needs the other cure, whichever broker keeps its IDs.
             Some(((_, true), _)) => self.has_growing_ids = true,
-            Some(((topic, false), _)) => {
-                self.growing_topic = Some(census.scan.topics[topic as usize].clone());
+            Some(((topic, false), ids)) => {
+                self.growing_topic = Some(TopTopic::of(&census.scan.topics[topic as usize], ids, all));
             }
             None => {}
         }
