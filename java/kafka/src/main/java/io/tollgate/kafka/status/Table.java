@@ -27,11 +27,19 @@ final class Table {
         for (Row row : rows) {
             table.append(line(cells(row), widths));
             table.append(detail("error:", row.error()));
-            table.append(detail("topic:", row.reading().text("HeapTopTopic")));
+            table.append(detail("topic:", topic(row.reading())));
             table.append(detail("client:", row.reading().text("HeapTopClient")));
             table.append(detail("next:", row.next() == null ? "Nothing to do." : row.next()));
         }
         return table.toString();
+    }
+
+    /** Returns null if the broker has no state that belongs to topics. */
+    private static String topic(Reading reading) {
+        String topic = reading.text("HeapTopTopic");
+        String kind = reading.text("HeapTopKind");
+        boolean isInTopics = "entries".equals(kind) || "open transactions".equals(kind);
+        return topic == null && isInTopics ? "none stands out: the " + kind + " are spread over several topics" : topic;
     }
 
     private static List<String> cells(Row row) {

@@ -8,6 +8,7 @@ import io.tollgate.kafka.heap.FakeRequests.Sender;
 import java.util.List;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Whom the lines about the heap name, if a neighbour brings many producer IDs and little state. */
@@ -65,6 +66,17 @@ class NamingTest extends Simulation {
         idle(MINUTE);
         assertHas("8\\d % of the entries are in topic wide", lines(PACKS).get(0));
         assertEquals("wide", broker.budget.situation.topTopic());
+    }
+
+    @Test
+    void a_healthy_topic_is_not_blamed_for_a_leak_that_spreads_over_many() {
+        fill(narrow.get(0), 0, UNPACKED / 10);
+        List<FakeLog> tenants =
+                IntStream.range(0, 40).mapToObj(n -> log("tenant-" + n)).toList();
+        String line = until(PACKS, second -> start(1, EXPORT, tenants));
+        assertHas("No topic stands out: the entries are spread over 41 topics\\. ", line);
+        assertFalse(line.contains("narrow"), line);
+        assertEquals("", budget.situation.topTopic());
     }
 
     @Test

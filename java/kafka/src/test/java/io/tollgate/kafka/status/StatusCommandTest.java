@@ -192,6 +192,12 @@ class StatusCommandTest {
     }
 
     @Test
+    void a_leak_without_a_top_topic_is_called_spread() throws Exception {
+        Run.status(broker("HeapTopTopic HeapTopKind=entries"))
+                .assertSays(0, "topic: none stands out: the entries are spread over several topics");
+    }
+
+    @Test
     void a_variable_that_is_not_set_is_never_ok() throws Exception {
         Run.status(broker(""), "").assertSays(3, "an argument is empty");
         Run.status("-h", "--port", "1").assertSays(3, "-h needs a value");

@@ -54,11 +54,20 @@ public final class StepMessages {
         };
     }
 
+    /**
+     * Returns the topic that holds most, if that is enough to blame it. Beside a leak that spreads
+     * over many topics, the fullest one is often healthy.
+     */
     static Optional<String> heaviest(Map<String, Long> heldByTopic) {
+        long all = sum(heldByTopic);
         return heldByTopic.entrySet().stream()
-                .filter(topic -> topic.getValue() > 0)
                 .max(Map.Entry.comparingByValue())
+                .filter(topic -> all > 0 && Portion.exact(topic.getValue(), all).explainsEnough())
                 .map(Map.Entry::getKey);
+    }
+
+    private static long sum(Map<String, Long> heldByTopic) {
+        return heldByTopic.values().stream().mapToLong(Long::longValue).sum();
     }
 
     static boolean standsOut(Share share, long all) {
@@ -80,13 +89,15 @@ public final class StepMessages {
         return "producer state is at " + percent + " % of its limit";
     }
 
-    /** The topic that holds most of a kind. */
+    /** Returns a sentence that names the topic with most of a kind, or says that it is spread. */
     static String holder(Kind kind, Map<String, Long> heldByTopic) {
-        long all = heldByTopic.values().stream().mapToLong(Long::longValue).sum();
+        long all = sum(heldByTopic);
+        long topics = heldByTopic.values().stream().filter(held -> held > 0).count();
+        String spread = topics == 0 ? "" : ": the " + nameOf(kind) + " are spread over " + topics + " topics";
         return heaviest(heldByTopic)
                 .map(topic -> percent(heldByTopic.get(topic), all) + " of the " + nameOf(kind) + " are in topic "
                         + topic + ".")
-                .orElse("No topic stands out.");
+                .orElse("No topic stands out" + spread + ".");
     }
 
     /**
