@@ -6,8 +6,9 @@
 # matches everything. If the file has no rules yet, end them with "- pattern: '.*'", to keep its
 # other metrics.
 #
-# Add the object names only if the file has includeObjectNames. Without that list, the exporter
-# reads all beans. With it, only those in the list: ours alone would switch off all other metrics.
+# Add the object names only if the file has includeObjectNames, or the older whitelistObjectNames.
+# Add them to that list. Without a list, the exporter reads all beans. With one, only those in the
+# list: ours alone would switch off all other metrics.
 #
 # Kafka quotes some user names in JMX with ObjectName.quote: they get quotation marks, \ before each
 # \ " * and ?, and \n for a line break. The rules remove the quotation marks. The backslashes stay
