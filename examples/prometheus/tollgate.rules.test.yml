@@ -427,6 +427,7 @@ tests:
       - { series: 'tollgate_heap_step_taken{job="kafka", instance="full"}', values: '3x20 stale' }
       - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="full"}', values: '0+9x20 stale' }
       - { series: 'up{job="kafka", instance="idle"}', values: '1x20 0x99' }
+      - { series: 'tollgate_mode{job="kafka", instance="idle", mode="enforce"}', values: '1x20 stale' }
       - { series: 'tollgate_heap_step_taken{job="kafka", instance="idle"}', values: '1x20 stale' }
       - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="idle"}', values: '900x20 stale' }
       - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="idle"}', values: '600x20 stale' }
@@ -436,6 +437,7 @@ tests:
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="off"}', values: '2000000+9x20 stale' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="off", area="heap"}', values: '1000000000x20 stale' }
       - { series: 'up{job="kafka", instance="healthy"}', values: '1x20 0x99' }
+      - { series: 'tollgate_mode{job="kafka", instance="healthy", mode="enforce"}', values: '1x20 stale' }
       - { series: 'tollgate_heap_limit_percent{job="kafka", instance="healthy"}', values: '5x20 stale' }
     promql_expr_test:
       # Each fires in all of these 90 minutes, and under one set of labels.

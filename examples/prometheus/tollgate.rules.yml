@@ -1,65 +1,255 @@
-# Alerts for Tollgate. docs/metrics.md lists them, and docs/troubleshooting.md says what to do.
-# Name the job of the brokers kafka, or change it here. docs/settings.md says how to change a
-# setting that begins with producer.id.quota: most of them need a restart.
+# Recording rules and alerts for Tollgate. The dashboard needs the recording rules, too.
+# docs/metrics.md lists the alerts, and docs/troubleshooting.md says what to do. docs/settings.md
+# says how to change a setting that begins with producer.id.quota: most of them need a restart.
 #
-# A broker with a full heap stops answering scrapes. So each alert about the heap begins with a
-# term that keeps it firing while `up` is 0.
+# Keep all rules in one group and in this order, because each reads the results of those above it.
+# Some also read their own last result, so evaluate them more often than every five minutes.
+#
+# A broker is the same broker as long as its labels job, namespace and instance are the same. It
+# needs no namespace. Other labels, such as a pod's node, may change.
 groups:
   - name: tollgate
     rules:
-      # The main alert. It begins at 70 %, and ends below 40 % or after three days below 70 %. So
-      # no restart, pause or weekend raises it anew. It has no `for`, because a flood can be fast.
-      - alert: TollgateNearLimit
+      # 1. Which targets are brokers, and which of them are silent.
+
+      # Controllers have neither metric. `up` cannot tell: an exporter can outlive its broker.
+      - record: instance:tollgate_broker:answering
+        expr: group without (mode) (kafka_server_replicamanager_produceridcount or tollgate_mode)
+
+      # A broker stays known until its target has been gone for ten minutes, or until something
+      # else has answered in its place for six hours. A broker can take hours to start.
+      - record: instance:tollgate_broker:known
         expr: >-
-          last_over_time(tollgate_heap_limit_percent[1d]) and on (job, instance) up == 0
-            and on (job, instance) ALERTS{alertname="TollgateNearLimit", alertstate="firing"}
-          or max_over_time(tollgate_heap_limit_percent[30m]) >= 40
-          and max_over_time(tollgate_heap_limit_percent[3d]) >= 70
-          and on (job, instance) (
-            max_over_time(tollgate_heap_limit_percent[30m]) >= 70 or ALERTS{alertname="TollgateNearLimit"})
+          instance:tollgate_broker:answering
+          or on (job, namespace, instance) instance:tollgate_broker:known
+            and on (job, namespace, instance) last_over_time(up[10m])
+            and on (job, namespace, instance) (
+              last_over_time(instance:tollgate_broker:answering[6h])
+              or min_over_time(up[10m]) == 0
+              or max_over_time(jmx_scrape_error[10m]) == 1)
+
+      # The job kafka also counts controllers, and brokers that have never answered.
+      - record: instance:tollgate_broker:silent
+        expr: >-
+          (instance:tollgate_broker:known
+            or on (job, namespace, instance) (up{job="kafka"} == 0 or jmx_scrape_error{job="kafka"} == 1))
+          unless on (job, namespace, instance) instance:tollgate_broker:answering
+
+      # A silent broker counts only if it had lacked the agent for five minutes, because the
+      # agent's metrics are also missing for a moment at startup and shutdown.
+      - record: instance:tollgate_broker:without_agent
+        expr: >-
+          up == 1
+            and on (job, namespace, instance) instance:tollgate_broker:answering
+            unless on (job, namespace, instance) tollgate_mode
+          or instance:tollgate_broker:without_agent
+            and instance:tollgate_broker:without_agent offset 5m
+            and instance:tollgate_broker:silent
+
+      # The job kafka needs the agent, and so does a cluster that had it within the last day.
+      - record: instance:tollgate_broker:needs_agent
+        expr: >-
+          instance:tollgate_broker:known{job="kafka"}
+          or instance:tollgate_broker:known and on (job, namespace) last_over_time(tollgate_mode[1d])
+
+      # 2. The last values. A broker with a full heap stops answering, so a silent broker keeps its
+      # values, and with them its alerts. A broker that answers has only its current values.
+      # last_over_time bridges a scrape that fails while Prometheus evaluates this group.
+
+      # This rule has no range, which would also bring back the mode before a switch.
+      - record: instance:tollgate_mode:last
+        expr: >-
+          tollgate_mode
+          or ignoring (mode) instance:tollgate_mode:last
+            and ignoring (mode) instance:tollgate_broker:known
+            unless ignoring (mode) kafka_server_replicamanager_produceridcount
+      - record: instance:tollgate_heap_limit_percent:last
+        expr: >-
+          tollgate_heap_limit_percent
+          or last_over_time(instance:tollgate_heap_limit_percent:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_heap_budget_bytes:last
+        expr: >-
+          tollgate_heap_budget_bytes
+          or last_over_time(instance:tollgate_heap_budget_bytes:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_heap_used_bytes:last
+        expr: >-
+          tollgate_heap_used_bytes
+          or last_over_time(instance:tollgate_heap_used_bytes:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_packed_entries:last
+        expr: >-
+          tollgate_packed_entries
+          or last_over_time(instance:tollgate_packed_entries:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_packed_bytes:last
+        expr: >-
+          tollgate_packed_bytes
+          or last_over_time(instance:tollgate_packed_bytes:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_heap_next_step_seconds:last
+        expr: >-
+          tollgate_heap_next_step_seconds
+          or last_over_time(instance:tollgate_heap_next_step_seconds:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_forgotten_idle_seconds:last
+        expr: >-
+          tollgate_forgotten_idle_seconds
+          or last_over_time(instance:tollgate_forgotten_idle_seconds:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_faults_total:last
+        expr: >-
+          tollgate_faults_total
+          or last_over_time(instance:tollgate_faults_total:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_refused_quotas:last
+        expr: >-
+          tollgate_refused_quotas
+          or last_over_time(instance:tollgate_refused_quotas:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_heap_step:last
+        expr: >-
+          tollgate_heap_step
+          or last_over_time(instance:tollgate_heap_step:last[5m]) and instance:tollgate_broker:silent
+      # An older agent lacks the first metric. It acts only in mode enforce.
+      - record: instance:tollgate_heap_step_taken:last
+        expr: >-
+          tollgate_heap_step_taken
+          or tollgate_heap_step and ignoring (mode) tollgate_mode{mode="enforce"}
+          or 0 * tollgate_heap_step
+          or last_over_time(instance:tollgate_heap_step_taken:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_forgotten_early_15m:last
+        expr: >-
+          increase(tollgate_forgotten_early_entries_total[15m]) unless instance:tollgate_broker:silent
+          or last_over_time(instance:tollgate_forgotten_early_15m:last[5m]) and instance:tollgate_broker:silent
+      # An older agent lacks the first counter. The value also stays until a broker that is back has
+      # answered twice, because increase needs two samples.
+      - record: instance:tollgate_heap_refusals_5m:last
+        expr: >-
+          (increase(tollgate_refused_for_heap_requests_total[5m]) or increase(tollgate_heap_refused_requests_total[5m]))
+            and ignoring (mode) tollgate_mode
+          or instance:tollgate_heap_refusals_5m:last and ignoring (mode) instance:tollgate_mode:last
+
+      # The next four need no agent. Change the names here if your exporter has others.
+      - record: instance:tollgate_entries:last
+        expr: >-
+          kafka_server_replicamanager_produceridcount
+          or last_over_time(instance:tollgate_entries:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_entries_per_second:last
+        expr: >-
+          deriv(kafka_server_replicamanager_produceridcount[5m])
+            and kafka_server_replicamanager_produceridcount
+          or last_over_time(instance:tollgate_entries_per_second:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_jvm_heap_max_bytes:last
+        expr: >-
+          max without (area) (jvm_memory_max_bytes{area="heap"}) and instance:tollgate_broker:answering
+          or last_over_time(instance:tollgate_jvm_heap_max_bytes:last[5m]) and instance:tollgate_broker:silent
+      - record: instance:tollgate_jvm_heap_used_bytes:last
+        expr: >-
+          max without (area) (jvm_memory_used_bytes{area="heap"}) and instance:tollgate_broker:answering
+          or last_over_time(instance:tollgate_jvm_heap_used_bytes:last[5m]) and instance:tollgate_broker:silent
+
+      # 3. What follows from these values.
+
+      # The fraction of the heap that entries can take: up to 440 bytes each, less what packing saves.
+      - record: instance:tollgate_entries:heap_ratio
+        expr: >-
+          (440 * (instance:tollgate_entries:last - instance:tollgate_packed_entries:last)
+              + instance:tollgate_packed_bytes:last
+            or 440 * instance:tollgate_entries:last)
+          / instance:tollgate_jvm_heap_max_bytes:last
+
+      # The same in four hours, if the entries grow. In mode pack, growth does no harm while the
+      # packed entries fit into the budget.
+      - record: instance:tollgate_entries:heap_ratio_in_4h
+        expr: >-
+          instance:tollgate_entries:heap_ratio
+            + 440 * 4 * 3600 * (instance:tollgate_entries_per_second:last > 0) / instance:tollgate_jvm_heap_max_bytes:last
+          unless (instance:tollgate_packed_bytes:last < instance:tollgate_heap_budget_bytes:last
+            and ignoring (mode) instance:tollgate_mode:last{mode="pack"})
+
+      # The fraction of the heap that all producer state takes. Without a budget, only entries count.
+      - record: instance:tollgate_state:heap_ratio
+        expr: >-
+          (instance:tollgate_heap_used_bytes:last > 0) / instance:tollgate_jvm_heap_max_bytes:last
+          or instance:tollgate_entries:heap_ratio
+
+      # Brokers whose heap the agent bounds. It limits the packed state itself, and keeps the rest
+      # below 2.5 times the budget.
+      - record: instance:tollgate_heap:bounded
+        expr: >-
+          (instance:tollgate_heap_used_bytes:last - instance:tollgate_packed_bytes:last
+            or instance:tollgate_heap_used_bytes:last) < 2.5 * instance:tollgate_heap_budget_bytes:last
+          and ignoring (mode) instance:tollgate_mode:last{mode="enforce"}
+
+      # Brokers without a budget, or with more state than their mode can handle.
+      - record: instance:tollgate_heap:unprotected
+        expr: >-
+          instance:tollgate_heap_budget_bytes:last == 0
+          or (instance:tollgate_heap_used_bytes:last > instance:tollgate_heap_budget_bytes:last
+            unless ignoring (mode) instance:tollgate_mode:last{mode=~"enforce|pack"})
+          or (instance:tollgate_heap_step:last > 0 and ignoring (mode) instance:tollgate_mode:last{mode="pack"})
+
+      # The gauge's peak bridges a restart. A removed broker has one until 30 minutes after its last answer.
+      - record: instance:tollgate_heap_limit_percent:max30m
+        expr: >-
+          max_over_time(instance:tollgate_heap_limit_percent:last[30m])
+          and on (job, namespace, instance) (
+            instance:tollgate_broker:known or last_over_time(tollgate_heap_limit_percent[30m]))
+
+      # A broker is near its limit from 70 %, until it has been below 40 % for 30 minutes or below
+      # 70 % for three days. So no restart, pause or weekend raises the alert anew.
+      - record: instance:tollgate_heap:near_limit
+        expr: >-
+          instance:tollgate_heap_limit_percent:max30m >= 70
+          or instance:tollgate_heap_limit_percent:max30m >= 40
+            and on (job, namespace, instance) instance:tollgate_heap:near_limit
+            and on (job, namespace, instance) max_over_time(instance:tollgate_heap_limit_percent:last[3d]) >= 70
+
+      # Brokers whose forecast has been under three days for ten minutes. From 40 % of the limit,
+      # that outlasts the forecast and a restart, because a job that pauses there is no all-clear.
+      - record: instance:tollgate_heap:expects_harm
+        expr: >-
+          (min_over_time(instance:tollgate_heap_next_step_seconds:last[10m]) > 0
+            and max_over_time(instance:tollgate_heap_next_step_seconds:last[10m]) < 3 * 86400
+            and instance:tollgate_heap_next_step_seconds:last offset 10m
+          or instance:tollgate_heap_limit_percent:max30m >= 40
+            and on (job, namespace, instance) instance:tollgate_heap:expects_harm
+            and on (job, namespace, instance) (
+              instance:tollgate_heap:near_limit or max_over_time(instance:tollgate_heap_next_step_seconds:last[3d]) > 0))
+          unless on (job, namespace, instance) instance:tollgate_heap_step:last >= 2
+
+      # The next three are for the dashboard, and have only brokers that answer. Only mode enforce
+      # refuses requests.
+      - record: instance:tollgate_refused_for_heap:increase5m
+        expr: >-
+          instance:tollgate_heap_refusals_5m:last and ignoring (mode) tollgate_mode{mode="enforce"}
+          or 0 * tollgate_heap_refused_requests_total
+      - record: instance:tollgate_refused_for_quota:increase5m
+        expr: >-
+          (increase(tollgate_refused_for_quota_requests_total[5m]) or increase(tollgate_throttled_requests_total[5m]))
+            and ignoring (mode) tollgate_mode{mode="enforce"}
+          or 0 * tollgate_throttled_requests_total
+      # The other modes let throttled producer IDs pass.
+      - record: instance:tollgate_new_producer_ids:rate5m
+        expr: >-
+          rate(tollgate_admitted_producer_ids_total[5m]) + rate(tollgate_throttled_requests_total[5m])
+            and ignoring (mode) tollgate_mode{mode!="enforce"}
+          or rate(tollgate_admitted_producer_ids_total[5m]) and ignoring (mode) tollgate_mode
+
+      # 4. The alerts.
+
+      # The main alert. It has no `for`, because a flood can be fast.
+      - alert: TollgateNearLimit
+        expr: instance:tollgate_heap:near_limit
         labels: { severity: warning }
         annotations:
           summary: "Producer state on {{ $labels.instance }} has reached {{ $value }} % of its limit"
           description: "At 100 %, Tollgate in mode enforce forgets idle producers or refuses new ones. A late retry can then write a duplicate, and refused messages can fail. Run 'java -jar tollgate-kafka-agent.jar status' on that broker, or give it the broker's JMX_PORT, which is not the port in this alert. It names the topic, the fix and where to find the client (docs/status.md)."
 
-      # The next two alerts need only the exporter, and no agent. An entry takes up to 440 bytes,
-      # less what packing saves. They leave out brokers whose heap the agent bounds: it limits the
-      # packed state itself, and keeps the rest below 2.5 times the budget. In mode pack, the second is
-      # silent while the packed entries fit into the budget.
+      # The next two alerts need only the exporter, and no agent.
       - alert: TollgateProducerIdsFillHeap
-        expr: >-
-          max by (job, instance) (up == 0)
-            and on (job, instance) ALERTS{alertname="TollgateProducerIdsFillHeap", alertstate="firing"}
-          or (440 * kafka_server_replicamanager_produceridcount
-            - on (job, instance) (440 * tollgate_packed_entries - tollgate_packed_bytes
-              or on (job, instance) 0 * kafka_server_replicamanager_produceridcount))
-          / on (job, instance) jvm_memory_max_bytes{area="heap"} > 0.5
-          unless on (job, instance) (
-            (tollgate_heap_used_bytes - tollgate_packed_bytes or tollgate_heap_used_bytes)
-              < 2.5 * tollgate_heap_budget_bytes
-            and on (job, instance) tollgate_mode{mode="enforce"})
+        expr: instance:tollgate_entries:heap_ratio > 0.5 unless instance:tollgate_heap:bounded
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "Producer IDs take up to {{ if $value }}{{ $value | humanizePercentage }}{{ else }}all{{ end }} of the heap of {{ $labels.instance }}"
+          summary: "Producer IDs take up to {{ $value | humanizePercentage }} of the heap of {{ $labels.instance }}"
           description: "Tollgate does not bound them on this broker. A restart alone does not help: the broker loads them again. Follow docs/out-of-memory.md."
 
       - alert: TollgateProducerIdsGrowing
-        expr: >-
-          max by (job, instance) (up == 0)
-            and on (job, instance) ALERTS{alertname="TollgateProducerIdsGrowing", alertstate="firing"}
-          or (440 * predict_linear(kafka_server_replicamanager_produceridcount[5m], 4 * 3600)
-            - on (job, instance) (440 * tollgate_packed_entries - tollgate_packed_bytes
-              or on (job, instance) 0 * kafka_server_replicamanager_produceridcount))
-          / on (job, instance) jvm_memory_max_bytes{area="heap"} > 0.5
-          and on (job, instance) delta(kafka_server_replicamanager_produceridcount[5m]) > 0
-          unless on (job, instance) (
-            (tollgate_heap_used_bytes - tollgate_packed_bytes or tollgate_heap_used_bytes)
-              < 2.5 * tollgate_heap_budget_bytes
-            and on (job, instance) tollgate_mode{mode="enforce"})
-          unless on (job, instance) (
-            tollgate_packed_bytes < tollgate_heap_budget_bytes
-            and on (job, instance) tollgate_mode{mode="pack"})
+        expr: instance:tollgate_entries:heap_ratio_in_4h > 0.5 unless instance:tollgate_heap:bounded
         # Twice the range, so that one jump is no alert: a broker starts, or gets more partitions.
         for: 10m
         labels: { severity: warning }
@@ -70,9 +260,8 @@ groups:
       - alert: TollgatePacksProducers
         # Not the growth: a steady leak stops growing after a day, when Kafka expires as much as comes.
         expr: >-
-          last_over_time(tollgate_packed_entries[1d]) and on (job, instance) up == 0
-            and on (job, instance) ALERTS{alertname="TollgatePacksProducers", alertstate="firing"}
-          or tollgate_packed_entries > 0 and on (job, instance) tollgate_mode{mode=~"enforce|pack"}
+          instance:tollgate_packed_entries:last > 0
+          and ignoring (mode) instance:tollgate_mode:last{mode=~"enforce|pack"}
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -80,33 +269,19 @@ groups:
           description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search server.log for 'Tollgate packs producers': it names the topics and clients. Let each create one producer and reuse it. If they all do, add heap. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md)."
 
       - alert: TollgateExpectsHarm
-        # During refusals, the time is 0, and other alerts fire. From 40 % of the limit, the alert
-        # outlasts its forecast and a restart, because a job that pauses there is no all-clear.
+        # During refusals, the time is 0, and other alerts fire.
         expr: >-
-          last_over_time(tollgate_heap_next_step_seconds[1d]) and on (job, instance) up == 0
-            and on (job, instance) ALERTS{alertname="TollgateExpectsHarm", alertstate="firing"}
-          or (tollgate_heap_next_step_seconds >= 0 < 3 * 86400
-            or (last_over_time(tollgate_heap_next_step_seconds[30m])
-              and on (job, instance) ALERTS{alertname="TollgateExpectsHarm", alertstate="firing"}
-              and on (job, instance) max_over_time(tollgate_heap_limit_percent[30m]) >= 40
-              and on (job, instance) (
-                ALERTS{alertname="TollgateNearLimit"} or max_over_time(tollgate_heap_next_step[3d]) > 0)))
-          unless on (job, instance) tollgate_heap_step >= 2
+          instance:tollgate_heap_next_step_seconds:last >= 0 < 3 * 86400 unless instance:tollgate_heap_step:last >= 2
+          or last_over_time(instance:tollgate_heap_next_step_seconds:last[30m]) and instance:tollgate_heap:expects_harm
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: "Producer state on {{ $labels.instance }} reaches its next threshold {{ if lt $value 0.0 }}if it grows again{{ else }}in {{ $value | humanizeDuration }}{{ end }}"
           description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search server.log for 'Tollgate expects': it says which, and names the application and the fix (docs/troubleshooting.md)."
 
-      # The next three alerts go by what the agent has really done. An older agent lacks those
-      # metrics, so there they take tollgate_heap_step and tollgate_heap_refused_requests_total.
+      # The next three alerts go by what the agent has really done.
       - alert: TollgateForgetsIdleProducers
-        expr: >-
-          last_over_time(tollgate_forgotten_idle_seconds[1d]) and on (job, instance) up == 0
-            and on (job, instance) ALERTS{alertname="TollgateForgetsIdleProducers", alertstate="firing"}
-          or tollgate_forgotten_idle_seconds >= 0 and on (job, instance) (
-            tollgate_heap_step_taken
-            or tollgate_heap_step and on (job, instance) tollgate_mode{mode="enforce"}) == 1
+        expr: instance:tollgate_forgotten_idle_seconds:last >= 0 and instance:tollgate_heap_step_taken:last == 1
         labels: { severity: warning }
         annotations:
           summary: "Tollgate forgets producers that were idle for {{ $value | humanizeDuration }} on {{ $labels.instance }}"
@@ -114,11 +289,8 @@ groups:
 
       - alert: TollgateRefusesNewProducers
         expr: >-
-          up == 0
-            and on (job, instance) ALERTS{alertname="TollgateRefusesNewProducers", alertstate="firing"}
-          or (increase(tollgate_refused_for_heap_requests_total[5m])
-            or increase(tollgate_heap_refused_requests_total[5m])) > 0
-          and on (job, instance) tollgate_mode{mode="enforce"}
+          instance:tollgate_heap_refusals_5m:last > 0
+          and ignoring (mode) instance:tollgate_mode:last{mode="enforce"}
         labels: { severity: critical }
         annotations:
           summary: "Tollgate refuses new producers to protect the heap of {{ $labels.instance }}"
@@ -127,25 +299,14 @@ groups:
       - alert: TollgateForgetsActiveProducers
         # The step also shows what was forgotten at startup, before the first scrape. The counter
         # also shows an eviction that ended between two scrapes.
-        expr: >-
-          up == 0
-            and on (job, instance) ALERTS{alertname="TollgateForgetsActiveProducers", alertstate="firing"}
-          or (tollgate_heap_step_taken
-            or tollgate_heap_step and on (job, instance) tollgate_mode{mode="enforce"}) == 3
-          or increase(tollgate_forgotten_early_entries_total[15m]) > 0
+        expr: instance:tollgate_heap_step_taken:last == 3 or instance:tollgate_forgotten_early_15m:last > 0
         labels: { severity: critical }
         annotations:
           summary: "Tollgate forgets active producers to protect the heap of {{ $labels.instance }}"
           description: "This is the last resort. Any retry of such a producer can write a duplicate or reorder messages. Search server.log for 'Tollgate forgets active producers': it names the topics. Stop the flood, or give the broker more heap: a follower needs as much as its leaders (docs/heap.md)."
 
       - alert: TollgateHeapUnprotected
-        expr: >-
-          up == 0
-            and on (job, instance) ALERTS{alertname="TollgateHeapUnprotected", alertstate="firing"}
-          or tollgate_heap_budget_bytes == 0
-          or (tollgate_heap_used_bytes > tollgate_heap_budget_bytes
-            unless on (job, instance) tollgate_mode{mode=~"enforce|pack"})
-          or (tollgate_heap_step > 0 and on (job, instance) tollgate_mode{mode="pack"})
+        expr: instance:tollgate_heap:unprotected
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -153,7 +314,8 @@ groups:
           description: "Producer state can fill this heap. Stop the leak, or add heap. Only mode enforce with a producer.id.quota.heap.share above 0 bounds the state, but a switch can write duplicates and fail messages at once. So first run 'java -jar tollgate-kafka-agent.jar status' on that broker, and do what it says (docs/status.md)."
 
       - alert: TollgateNoMetrics
-        expr: up{job="kafka"} == 0
+        # The range is shorter than `for`, so that a broker that is removed raises no alert.
+        expr: instance:tollgate_broker:silent and on (job, namespace, instance) last_over_time(up[4m])
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -161,8 +323,7 @@ groups:
           description: "No new alert of Tollgate can fire for this node. Check that it runs, and look into its GC log: a broker whose heap is full stops answering (docs/out-of-memory.md)."
 
       - alert: TollgateNotRunning
-        # Only brokers have the second metric. The agent does nothing on a controller.
-        expr: up{job="kafka"} == 1 and on (job, instance) kafka_server_replicamanager_produceridcount unless on (job, instance) tollgate_mode
+        expr: instance:tollgate_broker:without_agent and on (job, namespace, instance) instance:tollgate_broker:needs_agent
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -185,7 +346,7 @@ groups:
           description: "Some requests may pass without a quota check. Nobody is refused for it. Report the stack trace that follows 'Tollgate internal error' in server.log."
 
       - alert: TollgateUserThrottled
-        expr: rate(tollgate_user_throttled_requests_total[5m]) > 0 and on (job, instance) tollgate_mode{mode="enforce"}
+        expr: rate(tollgate_user_throttled_requests_total[5m]) > 0 and ignoring (mode, user) tollgate_mode{mode="enforce"}
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -203,7 +364,7 @@ groups:
           description: "At 100 % it is throttled. If the load is as expected, double the user's producer_ids_rate now (docs/quotas.md)."
 
       - alert: TollgateQuotasIgnored
-        expr: tollgate_refused_quotas > 0
+        expr: instance:tollgate_refused_quotas:last > 0
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,6 +27,15 @@ class AlertsTest {
     private static final long[] FORECASTS = {-1, -1, 3 * 86_400 - 1, 3 * 86_400};
     /** In ticks. Versions of Prometheus differ in whether a range includes its first instant. */
     private static final int TOLERANCE = 8;
+    /** The two alerts, and the recording rules that they read. The others would only cost time. */
+    private static final Set<String> RULES = Set.of(
+            "instance:tollgate_heap_limit_percent:last",
+            "instance:tollgate_heap_next_step_seconds:last",
+            "instance:tollgate_heap_limit_percent:max30m",
+            "instance:tollgate_heap:near_limit",
+            "instance:tollgate_heap:expects_harm",
+            "TollgateNearLimit",
+            "TollgateExpectsHarm");
 
     @Test
     void the_model_fires_for_as_long_as_the_rules(@TempDir Path folder) throws Exception {
@@ -33,8 +43,8 @@ class AlertsTest {
         String rules = Files.readString(Path.of("../../examples/prometheus/tollgate.rules.yml"));
         Files.writeString(
                 folder.resolve("rules.yml"),
-                Stream.of(rules.split("(?=      - alert: )"))
-                        .filter(part -> part.matches("(?s)#.*|.{15}Tollgate(NearLimit|ExpectsHarm)\n.*"))
+                Stream.of(rules.split("(?=      - (alert|record): )"))
+                        .filter(part -> part.startsWith("#") || RULES.contains(part.split("\\s+")[3]))
                         .collect(Collectors.joining()));
         StringBuilder series = new StringBuilder();
         StringBuilder checks = new StringBuilder();
@@ -49,9 +59,10 @@ class AlertsTest {
                 folder.resolve("test.yml"),
                 "rule_files: [rules.yml]\nevaluation_interval: 2m\ntests:\n  - interval: 2m\n    input_series:\n"
                         + series + "    promql_expr_test:\n" + checks);
-        Process promtool = new ProcessBuilder("promtool", "test", "rules", test.toString())
-                .redirectErrorStream(true)
-                .start();
+        ProcessBuilder command = new ProcessBuilder("promtool", "test", "rules", test.toString());
+        // With Go's default, a third of the CPU time goes into garbage collection.
+        command.environment().put("GOGC", "800");
+        Process promtool = command.redirectErrorStream(true).start();
         String output = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertEquals(0, promtool.waitFor(), output);
     }
@@ -66,7 +77,6 @@ class AlertsTest {
         Alerts alerts = new Alerts();
         StringJoiner percents = new StringJoiner(" ");
         StringJoiner seconds = new StringJoiner(" ");
-        StringJoiner steps = new StringJoiner(" ");
         int firing = 0;
         for (int tick = 0; tick < TICKS; ) {
             boolean isLast = tick >= 6 * Weeks.HOUR;
@@ -75,7 +85,6 @@ class AlertsTest {
             long forecast = isLast ? -1 : FORECASTS[random.nextInt(FORECASTS.length)];
             percents.add(percent + "+0x" + (length - 1));
             seconds.add(forecast + "+0x" + (length - 1));
-            steps.add((forecast < 0 ? 0 : 1) + "+0x" + (length - 1));
             for (int end = tick + length; tick < end; tick++) {
                 alerts.evaluate(tick, percent, forecast);
                 firing += alerts.fires() ? 1 : 0;
@@ -85,7 +94,6 @@ class AlertsTest {
         String row = "      - { series: 'tollgate_heap_%s{job=\"kafka\", instance=\"" + seed + "\"}', values: '%s' }\n";
         series.append(row.formatted("limit_percent", percents));
         series.append(row.formatted("next_step_seconds", seconds));
-        series.append(row.formatted("next_step", steps));
         return firing;
     }
 }
