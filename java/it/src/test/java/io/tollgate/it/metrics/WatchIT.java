@@ -230,6 +230,8 @@ class WatchIT {
         queries.remove(Dashboard.queriesOf("Requests refused").get(2));
         queries.remove(Dashboard.query(Dashboard.FORECAST));
         queries.remove(Dashboard.query(Dashboard.IDLE_TIME));
+        // It has a value only without the rules.
+        queries.remove(Dashboard.queriesOf("Nodes without metrics").get(1));
         assertTrue(queries.size() >= 20, queries.toString());
         long pid = 4_000_000;
         try (PrometheusServer prometheus = new PrometheusServer(temp, exporter.port);
