@@ -50,8 +50,7 @@ final class Dashboard {
 
     private static List<String> queriesIn(JsonNode part) {
         return part.findValuesAsText("expr").stream()
-                .map(query -> query.replace("$job", "kafka")
-                        .replaceAll("\\$(instance|user)", ".*")
+                .map(query -> query.replaceAll("\\$(job|instance|user)", ".*")
                         .replace("$__rate_interval", "10s")
                         .replace("$__range", "1h"))
                 .toList();

@@ -2,6 +2,7 @@ package io.tollgate.it.metrics;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tollgate.it.broker.ChildProcess;
@@ -16,8 +17,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** A real Prometheus that reads one broker every second, configured as in examples/prometheus. */
@@ -29,11 +32,17 @@ final class PrometheusServer implements AutoCloseable {
 
     /** @param home a directory for its files */
     PrometheusServer(Path home, int exporterPort) throws IOException {
+        this(
+                home,
+                Files.readString(Exporter.EXAMPLES.resolve("prometheus.yml"))
+                        .replaceAll("targets: .*", "targets: [\"127.0.0.1:" + exporterPort + "\"]"));
+    }
+
+    /** @param config the text of a config of examples/prometheus, with targets on this machine */
+    PrometheusServer(Path home, String config) throws IOException {
         port = Ports.free();
         output = home.resolve("prometheus.log");
-        String config = Files.readString(Exporter.EXAMPLES.resolve("prometheus.yml"));
-        String ours = config.replaceAll("targets: .*", "targets: [\"127.0.0.1:" + exporterPort + "\"]")
-                .replaceAll("_interval: 30s", "_interval: 1s")
+        String ours = config.replaceAll("_interval: 30s", "_interval: 1s")
                 .replace(
                         "tollgate.rules.yml",
                         Exporter.EXAMPLES.resolve("tollgate.rules.yml").toString());
@@ -88,9 +97,21 @@ final class PrometheusServer implements AutoCloseable {
                 : series.at("/0/value/1").asDouble();
     }
 
-    /** @return all alerting rules with their state; null while the server is not up */
+    /** @return the labels of each target that it scrapes; empty while the server is not up */
+    Set<Map<String, String>> targetLabels() throws IOException, InterruptedException {
+        Set<Map<String, String>> targets = new HashSet<>();
+        JsonNode data = get("targets?state=active");
+        if (data != null) {
+            for (JsonNode labels : data.findValues("labels")) {
+                targets.add(new ObjectMapper().convertValue(labels, new TypeReference<Map<String, String>>() {}));
+            }
+        }
+        return targets;
+    }
+
+    /** @return all recording and alerting rules with their state; null while the server is not up */
     private JsonNode rules() throws IOException, InterruptedException {
-        JsonNode data = get("rules?type=alert");
+        JsonNode data = get("rules");
         return data == null || data.get("groups").isEmpty()
                 ? null
                 : data.get("groups").get(0).get("rules");
@@ -106,7 +127,9 @@ final class PrometheusServer implements AutoCloseable {
                     return Map.of();
                 }
                 assertEquals("ok", rule.get("health").asText(), rule.toString());
-                states.put(rule.get("name").asText(), rule.get("state").asText());
+                if (rule.get("type").asText().equals("alerting")) {
+                    states.put(rule.get("name").asText(), rule.get("state").asText());
+                }
             }
         }
         return states;

@@ -183,39 +183,14 @@ class WatchIT {
 
     @Test
     @NeedsTools
-    void promtool_accepts_the_rules_and_the_metric_names(@TempDir Path temp) throws Exception {
+    void promtool_accepts_the_metric_names(@TempDir Path temp) throws Exception {
         Path scraped = Files.writeString(temp.resolve("metrics.txt"), exporter.scrape());
         List<String> ours = Files.readAllLines(scraped).stream()
                 .filter(line -> line.contains("tollgate_") || line.contains("kafka_"))
                 .toList();
         assertTrue(ours.size() > 100, ours.toString());
         Files.write(scraped, ours);
-        promtool(temp, scraped, "check", "metrics");
-        promtool(
-                temp,
-                null,
-                "check",
-                "config",
-                Exporter.EXAMPLES.resolve("prometheus.yml").toString());
-        promtool(
-                temp,
-                null,
-                "test",
-                "rules",
-                Exporter.EXAMPLES.resolve("tollgate.rules.test.yml").toString(),
-                Exporter.EXAMPLES.resolve("tollgate.rules.days.test.yml").toString());
-    }
-
-    private static void promtool(Path temp, Path input, String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of("promtool"));
-        command.addAll(List.of(arguments));
-        Path output = temp.resolve("promtool.txt");
-        ProcessBuilder builder =
-                new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
-        if (input != null) {
-            builder.redirectInput(input.toFile());
-        }
-        assertEquals(0, builder.start().waitFor(), command + ": " + Files.readString(output));
+        Promtool.run(temp, scraped, "check", "metrics");
     }
 
     /**
@@ -230,7 +205,7 @@ class WatchIT {
         queries.remove(Dashboard.queriesOf("Requests refused").get(2));
         queries.remove(Dashboard.query(Dashboard.FORECAST));
         queries.remove(Dashboard.query(Dashboard.IDLE_TIME));
-        // It has a value only without the rules.
+        // It has a value only without the rules. TargetChangesIT checks that.
         queries.remove(Dashboard.queriesOf("Nodes without metrics").get(1));
         assertTrue(queries.size() >= 20, queries.toString());
         long pid = 4_000_000;
