@@ -87,7 +87,7 @@ tests:
           - exp_labels: { severity: warning, job: kafka, instance: b, user: alice }
             exp_annotations:
               summary: "Tollgate throttles alice on b: too many new producer IDs"
-              description: "Its quota has been used up for 15 minutes. Messages that waited longer than delivery.timeout.ms have failed. If the application makes a producer per message, fix the application. Otherwise raise the quota: server.log has the command."
+              description: "Its quota has been used up for 15 minutes. Messages that waited longer than delivery.timeout.ms have failed. If the application makes a producer per message, fix the application. Otherwise raise the quota: the broker's log has the command. To find the log, see docs/install.md#where-things-are."
       - { eval_time: 10m, alertname: TollgateUserThrottled, exp_alerts: [] }
       - eval_time: 20m
         alertname: TollgateFalsePositives
@@ -208,7 +208,7 @@ tests:
           - exp_labels: { severity: warning, job: kafka, instance: absorbs }
             exp_annotations:
               summary: "Tollgate forgets producers that were idle for 22m 0s on absorbs"
-              description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a retry after such a pause can write a duplicate. Search server.log for 'Tollgate forgets idle producers': it names the heaviest clients. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
+              description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a retry after such a pause can write a duplicate. Search the broker's log for 'Tollgate forgets idle producers': it names the heaviest clients. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md). To find the log, see docs/install.md#where-things-are."
 
   - name: mode pack in a heap of 1 GB
     interval: 1m
@@ -378,7 +378,7 @@ tests:
           - exp_labels: { severity: warning, job: kafka, instance: pauses }
             exp_annotations:
               summary: "Producer state on pauses reaches its next threshold if it grows again"
-              description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search server.log for 'Tollgate expects': it says which, and names the application and the fix (docs/troubleshooting.md)."
+              description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search the broker's log for 'Tollgate expects': it says which, and names the application and the fix (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
 
   - name: neither draining state nor a restart raises an alert anew
     interval: 1m

@@ -266,7 +266,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate keeps {{ $value | humanize }} entries of producers packed on {{ $labels.instance }}"
-          description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search server.log for 'Tollgate packs producers': it names the topics and clients. Let each create one producer and reuse it. If they all do, add heap. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md)."
+          description: "Producer state has outgrown its heap budget. Packing loses nothing and refuses nobody, but most likely a client creates producers in a loop. Search the broker's log for 'Tollgate packs producers': it names the topics and clients. Let each create one producer and reuse it. If they all do, add heap. The alert ends when Kafka has expired the entries, by default after a day (docs/metrics.md). To find the log, see docs/install.md#where-things-are."
 
       - alert: TollgateExpectsHarm
         # During refusals, the time is 0, and other alerts fire.
@@ -277,7 +277,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Producer state on {{ $labels.instance }} reaches its next threshold {{ if lt $value 0.0 }}if it grows again{{ else }}in {{ $value | humanizeDuration }}{{ end }}"
-          description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search server.log for 'Tollgate expects': it says which, and names the application and the fix (docs/troubleshooting.md)."
+          description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search the broker's log for 'Tollgate expects': it says which, and names the application and the fix (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
 
       # The next three alerts go by what the agent has really done.
       - alert: TollgateForgetsIdleProducers
@@ -285,7 +285,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate forgets producers that were idle for {{ $value | humanizeDuration }} on {{ $labels.instance }}"
-          description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a retry after such a pause can write a duplicate. Search server.log for 'Tollgate forgets idle producers': it names the heaviest clients. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md)."
+          description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a retry after such a pause can write a duplicate. Search the broker's log for 'Tollgate forgets idle producers': it names the heaviest clients. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md). To find the log, see docs/install.md#where-things-are."
 
       - alert: TollgateRefusesNewProducers
         expr: >-
@@ -294,7 +294,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Tollgate refuses new producers to protect the heap of {{ $labels.instance }}"
-          description: "Producer state grows too fast for the heap, although Tollgate packs what it can. Messages of refused producers fail after delivery.timeout.ms. Search server.log for 'Tollgate refuses new producers': it names the client and the fix for its kind of state. Or give the broker more heap. To end the refusals at once, set producer.id.quota.mode=pack: the heap can then fill, so stop the client next (docs/troubleshooting.md)."
+          description: "Producer state grows too fast for the heap, although Tollgate packs what it can. Messages of refused producers fail after delivery.timeout.ms. Search the broker's log for 'Tollgate refuses new producers': it names the client and the fix for its kind of state. Or give the broker more heap. To end the refusals at once, set producer.id.quota.mode=pack: the heap can then fill, so stop the client next (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
 
       - alert: TollgateForgetsActiveProducers
         # The step also shows what was forgotten at startup, before the first scrape. The counter
@@ -303,7 +303,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Tollgate forgets active producers to protect the heap of {{ $labels.instance }}"
-          description: "This is the last resort. Any retry of such a producer can write a duplicate or reorder messages. Search server.log for 'Tollgate forgets active producers': it names the topics. Stop the flood, or give the broker more heap: a follower needs as much as its leaders (docs/heap.md)."
+          description: "This is the last resort. Any retry of such a producer can write a duplicate or reorder messages. Search the broker's log for 'Tollgate forgets active producers': it names the topics. Stop the flood, or give the broker more heap: a follower needs as much as its leaders (docs/heap.md). To find the log, see docs/install.md#where-things-are."
 
       - alert: TollgateHeapUnprotected
         expr: instance:tollgate_heap:unprotected
@@ -328,7 +328,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Tollgate is not running on {{ $labels.instance }}"
-          description: "Producer state can fill the heap of this broker, and its quotas are not enforced. server.log says why: search it for 'Tollgate'. If it has no such line, the agent is not loaded: look at KAFKA_OPTS."
+          description: "Producer state can fill the heap of this broker, and its quotas are not enforced. The broker's log says why: search it for 'Tollgate'. If it has no such line, the agent is not loaded: look at KAFKA_OPTS. To find the log, see docs/install.md#where-things-are."
 
       - alert: TollgatePartOff
         expr: tollgate_parts_off > 0
@@ -336,14 +336,14 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A part of Tollgate does not work on {{ $labels.instance }}"
-          description: "The metric tollgate_parts_off_names says which. Search server.log since the last startup for 'ERROR Tollgate': the line says what that means. Most often this Kafka version needs a newer Tollgate release (docs/troubleshooting.md)."
+          description: "The metric tollgate_parts_off_names says which. Search the broker's log since the last startup for 'ERROR Tollgate': the line says what that means. Most often this Kafka version needs a newer Tollgate release (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
 
       - alert: TollgateInternalErrors
         expr: increase(tollgate_faults_total[15m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "Tollgate has internal errors on {{ $labels.instance }}"
-          description: "Some requests may pass without a quota check. Nobody is refused for it. Report the stack trace that follows 'Tollgate internal error' in server.log."
+          description: "Some requests may pass without a quota check. Nobody is refused for it. Report the stack trace that follows 'Tollgate internal error' in the broker's log. To find the log, see docs/install.md#where-things-are."
 
       - alert: TollgateUserThrottled
         expr: rate(tollgate_user_throttled_requests_total[5m]) > 0 and ignoring (mode, user) tollgate_mode{mode="enforce"}
@@ -351,7 +351,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Tollgate throttles {{ $labels.user }} on {{ $labels.instance }}: too many new producer IDs"
-          description: "Its quota has been used up for 15 minutes. Messages that waited longer than delivery.timeout.ms have failed. If the application makes a producer per message, fix the application. Otherwise raise the quota: server.log has the command."
+          description: "Its quota has been used up for 15 minutes. Messages that waited longer than delivery.timeout.ms have failed. If the application makes a producer per message, fix the application. Otherwise raise the quota: the broker's log has the command. To find the log, see docs/install.md#where-things-are."
 
       - alert: TollgateUserNearQuota
         expr: tollgate_user_admitted_producer_ids_per_hour > 0.8 * tollgate_user_quota_producer_ids_per_hour
