@@ -47,3 +47,14 @@ tests:
         eval_time: 20m
         exp_samples:
           - { labels: '{alertname="TollgateForgetsActiveProducers", instance="races"}', value: 1 }
+
+  - name: one answer between long pauses does not end the page for refusals
+    interval: 1m
+    input_series:
+      - { series: 'up{job="kafka", instance="full"}', values: '1x3 0x7 1 0x7' }
+      - { series: 'tollgate_mode{job="kafka", instance="full", mode="enforce"}', values: '1x3 stale _x7 1 stale' }
+      - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="full"}', values: '0+9x3 stale _x7 99 stale' }
+    promql_expr_test:
+      - expr: 'sum(count_over_time(ALERTS{alertname="TollgateRefusesNewProducers"}[19m30s]))'
+        eval_time: 20m
+        exp_samples: [{ labels: '{}', value: 20 }]

@@ -250,7 +250,7 @@ groups:
 
       - alert: TollgateProducerIdsGrowing
         expr: instance:tollgate_entries:heap_ratio_in_4h > 0.5 unless instance:tollgate_heap:bounded
-        # Twice the range, so that one jump is no alert: a broker starts, or gets more partitions.
+        # Twice the range of deriv above, so that one jump is no alert: a broker starts, or gets partitions.
         for: 10m
         labels: { severity: warning }
         annotations:
