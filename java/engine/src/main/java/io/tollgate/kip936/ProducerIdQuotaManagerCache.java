@@ -28,6 +28,9 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  *       {@link TollgateConfig}. Further principals share one filter.
  * </ul>
  *
+ * <p>A principal is its type and its name, as in Kafka's quotas. So all sessions of a user count as
+ * one, whatever a subclass of {@code KafkaPrincipal} adds. The cache keeps no such object.
+ *
  * <p>It can be called by any number of threads. If several bring a new ID at once, exactly one
  * gets {@code false}. It needs no thread of its own: once per layer period a call also removes old
  * layers and idle principals.
@@ -35,10 +38,27 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
 public final class ProducerIdQuotaManagerCache implements AutoCloseable {
     private static final MethodHandle TRACK_EXPECTING = findTrackExpecting();
 
+    static {
+        // If Kafka is on the class path, this module does not read it by default.
+        ProducerIdQuotaManagerCache.class.getModule().addReads(kafkaModule());
+    }
+
+    /** The identity of a principal. */
+    private record Name(String type, String name) {
+        Name(KafkaPrincipal principal) {
+            this(principal.getPrincipalType(), principal.getName());
+        }
+
+        /** Returns the name for the engine. It has the type's length, since a type may have a colon. */
+        String text() {
+            return type.length() + ":" + type + name;
+        }
+    }
+
     private final Tollgate engine;
     private final LongSupplier clock;
     private final long layerPeriodMs;
-    private final ConcurrentHashMap<KafkaPrincipal, Integer> handles = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Name, Integer> handles = new ConcurrentHashMap<>();
     private final AtomicLong nextSweep;
 
     /**
@@ -82,13 +102,14 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
     public boolean track(KafkaPrincipal principal, int producerIdRate, long pid) {
         long now = clock.getAsLong();
         sweepIfDue(now);
-        Integer handle = handles.get(principal);
-        long decision = track(handle != null ? handle : intern(principal, now), producerIdRate, pid, now);
+        Name name = new Name(principal);
+        Integer handle = handles.get(name);
+        long decision = track(handle != null ? handle : intern(name, now), producerIdRate, pid, now);
         // A handle is stale if its principal was idle for a window. A new handle can only be stale
         // if a sweep runs at the same time, so one more try is nearly always enough. The bound is
         // for defects.
         for (int tries = 0; Decision.isStale(decision) && tries < 3; tries++) {
-            decision = track(intern(principal, now), producerIdRate, pid, now);
+            decision = track(intern(name, now), producerIdRate, pid, now);
         }
         return !Decision.isAdmitted(decision);
     }
@@ -100,6 +121,16 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
             throw unchecked;
         } catch (Throwable undeclared) {
             throw new AssertionError(undeclared);
+        }
+    }
+
+    // A class literal would already need the access that this module lacks.
+    private static Module kafkaModule() {
+        try {
+            return Class.forName("org.apache.kafka.common.security.auth.KafkaPrincipal")
+                    .getModule();
+        } catch (ClassNotFoundException missing) {
+            throw new LinkageError("io.tollgate.kip936 needs kafka-clients", missing);
         }
     }
 
@@ -116,15 +147,14 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
 
     /** For tests. The principal must be live. */
     TollgateStats stats(KafkaPrincipal principal) {
-        return engine.stats(handles.get(principal), clock.getAsLong());
+        return engine.stats(handles.get(new Name(principal)), clock.getAsLong());
     }
 
-    private int intern(KafkaPrincipal principal, long now) {
-        // This module could not call a method of KafkaPrincipal if Kafka is on the class path.
-        int handle = engine.intern(String.valueOf(principal), now);
+    private int intern(Name name, long now) {
+        int handle = engine.intern(name.text(), now);
         // So the map has no more entries than the engine has principals.
         if (handle != Tollgate.OVERFLOW) {
-            handles.put(principal, handle);
+            handles.put(name, handle);
         }
         return handle;
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CyclicBarrier;
@@ -36,6 +37,51 @@ class ProducerIdQuotaManagerCacheTest {
             assertTrue(
                     cache.track(new KafkaPrincipal(KafkaPrincipal.USER_TYPE, "alice"), 100, 2), "an equal principal");
             assertFalse(cache.track(new KafkaPrincipal("Group", "alice"), 100, 2), "another type of principal");
+        }
+    }
+
+    /** A principal as with OAuth: it equals no other session, and its text names the session. */
+    private static final class Session extends KafkaPrincipal {
+        Session() {
+            super(USER_TYPE, "alice");
+        }
+
+        @Override
+        public boolean equals(Object other) {
+            return this == other;
+        }
+
+        @Override
+        public int hashCode() {
+            return System.identityHashCode(this);
+        }
+
+        @Override
+        public String toString() {
+            return "session " + hashCode();
+        }
+    }
+
+    @Test
+    void a_principal_is_its_type_and_name() {
+        try (ProducerIdQuotaManagerCache cache = cache()) {
+            assertFalse(cache.track(new Session(), 100, 1));
+            assertTrue(cache.track(new Session(), 100, 1));
+            assertTrue(cache.track(ALICE, 100, 1));
+            assertFalse(cache.track(new KafkaPrincipal("a:b", "c"), 100, 1));
+            assertFalse(cache.track(new KafkaPrincipal("a", "b:c"), 100, 1));
+        }
+    }
+
+    @Test
+    void the_cache_keeps_no_session_on_the_heap() {
+        try (ProducerIdQuotaManagerCache cache = cache()) {
+            KafkaPrincipal session = new Session();
+            WeakReference<KafkaPrincipal> weak = new WeakReference<>(session);
+            cache.track(session, 100, 1);
+            session = null;
+            System.gc();
+            assertTrue(weak.refersTo(null));
         }
     }
 
