@@ -3,6 +3,8 @@ package io.tollgate;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.URL;
+import java.net.URLConnection;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -130,7 +132,7 @@ final class NativeLibrary {
 
     private static void loadFromJar() {
         String resource = NativePlatform.currentResource();
-        try (InputStream library = NativeLibrary.class.getResourceAsStream("/" + resource)) {
+        try (InputStream library = open(resource)) {
             if (library == null) {
                 throw new TollgateNativeException(
                         "this jar does not support this platform (it has no " + resource + "): " + RELEASE);
@@ -161,7 +163,7 @@ final class NativeLibrary {
     /** Makes no folder, because Kafka does not start with a foreign one in its log directory. */
     private static boolean loadsIn(Path directory) {
         String resource = NativePlatform.currentResource();
-        try (InputStream library = NativeLibrary.class.getResourceAsStream("/" + resource)) {
+        try (InputStream library = open(resource)) {
             if (library == null || wrongVersion != null) {
                 return false;
             }
@@ -186,6 +188,19 @@ final class NativeLibrary {
         }
     }
 
+    /** Opens a file of this jar. Returns null if the jar has no such file. */
+    private static InputStream open(String resource) throws IOException {
+        URL url = NativeLibrary.class.getResource("/" + resource);
+        if (url == null) {
+            // Some class loaders offer their files only as streams.
+            return NativeLibrary.class.getResourceAsStream("/" + resource);
+        }
+        URLConnection connection = url.openConnection();
+        // All class loaders share a cached jar, and closing one of them closes it for the others.
+        connection.setUseCaches(false);
+        return connection.getInputStream();
+    }
+
     private static Path temporary() {
         String property = System.getProperty(TMPDIR_PROPERTY, "");
         return Path.of(property.isEmpty() ? System.getProperty("java.io.tmpdir") : property);
@@ -194,7 +209,7 @@ final class NativeLibrary {
     // Adds the version to the file's name, because the JVM's crash reports show that name.
     private static String versioned(String file) throws IOException {
         Properties properties = new Properties();
-        try (InputStream stream = NativeLibrary.class.getResourceAsStream("/io/tollgate/engine.properties")) {
+        try (InputStream stream = open("io/tollgate/engine.properties")) {
             if (stream != null) {
                 properties.load(stream);
             }

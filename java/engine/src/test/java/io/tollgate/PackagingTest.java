@@ -61,6 +61,30 @@ class PackagingTest {
     }
 
     @Test
+    void the_library_loads_while_another_class_loader_closes_the_jar() throws Exception {
+        // The library reads this property after it has opened its file, and before it copies it.
+        Path app = compile(path(jar), "", """
+                java.net.URL[] jar = {java.nio.file.Path.of(args[0]).toUri().toURL()};
+                var other = new java.net.URLClassLoader(jar);
+                other.getResourceAsStream("io/tollgate/engine.properties").close();
+                System.setProperties(new java.util.Properties(System.getProperties()) {
+                    @Override
+                    public String getProperty(String name) {
+                        try (var closing = name.equals("tollgate.native.tmpdir") ? other : null) {
+                            return super.getProperty(name);
+                        } catch (java.io.IOException e) {
+                            throw new AssertionError(e);
+                        }
+                    }
+                });
+                var type = new java.net.URLClassLoader(jar).loadClass("io.tollgate.DispatchEstimator");
+                type.getMethod("create", boolean.class).invoke(null, true);
+                System.out.println("closed: " + (other.getResource("io/tollgate/engine.properties") == null));
+                """);
+        assertEquals(List.of("closed: true"), java(JDK, "-cp", path(app), "app.Main", jar.toString()));
+    }
+
+    @Test
     void a_relocated_package_is_named_as_the_cause() throws Exception {
         relocate(location(Tollgate.class));
         relocate(location(LoadProbe.class));
@@ -92,7 +116,8 @@ class PackagingTest {
         Path module = Files.writeString(directory.resolve("module-info.java"), "module app { " + requires + " }");
         Path main = Files.writeString(
                 directory.resolve("Main.java"),
-                "package app; public class Main { public static void main(String[] args) { " + statements + " } }");
+                "package app; public class Main { public static void main(String[] args) throws Exception { "
+                        + statements + " } }");
         Path classes = directory.resolve("classes");
         tool("javac", "--module-path", modulePath, "-d", classes, module, main);
         return classes;
