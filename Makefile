@@ -133,7 +133,7 @@ $(CLI): $(shell find src cli/src -type f) Cargo.toml cli/Cargo.toml Cargo.lock s
 $(PORTABLE_JAR): $(shell find src java -name target -prune -o -type f -print) Cargo.toml Cargo.lock scripts/build-native
 	@scripts/check-tools image
 	scripts/build-native --own-jar
-	scripts/maven clean package -Prelease -Dmaven.test.skip -Dmaven.javadoc.skip -am -pl kafka
+	scripts/maven clean package -Prelease -Dmaven.test.skip -am -pl kafka
 	cp java/kafka/target/$(@F) target/native
 	scripts/sbom target/native/$(@F) > /dev/null
 	install -D -m 644 target/native/$(@F) $@

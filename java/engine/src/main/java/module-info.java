@@ -1,5 +1,13 @@
 /**
- * Tollgate's engine, with its native library inside. Only {@code io.tollgate.kip936} needs
+ * A Bloom filter whose keys expire, and a limiter of each tenant's keys.
+ *
+ * <ul>
+ *   <li>{@link io.tollgate.LayeredBloomFilter} tells whether a key has come within a window.
+ *   <li>{@link io.tollgate.KeyLimiter} limits a tenant's new or active keys, and lets known ones
+ *       pass.
+ * </ul>
+ *
+ * <p>The jar has the native library inside. Only {@code io.tollgate.kip936} needs
  * kafka-clients, and a module that uses this package requires {@code kafka.clients} itself.
  *
  * <p>Java 24 and newer warn about the native library, unless they are started with {@code
