@@ -159,7 +159,10 @@ pub unsafe extern "C" fn tollgate_key_limiter_forget(
     }
 }
 
-/// Counts the tenants, after the cleanup that is due. That can visit them all. Returns 0 for NULL.
+/// Counts the tenants. Returns 0 for NULL.
+///
+/// This call can be slow, because it first does the cleanup that is due. After 100,000 tenants
+/// have expired, that takes about 0.1 s, or 0.9 s if 200 threads have used the library.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_tenants(limiter: *const tollgate_key_limiter) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
@@ -167,6 +170,8 @@ pub unsafe extern "C" fn tollgate_key_limiter_tenants(limiter: *const tollgate_k
 }
 
 /// Returns the bytes that count against max_memory_bytes now, or 0 for NULL.
+///
+/// This call can be slow, because it first does the cleanup of tollgate_key_limiter_tenants.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_memory_bytes(limiter: *const tollgate_key_limiter) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.

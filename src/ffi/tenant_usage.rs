@@ -74,6 +74,8 @@ pub unsafe extern "C" fn tollgate_key_limiter_read_usage(
 
 /// Calls `visit` with each tenant and its usage, in no order. Other calls go on, so a tenant that
 /// comes or goes may be missing or come twice.
+///
+/// This call can be slow, because it first does the cleanup of tollgate_key_limiter_tenants.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_for_each_tenant(
     limiter: *const tollgate_key_limiter,

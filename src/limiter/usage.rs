@@ -59,6 +59,8 @@ impl KeyLimiter {
     /// A tenant comes as an integer or as text. It is `None` if the limiter has kept only its hash:
     /// if it has over 64 bytes, is not UTF-8, or begins with a zero byte.
     ///
+    /// This call can be slow, because it first does the cleanup of [`tenants`](Self::tenants).
+    ///
     /// # Examples
     /// ```
     /// let devices = tollgate::KeyLimiter::builder().key_limit(2).build()?;

@@ -332,6 +332,8 @@ public final class KeyLimiter extends NativeObject {
      *
      * <p>A tenant comes as a {@link Long} or a {@link String}. It is null if the limiter has kept
      * only its hash: if it has over 64 bytes, is not UTF-8, or begins with a zero byte.
+     *
+     * <p>This call can be slow, because it first does the cleanup of {@link #tenants}.
      */
     public void forEachTenant(BiConsumer<Object, Usage> visit) {
         Objects.requireNonNull(visit, "visit");
@@ -543,7 +545,12 @@ public final class KeyLimiter extends NativeObject {
         }
     }
 
-    /** Counts the tenants, after the cleanup that is due. That can visit them all. */
+    /**
+     * Counts the tenants.
+     *
+     * <p>This call can be slow, because it first does the cleanup that is due. After 100,000
+     * tenants have expired, that takes about 0.1 s, or 0.9 s if 200 threads have used the library.
+     */
     public long tenants() {
         ensureOpen();
         try {
@@ -571,7 +578,11 @@ public final class KeyLimiter extends NativeObject {
         }
     }
 
-    /** Returns the bytes that count against {@link Builder#maxMemoryBytes} now. */
+    /**
+     * Returns the bytes that count against {@link Builder#maxMemoryBytes} now.
+     *
+     * <p>This call can be slow, because it first does the cleanup of {@link #tenants}.
+     */
     public long memoryBytes() {
         ensureOpen();
         try {
