@@ -30,6 +30,7 @@
 //! The settings may differ from those of the old engine. With a shorter window less is live. A new
 //! layer count or false-positive rate holds for new layers. What no longer fits is left out and
 //! counted ([`Restored`]): the oldest layers first, and principals only if their names do not fit.
+//! Expired principals get only the room that the live ones leave, and do not count as left out.
 //! Under a key limit, the largest principals lose a part of a period. After such a restore, a few
 //! new keys can be refused for memory even though `forget` has just ended others.
 //!
@@ -47,7 +48,8 @@
 //! call when a window has passed since the first of those restarts.
 //!
 //! Each principal keeps the memory that it had reserved. The memory that the limits of single names
-//! took stays reserved, too, for the next limits that the host sets.
+//! took stays reserved, too, for the limits that the host sets within a window. A further restart
+//! keeps the unused part only if the engine has had no call in between.
 //!
 //! # Older versions
 //!
@@ -119,7 +121,7 @@ pub struct Restored {
     pub principals: u64,
     /// Layers that were restored. Under a key limit, the keys of a layer period count as one.
     pub layers: u64,
-    /// Principals that were left out, because of `max_principals` or for lack of memory.
+    /// Live principals that were left out, because of `max_principals` or for lack of memory.
     pub principals_left_out: u64,
     /// Layers that were left out, because they have expired under the new window or for lack of
     /// memory. A period under a key limit counts if it has lost any keys.

@@ -5,8 +5,12 @@
 //! is left in rounds: the newest layer of each principal, then the next of each, and so on. Within
 //! a round, the principal that has least comes first. Last, the tables get their unused room back.
 //! So under the same memory limit, each principal has the memory that it had.
+//!
+//! Expired layers get memory only after all live ones. Expired principals, which a sweep would
+//! drop, get the slots and the memory that are left at the end.
 
 use super::keys::{table::SLICES, SavedKeys};
+use super::limits::ReservedForLimits;
 use super::principal::{Principal, PrincipalId};
 use super::registry::{Rows, SlotRef};
 use super::Engine;
@@ -27,6 +31,22 @@ struct Saved<'a> {
     keys: SavedKeys<'a>,
     /// How many parts of its keys get memory.
     parts: usize,
+}
+
+/// The state of a restore, which reads the list of principals once for each [`Group`].
+struct Progress<'a> {
+    group: Group,
+    /// Whether the snapshot has a principal of the other group.
+    has_skipped: bool,
+    names: HashSet<&'a str>,
+    restored: Restored,
+}
+
+#[derive(PartialEq)]
+enum Group {
+    Live,
+    /// Principals that have had no call for a window, and whose quota is full.
+    Expired,
 }
 
 impl Engine {
@@ -92,17 +112,53 @@ impl Engine {
     #[inline(never)]
     fn read_principals(&mut self, reader: &mut Reader<'_>, head: Head) -> Option<Restored> {
         let window = self.window(self.time.latest_ms());
-        let mut restored = Restored::default();
-        let mut principals = Vec::new();
-        let mut names = HashSet::new();
-        reader.list(|reader| {
-            principals.extend(self.read_principal(reader, head, window, &mut names, &mut restored)?);
-            Some(())
-        })?;
-        self.limits.kept_free = self.reserve_without_eviction(reader.number_since(7)?);
+        let mut progress = Progress {
+            group: Group::Live,
+            has_skipped: false,
+            names: HashSet::new(),
+            restored: Restored::default(),
+        };
+        let mut second_reader = reader.clone();
+        let live = self.read_group(reader, head, window, &mut progress)?;
+        let for_limits = self.reserve_without_eviction(reader.number_since(7)?);
+        self.limits.reserved =
+            for_limits.map(|memory| ReservedForLimits { memory, restored_ms: window.now_ms });
         if !reader.rest.is_empty() {
             return None;
         }
+        self.fill_and_insert(live, head, window, &mut progress.restored)?;
+        if progress.has_skipped {
+            progress.group = Group::Expired;
+            let expired = self.read_group(&mut second_reader, head, window, &mut progress)?;
+            self.fill_and_insert(expired, head, window, &mut progress.restored)?;
+        }
+        Some(progress.restored)
+    }
+
+    /// Returns the principals of the current group that have got a slot.
+    fn read_group<'a>(
+        &self,
+        reader: &mut Reader<'a>,
+        head: Head,
+        window: Window,
+        progress: &mut Progress<'a>,
+    ) -> Option<Vec<Saved<'a>>> {
+        let mut principals = Vec::new();
+        reader.list(|reader| {
+            principals.extend(self.read_principal(reader, head, window, progress)?);
+            Some(())
+        })?;
+        Some(principals)
+    }
+
+    /// Gives the principals the keys that fit into the free memory, and adds them to the registry.
+    fn fill_and_insert(
+        &mut self,
+        mut principals: Vec<Saved<'_>>,
+        head: Head,
+        window: Window,
+        restored: &mut Restored,
+    ) -> Option<()> {
         share_out(self.budget.limit - self.budget.used(), &mut principals);
         for Saved { principal, keys, parts, .. } in &mut principals {
             let whole = keys.layers_in(*parts);
@@ -116,7 +172,7 @@ impl Engine {
             self.set_limits(&mut principal, self.limits.defaults(), window);
             self.registry.insert(principal, last_call_ms)?;
         }
-        Some(restored)
+        Some(())
     }
 
     /// All tables get their unused room, or none.
@@ -140,14 +196,13 @@ impl Engine {
         Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?))
     }
 
-    /// `Some(None)` if the principal is left out.
+    /// `Some(None)` if the principal is left out, or belongs to the other group.
     fn read_principal<'a>(
         &self,
         reader: &mut Reader<'a>,
         head: Head,
         window: Window,
-        names: &mut HashSet<&'a str>,
-        restored: &mut Restored,
+        progress: &mut Progress<'a>,
     ) -> Option<Option<Saved<'a>>> {
         let name = str::from_utf8(reader.slice::<1>()?.as_flattened()).ok()?;
         let is_overflow = reader.flag()?;
@@ -157,11 +212,18 @@ impl Engine {
         let mut gate =
             Gate::read(reader, self.config.limiter_config(), self.config.default_quota(), kept_ms)?;
         gate.end_wait(last_call_ms);
-        if !window.is_live(last_call_ms) && !is_overflow {
+        let is_idle = !window.is_live(last_call_ms) && !is_overflow;
+        if is_idle {
             gate.renew_if_full(window.now_ms);
         }
         let keys =
             SavedKeys::read(reader, head, window, |keys| Principal::first_keys_for(keys, &self.config))?;
+        let is_expired = is_idle && gate.is_as_new(self.config.limiter_config(), window.now_ms);
+        if is_expired != (progress.group == Group::Expired) {
+            progress.has_skipped = true;
+            return Some(None);
+        }
+        let Progress { names, restored, .. } = progress;
         // A name that comes twice is left out.
         let empty = if is_overflow {
             self.copy_of(PrincipalId::OVERFLOW)
@@ -172,7 +234,7 @@ impl Engine {
             None
         };
         let Some(empty) = empty else {
-            restored.principals_left_out += 1;
+            restored.principals_left_out += u64::from(!is_expired);
             restored.layers_left_out += keys.layers() as u64;
             return Some(None);
         };
@@ -213,10 +275,12 @@ impl Engine {
         let principals = self.principals();
         let with_slots =
             principals.filter_map(|principal| Some((self.registry.slot(principal.id)?, principal)));
+        let mut last_call_ms = 0;
         writer.list(with_slots, |writer, (slot, principal)| {
+            last_call_ms = last_call_ms.max(slot.last_call_ms.load(Relaxed));
             self.write_principal(writer, slot, &principal, window);
         });
-        writer.numbers([self.limits.bytes()]);
+        writer.numbers([self.limits.bytes_to_save(last_call_ms, window)]);
         writer.finish().ok_or_else(|| out_of_memory("a snapshot", most_bytes))
     }
 
@@ -238,14 +302,18 @@ impl Engine {
 
 /// Gives the principals the parts of their keys, while those fit into `room`.
 fn share_out(mut room: u64, principals: &mut [Saved<'_>]) {
-    // The round that each principal is in, and the bytes that it has.
-    let mut waiting: BinaryHeap<_> = (0..principals.len()).map(|index| Reverse((0, 0, index))).collect();
-    while let Some(Reverse((_, given, index))) = waiting.pop() {
+    // The lowest turn comes first: a live part, then the earliest round, then the fewest bytes.
+    let turn = |saved: &Saved<'_>, given: u64, index: usize| {
+        Reverse((saved.keys.is_expired(saved.parts), saved.keys.layers_in(saved.parts), given, index))
+    };
+    let mut waiting: BinaryHeap<_> =
+        principals.iter().enumerate().map(|(index, saved)| turn(saved, 0, index)).collect();
+    while let Some(Reverse((_, _, given, index))) = waiting.pop() {
         let saved = &mut principals[index];
         if let Some(bytes) = saved.keys.cost_of(saved.parts).filter(|&bytes| bytes <= room) {
             room -= bytes;
             saved.parts += 1;
-            waiting.push(Reverse((saved.keys.layers_in(saved.parts), given + bytes, index)));
+            waiting.push(turn(saved, given + bytes, index));
         }
     }
 }

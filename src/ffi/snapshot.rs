@@ -24,7 +24,7 @@ pub struct tollgate_restored {
     pub principals: u64,
     /// Layers that were restored. Under a key limit, the keys of a layer period count as one.
     pub layers: u64,
-    /// Principals that were left out, because of max_principals or for lack of memory.
+    /// Live principals that were left out, because of max_principals or for lack of memory.
     pub principals_left_out: u64,
     /// Layers that were left out, because they have expired under the new window or for lack of
     /// memory.

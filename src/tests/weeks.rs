@@ -8,6 +8,7 @@ use super::restarts::one_of;
 use super::{random::Random, TestClock, LONGEST_MS, WINDOW_MS};
 use crate::{KeyLimiter, KeyLimiterBuilder, Quota, Reason, Refused};
 use std::collections::HashMap;
+use std::ops::Range;
 
 const PERIOD_MS: u64 = WINDOW_MS / 3;
 const DAY_MS: u64 = 24 * WINDOW_MS;
@@ -287,6 +288,48 @@ impl Service {
         self.expect(all_fit, "each limit fits again");
     }
 
+    /// The next deployment sets no limit of a silent tenant. The twin has never had those limits.
+    fn deploy_fewer_limits(&mut self, tenant: usize) {
+        self.expect(
+            (0..200).all(|number| self.limit_silent_tenant(number)),
+            "the silent tenants' limits fit",
+        );
+        self.silent_tenants = 0;
+        self.restart(tenant);
+        let restarts_often = self.random.below(2) == 0;
+        for _ in 0..6 {
+            self.idle(PERIOD_MS);
+            self.call(tenant, 0);
+            if restarts_often {
+                self.restart(tenant);
+            }
+        }
+        // The 200 limits take over 50,000 bytes.
+        let [bytes, bytes_of_twin] = self.both().map(KeyLimiter::memory_bytes);
+        self.expect(bytes < bytes_of_twin + 25_000, "limits that nobody sets take no memory");
+    }
+
+    /// A crowd expires during a pause, and a trial deployment has no room for it. The service goes
+    /// on with the old one.
+    fn deploy_fewer_places(&mut self) {
+        let mut newcomers = 100..120;
+        let all_pass = |service: &Self, mut tenants: Range<u64>| {
+            tenants.all(|tenant| service.both().iter().all(|limiter| limiter.check(tenant, 0).is_ok()))
+        };
+        self.expect(all_pass(self, 1_000..1_200), "the crowd has room");
+        self.idle(WINDOW_MS);
+        self.expect(all_pass(self, newcomers.clone()), "newcomers have room");
+        self.flooded_ms = Some(self.now_ms());
+        let snapshot = self.limiter.snapshot().unwrap();
+        self.pass(2 * PERIOD_MS);
+
+        let builder = self.builder.clone().key_limit(self.key_limit).max_tenants(32);
+        let smaller = builder.restore(&snapshot).unwrap();
+        let is_whole = newcomers.all(|tenant| smaller.is_active(tenant, 0))
+            && smaller.restored().principals_left_out == 0;
+        self.expect(is_whole, "no expired tenant takes the place of a live one");
+    }
+
     /// Reads only one metric, so that none relies on the sweep of another.
     fn watch(&mut self) {
         let metric = self.random.below(3);
@@ -321,6 +364,8 @@ impl Service {
             13..=15 => self.customers[tenant].is_steady ^= true,
             16..=19 => self.watch(),
             20..=24 => self.idle(LONGEST_MS + PERIOD_MS + 1),
+            25 if self.flooded_ms.is_none() => self.deploy_fewer_limits(tenant),
+            26 if self.flooded_ms.is_none() => self.deploy_fewer_places(),
             _ => self.bring_keys(tenant),
         }
     }

@@ -403,6 +403,22 @@ fn another_layer_count_and_rate_keep_all() {
 }
 
 #[test]
+fn expired_layers_leave_the_memory_to_live_ones() {
+    let config = || builder().max_principals(100);
+    let before = engine(config());
+    let others = || (0..80).map(|number| format!("other {number}"));
+    others().for_each(|name| admit(&before, before.intern(&name, 0), 0..10_000, 0));
+    // These calls keep the principals live, and record no key.
+    others().for_each(|name| _ = before.touch(before.intern(&name, 3 * PERIOD), u64::MAX, 3 * PERIOD));
+    admit(&before, before.intern("alice", 3 * PERIOD), 0..50_000, 3 * PERIOD);
+
+    let (after, restored) = restore(config().max_memory_bytes(1 << 20), &before.snapshot(3 * PERIOD), HOUR);
+    assert!(restored.layers_left_out > 0, "{restored:?}");
+    let alice = after.intern("alice", HOUR);
+    assert!((0..50_000).all(|pid| after.contains(alice, pid, HOUR)));
+}
+
+#[test]
 fn what_does_not_fit_is_left_out_and_counted() {
     let before = lived_in();
     let now = 3 * PERIOD;

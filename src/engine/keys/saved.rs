@@ -17,10 +17,12 @@ pub(crate) struct SavedKeys<'a> {
     /// The newest first.
     layers: Vec<SavedLayer<'a>>,
     pub(crate) table: SavedTable<'a>,
-    /// The bytes of each part that has not expired.
+    /// The bytes of each part that is live or has just expired.
     costs: Vec<u64>,
     /// How many of these parts are slices of the table.
     live_slices: usize,
+    /// How many of these parts are live. The others have expired less than a layer period ago.
+    live_parts: usize,
 }
 
 impl Keys {
@@ -70,7 +72,9 @@ impl<'a> SavedKeys<'a> {
         let live_slices = costs.len();
         let retained = layers.iter().take_while(|layer| window.is_retained(layer.start_ms));
         costs.extend(retained.map(|layer| Layer::bytes_for(layer.shape)));
-        Some(Self { set, layers, table, costs, live_slices })
+        let live_parts =
+            live_slices + layers.iter().take_while(|layer| window.is_live(layer.start_ms)).count();
+        Some(Self { set, layers, table, costs, live_slices, live_parts })
     }
 
     /// All layers, expired ones too. A period of a large table counts as one.
@@ -84,7 +88,11 @@ impl<'a> SavedKeys<'a> {
         slices / SLICES + (parts - slices)
     }
 
-    /// The bytes of a part. `None` if it has expired, or there is no such part.
+    pub(crate) fn is_expired(&self, part: usize) -> bool {
+        part >= self.live_parts
+    }
+
+    /// The bytes of a part. `None` if it is no longer retained, or there is no such part.
     pub(crate) fn cost_of(&self, part: usize) -> Option<u64> {
         self.costs.get(part).copied()
     }

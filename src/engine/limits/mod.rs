@@ -6,6 +6,9 @@
 //! earlier one has stored, and applies the limit.
 
 mod names;
+mod reserved;
+
+pub(super) use reserved::ReservedForLimits;
 
 use super::principal::{Principal, PrincipalId, NO_KEY_LIMIT};
 use super::Engine;
@@ -57,8 +60,7 @@ pub(super) struct Limits {
     /// Its limit is a number of names, not of bytes.
     places: Budget,
     changes: AtomicU64,
-    /// What a restore keeps free for the limits that the host will set again.
-    pub(super) kept_free: Option<NameMemory>,
+    pub(super) reserved: Option<ReservedForLimits>,
 }
 
 impl Limits {
@@ -69,13 +71,13 @@ impl Limits {
             own: Names::new(config.max_principals(), config.seed()),
             places: Budget::new(config.max_principals().into()),
             changes: AtomicU64::new(0),
-            kept_free: None,
+            reserved: None,
         }
     }
 
-    /// The memory of all limits of names, including those that are not set again yet.
-    pub(super) fn bytes(&self) -> u64 {
-        self.kept_free.as_ref().map_or(0, NameMemory::bytes)
+    /// Returns the bytes that the next restore is to reserve for the limits of names.
+    pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
+        self.reserved.as_ref().map_or(0, |reserved| reserved.bytes_to_save(last_call_ms, window))
             + self.own.sum(|entry| entry.place.memory.bytes())
     }
 
@@ -238,7 +240,7 @@ impl Engine {
 
     fn reserve_place(&self, name: &str) -> Option<Place> {
         let bytes = BYTES_PER_OWN_QUOTA + name.len() as u64;
-        let kept_free = || self.limits.kept_free.as_ref()?.split_off(bytes);
+        let kept_free = || self.limits.reserved.as_ref()?.memory.split_off(bytes);
         Some(Place {
             _one_of_the_names: self.limits.places.reserve(1)?,
             memory: kept_free().or_else(|| self.reserve_for_name(bytes))?,

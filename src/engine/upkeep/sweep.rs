@@ -27,6 +27,9 @@ impl Engine {
     /// One step of a sweep, within one slot and one page. A round begins with the cursor 0. Returns
     /// the next cursor, or `None` at the end of the round.
     pub(crate) fn sweep_step(&self, cursor: u64, swept: &mut Swept) -> Option<u64> {
+        if let Some(reserved) = &self.limits.reserved {
+            reserved.free_if_expired(self.window(self.time.latest_ms()));
+        }
         let start = cursor - cursor % CURSORS_OF_A_SLOT;
         let slot = self.registry.slot_at((cursor / CURSORS_OF_A_SLOT) as usize)?;
         if let Some(id) = self.worth_sweeping(&slot) {

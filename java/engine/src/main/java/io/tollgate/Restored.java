@@ -6,8 +6,8 @@ package io.tollgate;
  * @param engine the new engine, which the caller closes
  * @param principals principals that were restored
  * @param layers layers that were restored
- * @param principalsLeftOut principals that were left out, because of {@code maxPrincipals} or for
- *     lack of memory
+ * @param principalsLeftOut live principals that were left out, because of {@code maxPrincipals} or
+ *     for lack of memory
  * @param layersLeftOut layers that were left out, because they have expired under the new window or
  *     for lack of memory
  */
