@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -22,25 +21,31 @@ import org.junit.jupiter.api.io.TempDir;
 class ManualCommandsTest {
     private static final Pattern BLOCK = Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL);
     private static final Pattern TOOL = Pattern.compile("bin/kafka-[a-z-]+\\.sh");
-    private static final Map<String, String> OF_BROKER = Map.of(
-            "JMX_PORT", "9999",
-            "KAFKA_JMX_OPTS", "-Dcom.sun.management.jmxremote.rmi.port=9999",
-            "KAFKA_OPTS", "-javaagent:exporter.jar=9404:rules.yml");
 
-    /** Fails as a tool does if it gets a port that is in use. */
+    /** The variables that kafka-run-class.sh turns into options of the JVM. */
+    private static final List<String> VARIABLES = List.of(
+            "JMX_PORT",
+            "KAFKA_JMX_OPTS",
+            "KAFKA_HEAP_OPTS",
+            "KAFKA_JVM_PERFORMANCE_OPTS",
+            "KAFKA_GC_LOG_OPTS",
+            "KAFKA_LOG4J_OPTS",
+            "KAFKA_OPTS");
+
+    /** A tool that prints the variables that it has inherited from the broker, and fails if there are any. */
     private static final String SCRIPT = """
             #!/bin/sh
-            case "$JMX_PORT $KAFKA_JMX_OPTS $KAFKA_OPTS" in *9999* | *9404*) echo Port already in use; exit 1 ;; esac
+            ! env | grep =of-the-broker
             """;
 
-    /** A broker that is started from this shell afterwards needs them. */
-    private static final String STILL_SET = "test \"$JMX_PORT ${KAFKA_OPTS%%=*}\" = '9999 -javaagent:exporter.jar'";
+    /** Fails if the shell has lost a variable, which a broker that is started from it would need. */
+    private static final String STILL_SET = "test $(env | grep -c =of-the-broker) = " + VARIABLES.size();
 
     @TempDir
     private Path home;
 
     @Test
-    void no_tool_gets_a_port_of_the_broker_and_the_shell_keeps_its_variables() throws Exception {
+    void no_tool_inherits_a_variable_of_the_broker_and_the_shell_keeps_them() throws Exception {
         Files.createDirectories(home.resolve("bin"));
         Files.createFile(Files.createDirectories(home.resolve("config")).resolve("server.properties"));
         List<Path> pages;
@@ -68,7 +73,7 @@ class ManualCommandsTest {
         ProcessBuilder shell = new ProcessBuilder("bash", "-ec", commands + STILL_SET)
                 .directory(home.toFile())
                 .redirectErrorStream(true);
-        shell.environment().putAll(OF_BROKER);
+        VARIABLES.forEach(name -> shell.environment().put(name, "of-the-broker"));
         Process process = shell.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertEquals(0, process.waitFor(), commands + output);

@@ -16,9 +16,12 @@ public final class RaiseCommand {
     private static final String PLAIN = "[A-Za-z0-9_./:@%+-]+";
 
     /**
-     * The operator's shell may have the broker's variables, whose JMX port and exporter are in use.
+     * The variables that precede the command, as in the manual. A shell in the broker's container
+     * would otherwise give the tool the broker's ports, heap size and log files. {@code env -i}
+     * would also drop the locale, which a user name may need, and the variables of a login.
      */
-    static final String ENVIRONMENT = "JMX_PORT= KAFKA_JMX_OPTS= KAFKA_OPTS=" + quoted("-javaagent:" + ownJar()) + " ";
+    static final String ENVIRONMENT = "JMX_PORT= KAFKA_JMX_OPTS= KAFKA_LOG4J_OPTS= KAFKA_GC_LOG_OPTS="
+            + " KAFKA_JVM_PERFORMANCE_OPTS= KAFKA_HEAP_OPTS= KAFKA_OPTS=" + quoted("-javaagent:" + ownJar()) + " ";
 
     private record Listener(String name, String address) {}
 

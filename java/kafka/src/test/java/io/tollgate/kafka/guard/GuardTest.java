@@ -234,7 +234,9 @@ class GuardTest extends ProduceRig {
                             + " min: 100 % from 127.0.0.1 client.id \"rdkafka\" (librdkafka 2.16.0)."
                             + " Let the client reuse producers"
                             + " and transactional IDs, or raise the quota,"
-                            + " with the agent in KAFKA_OPTS: JMX_PORT= KAFKA_JMX_OPTS= KAFKA_OPTS=-javaagent:JAR"
+                            + " with the agent in KAFKA_OPTS: JMX_PORT= KAFKA_JMX_OPTS= KAFKA_LOG4J_OPTS="
+                            + " KAFKA_GC_LOG_OPTS= KAFKA_JVM_PERFORMANCE_OPTS= KAFKA_HEAP_OPTS="
+                            + " KAFKA_OPTS=-javaagent:JAR"
                             + " kafka-configs.sh --bootstrap-server"
                             + " localhost:9092 --alter --add-config producer_ids_rate=2 --entity-type users"
                             + " --entity-name alice"),

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.log.AgentLog;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +31,14 @@ class RaiseCommandTest {
                 "kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config producer_ids_rate=20000000000"
                         + " --entity-type users --entity-name=-x",
                 raise.of("-x", 1e10));
+    }
+
+    /** ManualCommandsTest shows that the manual's variables keep the broker's options from a tool. */
+    @Test
+    void the_command_empties_the_same_variables_as_the_manual() throws Exception {
+        String page = Files.readString(Path.of("../../docs/troubleshooting.md"));
+        String inManual = page.replace("\\\n", "").split("```sh\n")[1].split(" bin/kafka-configs.sh")[0];
+        assertEquals(inManual, RaiseCommand.ENVIRONMENT.replaceFirst("'?-javaagent:.*", ""));
     }
 
     /** The shell must pass on exactly the name, whatever characters it has. */
