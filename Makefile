@@ -36,7 +36,7 @@ IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 # at the same time. ALONE are measurements and long tests, which run one by one at the end.
 TEST_COMPUTES := test-rust
 TEST_WAITS := test-java
-CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers test-rust-long test-loom test-search test-c-all
+CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers test-rust-long test-loom test-search test-c-all test-pods
 CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-schedules test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
@@ -251,10 +251,16 @@ old-broker-jars:
 # The files of examples/deploy, and the agent's image.
 test-deploy:
 	@scripts/check-tools deploy
-	$(MAKE) engine-jni broker-jars
+	$(MAKE) test-pods engine-jni broker-jars
 	scripts/maven package -DskipTests -am -pl kafka
 	scripts/maven -f ../packaging/deploy-tests dependency:copy-dependencies
 	$$(scripts/venv deploy packaging/deploy-tests/requirements.txt) packaging/deploy-tests/test_deploy.py
+
+# A real API server must admit the pods of examples/deploy.
+test-pods:
+	@scripts/check-tools pods
+	home=$$(scripts/conda kubernetes etcd=3.4.16 kubernetes-server=1.34.3 kubernetes-client=1.34.3) && \
+		PATH="$$home/bin:$$PATH" packaging/deploy-tests/test_pods.py
 
 # The unit tests, and those with real brokers that are neither @Ci nor @Release. TEST=NAME runs a
 # single class. Those with real brokers end in IT, and some need the tools of CI.
