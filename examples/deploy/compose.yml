@@ -1,4 +1,7 @@
 # One Kafka node with Tollgate, to try. confluentinc/cp-kafka takes the same settings.
+#
+#   docker compose up -d
+#   docker compose exec broker java -jar /opt/tollgate/tollgate-kafka-agent.jar status localhost:9999
 services:
   broker:
     image: apache/kafka:4.4.0
@@ -8,7 +11,19 @@ services:
       - ./tollgate-kafka-agent.jar:/opt/tollgate/tollgate-kafka-agent.jar:ro
     environment:
       KAFKA_OPTS: -javaagent:/opt/tollgate/tollgate-kafka-agent.jar
+      KAFKA_PRODUCER_ID_QUOTA_MODE: pack
 
+      # `status` needs a JMX port, because the image's Java cannot attach to a process. The port
+      # has no login, so it listens only inside the container.
+      KAFKA_JMX_PORT: 9999
+      KAFKA_JMX_HOSTNAME: 127.0.0.1
+      KAFKA_JMX_OPTS: >-
+        -Dcom.sun.management.jmxremote.host=127.0.0.1
+        -Dcom.sun.management.jmxremote.authenticate=false
+        -Dcom.sun.management.jmxremote.ssl=false
+
+      # The image has a volume here, which Compose keeps when a changed setting replaces the container.
+      KAFKA_LOG_DIRS: /var/lib/kafka/data
       CLUSTER_ID: kZ1G2PciQGuW4pSmbXV7yQ
       KAFKA_NODE_ID: 1
       KAFKA_PROCESS_ROLES: broker,controller

@@ -7,7 +7,7 @@ import socket
 import subprocess
 import sys
 import tempfile
-import threading
+import time
 import unittest
 from pathlib import Path
 
@@ -68,8 +68,7 @@ class Deploy(unittest.TestCase):
         check = [sys.executable, "-m", "check_jsonschema", "--builtin-schema", "vendor.compose-spec"]
         subprocess.run([*check, FILES / "compose.yml"], check=True)
 
-    def test_the_environment_for_docker_starts_a_guarded_broker(self):
-        """Runs what the script `launch` in the image apache/kafka runs."""
+    def test_the_environment_for_docker_starts_a_broker_in_mode_pack_that_status_reaches(self) -> None:
         service = load("compose.yml")["services"]["broker"]
         source, mounted, _ = service["volumes"][0].split(":")
         self.assertEqual(source, f"./{AGENT.name}")
@@ -79,26 +78,52 @@ class Deploy(unittest.TestCase):
             for name in environment:
                 environment[name] = re.sub(rf"(//|@)\w*:{port}", rf"\g<1>127.0.0.1:{free}", environment[name])
         environment["KAFKA_LOG_DIRS"] = str(self.work / "data")
+        jmx_port = free_port()
+        [command] = re.findall(r"docker compose exec broker java (.*)", (FILES / "compose.yml").read_text())
+        command = command.replace(f":{environment['KAFKA_JMX_PORT']}", f":{jmx_port}")
+        environment["KAFKA_JMX_PORT"] = jmx_port
+        # The rescue of a broker that is out of memory needs this setting.
+        [(name, value)] = re.findall(r"`(KAFKA_\w+)=(\d+)`", (ROOT / "docs/out-of-memory.md").read_text())
+        environment[name] = value
 
-        jars = ROOT / "java/it/target" / f"broker-{service['image'].split(':')[1]}"
+        log = self.start_as_in_docker(service["image"].split(":")[1], environment)
+        self.assertRegex(log, "Tollgate guards this broker: mode pack, .*, heap budget")
+        self.assertIn("producer.id.expiration.ms = 60000", log)
+        with self.assertRaises(ConnectionRefusedError, msg="JMX has no login, so it must listen only on 127.0.0.1"):
+            socket.create_connection(("127.0.0.2", int(jmx_port)), timeout=10).close()
+
+        # Like the image's JRE, this Java cannot attach to a process.
+        jre = [JAVA, "--limit-modules", "java.se,jdk.naming.rmi"]
+        arguments = [str(AGENT) if word == mounted else word for word in command.split()]
+        status = subprocess.run([*jre, *arguments, "--timeout", "60"], capture_output=True, text=True)
+        self.assertEqual(status.returncode, 0, status.stdout + status.stderr)
+        self.assertRegex(status.stdout, r" ok +\S+ +pack ")
+
+    def start_as_in_docker(self, version: str, environment: dict[str, str]) -> str:
+        """Runs what the script `launch` in the image apache/kafka runs. Returns the log of the broker's startup."""
+        jars = ROOT / "java/it/target" / f"broker-{version}"
         java = [JAVA, "-Xmx256m", "-Dlog4j2.level=INFO", *environment["KAFKA_OPTS"].split(), "-cp", f"{jars}/*"]
         folders = [self.work / name for name in ("defaults", "mounted", "final")]
         for folder in folders:
             folder.mkdir()
         setup = [*java, "kafka.docker.KafkaDockerWrapper", "setup", "-D", folders[0], "-M", folders[1], "-F", folders[2]]
         subprocess.run(setup, env=environment, check=True, stdout=subprocess.DEVNULL)
-        start = [*java, "kafka.Kafka", folders[2] / "server.properties"]
-        lines = []
-        with subprocess.Popen(start, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as broker:
-            timeout = threading.Timer(120, broker.kill)
-            timeout.start()
-            for line in broker.stdout:
-                lines.append(line)
-                if re.search("Tollgate (guards|is)", line):
-                    break
-            timeout.cancel()
-            broker.kill()
-        self.assertRegex(lines[-1], "Tollgate guards this broker: mode enforce, .*, heap budget", "".join(lines))
+        jmx = [
+            *environment["KAFKA_JMX_OPTS"].split(),
+            f"-Djava.rmi.server.hostname={environment['KAFKA_JMX_HOSTNAME']}",
+            f"-Dcom.sun.management.jmxremote.rmi.port={environment['KAFKA_JMX_PORT']}",
+            f"-Dcom.sun.management.jmxremote.port={environment['KAFKA_JMX_PORT']}",
+        ]
+        log = self.work / "broker.log"
+        with log.open("w") as output:
+            broker = subprocess.Popen([*java, *jmx, "kafka.Kafka", folders[2] / "server.properties"], stdout=output, stderr=output)
+        self.addCleanup(broker.wait)
+        self.addCleanup(broker.kill)
+        deadline = time.monotonic() + 120
+        while not all(line in log.read_text() for line in ("Tollgate guards", "Kafka Server started")):
+            self.assertTrue(broker.poll() is None and time.monotonic() < deadline, log.read_text())
+            time.sleep(0.2)
+        return log.read_text()
 
     def test_strimzi_accepts_its_patch(self):
         crd = self.work / "crd.yaml"
