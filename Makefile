@@ -41,6 +41,8 @@ CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test
 ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
+# Parts that no level names, for help-all.
+SINGLE_PARTS := test-c soak coverage-rust coverage-java bench-java rates dispatch
 
 # All targets are commands, except the files that are built. Before make 4.4, $(shell) runs in the
 # user's locale.
@@ -55,7 +57,7 @@ help:
 help-all:
 	@$(DESCRIBE) Makefile
 	@printf '\nParts of the tests, each a target of its own\n'
-	@printf '%s\n' $(sort test-c $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
+	@printf '%s\n' $(sort $(SINGLE_PARTS) $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
 
 ## Every day
 
