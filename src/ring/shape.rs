@@ -105,7 +105,7 @@ impl Shape {
     }
 }
 
-/// Turns a number of keys into a shape that keeps the rate. growth/ chooses the number.
+/// Turns a number of keys into a shape that keeps the rate. growth.rs chooses the number.
 #[derive(Clone, Debug)]
 pub(crate) struct Sizing {
     /// Keys per block, by growth step.

@@ -1,5 +1,6 @@
 // Runs the sequences of tests/vectors through tollgate.hpp. The argument is their folder, and
-// tests/vectors/main.rs describes the files. Prints "vectors: N checks", or the first difference.
+// tests/engine/vectors/mod.rs describes the files. Prints "vectors: N checks", or the first
+// difference.
 #include <cmath>
 #include <fstream>
 #include <nlohmann/json.hpp>
