@@ -23,6 +23,7 @@ import io.tollgate.it.client.Log;
 import io.tollgate.it.client.Producers;
 import io.tollgate.it.client.RawProducer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,8 @@ class OutOfMemoryIT {
     private BrokerBuilder builder;
     private BrokerProcess broker;
     private IncidentPage page;
+    /** The page refers to the guide for the command that counts entries. */
+    private IncidentPage guide;
 
     static Stream<String> versions() {
         List<String> all =
@@ -80,6 +83,8 @@ class OutOfMemoryIT {
         try (BrokerProcess started = builder.start()) {
             broker = started;
             page = new IncidentPage(broker, HEAP_MB, temp, IncidentPage.Part.PRODUCER_IDS);
+            Path guideHome = Files.createDirectory(temp.resolve("guide"));
+            guide = new IncidentPage(broker, HEAP_MB, guideHome, IncidentPage.read("guide.md"));
             broker.createTopic("flood", PARTITIONS);
             broker.createTopic("orders", 1);
             JsonNode advice;
@@ -208,7 +213,7 @@ class OutOfMemoryIT {
     }
 
     private long entries() throws Exception {
-        return Long.parseLong(page.run("kafka-jmx.sh").replaceFirst("(?s).*Value\t(\\d+).*", "$1"));
+        return Long.parseLong(guide.run("kafka-jmx.sh").replaceFirst("(?s).*Value\t(\\d+).*", "$1"));
     }
 
     private Jmx.Live live() throws Exception {
