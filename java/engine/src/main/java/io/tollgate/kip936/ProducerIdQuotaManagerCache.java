@@ -49,7 +49,9 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
             this(principal.getPrincipalType(), principal.getName());
         }
 
-        /** Returns the name for the engine. It has the type's length, since a type may have a colon. */
+        /**
+         * Returns the name for the engine. It has the type's length, since a type may have a colon.
+         */
         String text() {
             return type.length() + ":" + type + name;
         }

@@ -32,13 +32,18 @@ class ManualCommandsTest {
             "KAFKA_LOG4J_OPTS",
             "KAFKA_OPTS");
 
-    /** A tool that prints the variables that it has inherited from the broker, and fails if there are any. */
+    /**
+     * A tool that prints the variables that it has inherited from the broker, and fails if there
+     * are any.
+     */
     private static final String SCRIPT = """
             #!/bin/sh
             ! env | grep =of-the-broker
             """;
 
-    /** Fails if the shell has lost a variable, which a broker that is started from it would need. */
+    /**
+     * Fails if the shell has lost a variable, which a broker that is started from it would need.
+     */
     private static final String STILL_SET = "test $(env | grep -c =of-the-broker) = " + VARIABLES.size();
 
     @TempDir

@@ -109,7 +109,9 @@ final class PrometheusServer implements AutoCloseable {
         return targets;
     }
 
-    /** @return all recording and alerting rules with their state; null while the server is not up */
+    /**
+     * @return all recording and alerting rules with their state; null while the server is not up
+     */
     private JsonNode rules() throws IOException, InterruptedException {
         JsonNode data = get("rules");
         return data == null || data.get("groups").isEmpty()

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the rule tests of examples/prometheus, and checks its scrape configs. It needs no broker. */
+/**
+ * Runs the rule tests of examples/prometheus, and checks its scrape configs. It needs no broker.
+ */
 @NeedsTools
 @Ci
 class RulesIT {
@@ -31,7 +33,10 @@ class RulesIT {
     @TempDir
     Path temp;
 
-    /** Debian builds Prometheus without Kubernetes's discovery, so it cannot check prometheus-pods.yml. */
+    /**
+     * Debian builds Prometheus without Kubernetes's discovery, so it cannot check
+     * prometheus-pods.yml.
+     */
     @Test
     void promtool_accepts_the_scrape_config() throws Exception {
         Promtool.run(temp, null, "check", "config", example("prometheus.yml"));
@@ -60,7 +65,9 @@ class RulesIT {
         runInCrowd("tollgate.rules.days.test.yml", 880);
     }
 
-    /** Adds the crowd to each test of the file, and renames the job kafka. The expectations stay. */
+    /**
+     * Adds the crowd to each test of the file, and renames the job kafka. The expectations stay.
+     */
     private void runInCrowd(String file, int lastScrape) throws Exception {
         String[] parts = Files.readString(Exporter.EXAMPLES.resolve(file))
                 .replace("- tollgate.rules.yml", "- " + example("tollgate.rules.yml"))

@@ -23,7 +23,10 @@ final class Story {
         expect(minute, "group without () (" + query + ")", samples);
     }
 
-    /** Expects that the query's series add up to this value, to three decimals. NaN stands for no series. */
+    /**
+     * Expects that the query's series add up to this value, to three decimals. NaN stands for no
+     * series.
+     */
     void expectValue(int minute, String query, double value) {
         List<Map<String, Object>> samples =
                 Double.isNaN(value) ? List.of() : List.of(sample("{}", Math.round(1000 * value)));

@@ -33,7 +33,9 @@ class RaiseCommandTest {
                 raise.of("-x", 1e10));
     }
 
-    /** ManualCommandsTest shows that the manual's variables keep the broker's options from a tool. */
+    /**
+     * ManualCommandsTest shows that the manual's variables keep the broker's options from a tool.
+     */
     @Test
     void the_command_empties_the_same_variables_as_the_manual() throws Exception {
         String page = Files.readString(Path.of("../../docs/troubleshooting.md"));
