@@ -66,6 +66,8 @@ public final class KafkaConfigs {
             process.signal("KILL");
             throw new IOException("kafka-configs did not end: " + Files.readString(output));
         }
-        return new Result(process.exitCode(), Files.readString(output).strip());
+        // A JVM prints such a line for each variable that gives it options, as for a proxy.
+        String printed = Files.readString(output).replaceAll("(?m)^(NOTE: )?Picked up \\w+: .*\n", "");
+        return new Result(process.exitCode(), printed.strip());
     }
 }
