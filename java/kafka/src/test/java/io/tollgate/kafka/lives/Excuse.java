@@ -41,7 +41,7 @@ enum Excuse {
 
     // Lost files:
     /** Kafka alone loads only its own part of a split snapshot. */
-    START_WITHOUT_AGENT(14),
+    START_WITHOUT_AGENT(26),
     /** The life has changed or deleted this file. */
     DAMAGED_FILE(14),
     /** A read of this file has failed in this step. */
