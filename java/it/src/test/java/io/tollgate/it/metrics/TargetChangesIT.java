@@ -16,8 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Four brokers in a {@link Crowd} raise all alerts about the heap, and all pages. Then their targets
- * change. Each test checks the alerts and all tiles of the dashboard after one kind of change.
+ * Four brokers in a {@link Crowd} raise all alerts about the heap, and all pages. Then their
+ * targets change. Each test checks the alerts and all tiles of the dashboard after one kind of
+ * change.
  */
 @NeedsTools
 @Ci
