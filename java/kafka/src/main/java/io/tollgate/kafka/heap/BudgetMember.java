@@ -3,9 +3,9 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.heap.policy.Census;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.StepMessages;
@@ -42,17 +42,17 @@ public final class BudgetMember implements AutoCloseable {
                 "HeapBudgetBytes", () -> budget.planner.policy().limits().budget());
         beans.attribute("HeapUsedBytes", () -> budget.planner.policy().isOn() ? budget.usage.all() : 0);
         beans.attribute("HeapLimitPercent", () -> budget.situation.gauge().percent());
-        beans.attribute("UnpackedBytes", () -> census().held().of(Kind.UNPACKED));
-        beans.attribute("TransactionBytes", () -> census().held().of(Kind.TRANSACTIONS));
-        beans.attribute("TransactionalIdBytes", () -> census().held().of(Kind.TRANSACTIONAL_IDS));
-        beans.attribute("HeapFailoverBytes", () -> census().failoverBytes());
+        beans.attribute("UnpackedBytes", () -> snapshot().current().of(Kind.UNPACKED));
+        beans.attribute("TransactionBytes", () -> snapshot().current().of(Kind.TRANSACTIONS));
+        beans.attribute("TransactionalIdBytes", () -> snapshot().current().of(Kind.TRANSACTIONAL_IDS));
+        beans.attribute("HeapFailoverBytes", () -> snapshot().failoverBytes());
         beans.attribute("HeapTopKind", budget.situation::topKind);
         beans.attribute("HeapTopTopic", budget.situation::topTopic);
         beans.attribute("HeapTopClient", budget.situation::topClient);
         beans.attribute("HeapFix", budget.situation::fix);
         beans.attribute("PackedEntries", budget.usage::packedEntries);
         beans.attribute("PackedBytes", budget.usage::packed);
-        beans.attribute("Unpacked", budget.usage::unpackings);
+        beans.attribute("Unpacked", budget.usage::unpacks);
         beans.attribute("HeapStep", budget.steps::highest);
         beans.attribute("HeapStepTaken", budget.steps::highestTaken);
         beans.attribute("HeapNextStep", budget.forecaster::nextStep);
@@ -64,13 +64,13 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("HeapRefusals", guard::refusals);
         beans.attribute("RefusedForHeap", guard::refused);
         beans.attribute("HeapSharedAccounts", budget.ledger::withoutAccount);
-        beans.attribute("ClientSensorBytes", () -> budget.usage.held(Kind.SENSORS));
+        beans.attribute("ClientSensorBytes", () -> budget.usage.current(Kind.SENSORS));
         beans.attribute("ExpiredClientSensors", budget.sensors::expired);
     }
 
     /** Without a budget, nobody keeps the counts up to date. */
-    private Census census() {
-        return (budget.planner.policy().isOn() ? budget.usage : new Usage()).census();
+    private UsageSnapshot snapshot() {
+        return (budget.planner.policy().isOn() ? budget.usage : new Usage()).snapshot();
     }
 
     /** For the broker's requests. */

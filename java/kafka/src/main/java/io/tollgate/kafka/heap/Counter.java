@@ -10,7 +10,7 @@ import io.tollgate.kafka.heap.state.IdleClock;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
-import io.tollgate.kafka.heap.state.Usage.Findings;
+import io.tollgate.kafka.heap.state.Usage.TickReadings;
 import io.tollgate.kafka.heap.steps.Situation;
 import io.tollgate.kafka.jvm.Jvm;
 
@@ -26,7 +26,7 @@ final class Counter {
 
     private final HeapPressure pressure = new HeapPressure();
     private final FullHeapLog fullHeap = new FullHeapLog();
-    private final Growth unpackings = new Growth();
+    private final Growth unpacks = new Growth();
     private Policy countedWith = Policy.OFF;
     private boolean isHeapFilling;
 
@@ -78,19 +78,19 @@ final class Counter {
 
     /** Completes the census. The logs must have been counted. */
     void countTheRest(Plan latest, long nowMs) {
-        double takeoverFactor = coordinators.update(latest, nowMs);
-        long unpacked = usage.unpackings();
-        usage.set(new Findings(
-                unpacked - unpackings.within(Plan.UNPACKINGS_MS, unpacked, nowMs),
+        double failoverFactor = coordinators.update(latest, nowMs);
+        long unpacked = usage.unpacks();
+        usage.set(new TickReadings(
+                unpacked - unpacks.within(Plan.WORKING_SET_WINDOW_MS, unpacked, nowMs),
                 ledger.admittedEntryBytes(latest.policy(), nowMs),
-                mostReplicas(),
-                takeoverFactor,
+                maxReplicas(),
+                failoverFactor,
                 readCollector(latest.policy(), nowMs),
-                ledger.takeHeavyTransactions()));
+                ledger.takeHasHeavyTransactionalProducer()));
         situation.observe(latest.policy(), nowMs);
     }
 
-    private int mostReplicas() {
+    private int maxReplicas() {
         int most = 1;
         for (TrackedLog log : logs.open()) {
             most = Math.max(most, brokers.replicasIfLeader(log.state()));

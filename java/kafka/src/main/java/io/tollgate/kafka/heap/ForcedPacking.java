@@ -22,7 +22,7 @@ final class ForcedPacking {
         Plan.Room unpacked = new Plan.Room(UNPACKED_BYTES, 0, UNPACKED_BYTES);
         return new Plan(
                 plan.policy(),
-                plan.census(),
+                plan.usage(),
                 unpacked,
                 plan.growsWithUse(),
                 plan.ladder(),

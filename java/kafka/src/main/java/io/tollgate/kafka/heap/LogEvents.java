@@ -167,7 +167,7 @@ public final class LogEvents implements TrackedLog.Listener {
     public boolean willUnpack(TrackedLog log) {
         try {
             assert log.mayChange();
-            usage.addUnpacking();
+            usage.addUnpack();
             Plan plan = planner.current(log.phase());
             if (plan.policy().isOn()) {
                 logs.touch(log);

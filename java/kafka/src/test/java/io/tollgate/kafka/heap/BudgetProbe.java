@@ -16,8 +16,8 @@ public record BudgetProbe(HeapBudget budget) {
         return budget.packer.packDownTo(0);
     }
 
-    public long unpackings() {
-        return budget.usage.unpackings();
+    public long unpacks() {
+        return budget.usage.unpacks();
     }
 
     public long forgotten() {

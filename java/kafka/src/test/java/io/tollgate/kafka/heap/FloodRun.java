@@ -524,7 +524,7 @@ final class FloodRun implements AutoCloseable {
             commitAgain();
         }
         // Each of the others comes once. One entry is always little.
-        double little = LITTLE * budgetOfPools() / scenario.mostReplicas();
+        double little = LITTLE * budgetOfPools() / scenario.maxReplicas();
         if (step % (STEPS_IN_WINDOW / 2) == 1) {
             Sender neighbour = Sender.of("neighbour-" + step, 1);
             assertTrue(broker.produce(neighbour, broker.newProducerId(), quiet), "another user is refused");
@@ -594,7 +594,7 @@ final class FloodRun implements AutoCloseable {
     private void checkThatFailoverFits() {
         double fixed = broker.fixedBytesAfterTakeover() / budgetBytes;
         if (fixed > reserveBegins() + RESERVE) {
-            double reserves = RESERVE * scenario.onLoneBroker() / scenario.mostReplicas();
+            double reserves = RESERVE * scenario.onLoneBroker() / scenario.maxReplicas();
             excuse(
                     FloodExcuse.VERY_UNEVEN_RACKS,
                     fixed <= reserveBegins() + reserves,

@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.policy.Amounts;
-import io.tollgate.kafka.heap.policy.Census;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +59,6 @@ class LimitsVectorsTest {
 
     private static Plan inFlood(Policy policy, long idBytes, long packedBytes) {
         Amounts state = Amounts.NONE.plus(Kind.TRANSACTIONAL_IDS, idBytes).plus(Kind.PACKED, packedBytes);
-        return Plan.of(policy, new Census(state, state, 0, packedBytes, 1, false, false));
+        return Plan.of(policy, new UsageSnapshot(state, state, 0, packedBytes, 1, false, false));
     }
 }

@@ -52,10 +52,10 @@ class PackingTest extends Simulation {
     void producers_that_keep_writing_stay_unpacked_up_to_two_budgets() {
         long active = 18 * UNPACKED / 10;
         run(10 * MINUTE, second -> writeEachMinute(second, active));
-        long before = budget.usage.unpackings();
+        long before = budget.usage.unpacks();
         run(HOUR, second -> writeEachMinute(second, active));
-        long unpackings = budget.usage.unpackings() - before;
-        assertTrue(unpackings < 60 * active / 50, unpackings + " of " + 60 * active + " writes unpacked an entry");
+        long unpacks = budget.usage.unpacks() - before;
+        assertTrue(unpacks < 60 * active / 50, unpacks + " of " + 60 * active + " writes unpacked an entry");
         assertTrue(peakBytes <= 2 * BUDGET_BYTES, "peak " + peakBytes);
 
         idle(2 * DAY);
@@ -68,9 +68,9 @@ class PackingTest extends Simulation {
     void producers_that_write_in_turn_unpack_about_as_often_as_they_exceed_the_room(int percentTooMany) {
         long active = 2L * UNPACKED * (100 + percentTooMany) / 100;
         run(10 * MINUTE, second -> writeEachMinute(second, active));
-        long before = budget.usage.unpackings();
+        long before = budget.usage.unpacks();
         run(10 * MINUTE, second -> writeEachMinute(second, active));
-        double unpacked = (budget.usage.unpackings() - before) / (10.0 * active);
+        double unpacked = (budget.usage.unpacks() - before) / (10.0 * active);
         double excess = 1 - (double) log.producers().unpackedCount() / active;
         assertTrue(unpacked < 1.3 * excess, unpacked + " of the writes unpack, and " + excess + " are packed");
     }
@@ -81,9 +81,9 @@ class PackingTest extends Simulation {
         log.producers().pack(3 * UNPACKED);
         LongStream.range(UNPACKED, 3L * UNPACKED).forEach(id -> write(log, id));
         run(40 * MINUTE, second -> writeEachMinute(second, UNPACKED));
-        long before = budget.usage.unpackings();
+        long before = budget.usage.unpacks();
         run(MINUTE, second -> writeEachMinute(second, UNPACKED));
-        assertTrue(budget.usage.unpackings() - before < UNPACKED / 10, budget.usage.unpackings() - before + " unpack");
+        assertTrue(budget.usage.unpacks() - before < UNPACKED / 10, budget.usage.unpacks() - before + " unpack");
     }
 
     private void writeEachMinute(long second, long producers) {

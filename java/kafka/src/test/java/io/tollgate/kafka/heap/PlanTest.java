@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Applicant;
-import io.tollgate.kafka.heap.policy.Census;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Kind.Remedy;
 import io.tollgate.kafka.heap.policy.Ledger;
@@ -14,6 +13,7 @@ import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Plan.Room;
 import io.tollgate.kafka.heap.policy.Plan.Rung;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
@@ -36,15 +36,16 @@ class PlanTest {
             Amounts held = Amounts.from(kind -> anyPartOf(3 * budget, random));
             int failover = 1 + random.nextInt(4);
             Amounts expected = Amounts.from(kind -> held.of(kind) * (kind.remedy == Remedy.NONE ? failover : 1));
-            long unpackings = anyPartOf(2 * budget / Limits.ENTRY_BYTES, random);
+            long unpacks = anyPartOf(2 * budget / Limits.ENTRY_BYTES, random);
             long admitted = anyPartOf(budget, random);
             int replicas = 1 + random.nextInt(5);
             boolean isHeavy = random.nextBoolean();
             return new Drawn(
                     Plan.of(
                             policy,
-                            new Census(held, expected, unpackings, admitted, replicas, random.nextBoolean(), isHeavy)),
-                    Plan.of(policy, new Census(held, held, unpackings, admitted, replicas, false, isHeavy)),
+                            new UsageSnapshot(
+                                    held, expected, unpacks, admitted, replicas, random.nextBoolean(), isHeavy)),
+                    Plan.of(policy, new UsageSnapshot(held, held, unpacks, admitted, replicas, false, isHeavy)),
                     random);
         }
 
@@ -53,8 +54,8 @@ class PlanTest {
         }
 
         long transactionBytes() {
-            return plan.census().held().of(Kind.TRANSACTIONS)
-                    + plan.census().held().of(Kind.TRANSACTIONAL_IDS);
+            return plan.usage().current().of(Kind.TRANSACTIONS)
+                    + plan.usage().current().of(Kind.TRANSACTIONAL_IDS);
         }
     }
 
@@ -90,7 +91,7 @@ class PlanTest {
     private static boolean isHeavy(Amounts asked, Plan plan) {
         Ledger ledger = new Ledger();
         ledger.waitMs(new Applicant("job", null, 1, true), asked, plan, 0);
-        return ledger.takeHeavyTransactions();
+        return ledger.takeHasHeavyTransactionalProducer();
     }
 
     @Test
@@ -134,10 +135,12 @@ class PlanTest {
     @Test
     void a_small_kind_is_never_limited_and_the_pools_of_all_replicas_fit_into_the_headroom() {
         forEachSeed(drawn -> {
-            Census census = drawn.plan.census();
+            UsageSnapshot snapshot = drawn.plan.usage();
             Limits limits = drawn.limits();
-            drawn.plan.limited().forEach(kind -> assertTrue(census.expected().of(kind) >= limits.budget() / 16));
-            assertTrue(5 * drawn.plan.poolBytes() * census.replicas()
+            drawn.plan
+                    .limited()
+                    .forEach(kind -> assertTrue(snapshot.afterFailover().of(kind) >= limits.budget() / 16));
+            assertTrue(5 * drawn.plan.poolBytes() * snapshot.maxReplicas()
                     <= limits.forgetActiveAbove() - limits.refuseAbove());
         });
     }

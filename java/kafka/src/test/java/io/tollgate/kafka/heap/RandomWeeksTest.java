@@ -66,7 +66,7 @@ class RandomWeeksTest {
             }
             HeapBudget budget = broker.budget;
             long bytes = weeks.ofIds() && weeks.isRestarting(tick) ? 0 : (long) (levels[tick] * limitBytes);
-            budget.usage.add(kind, bytes - budget.usage.held(kind));
+            budget.usage.add(kind, bytes - budget.usage.current(kind));
             Plan plan = budget.planner.renew();
             budget.forecaster.tick(plan, tick * Weeks.TICK_MS);
             alerts.evaluate(tick, plan.gauge().percent(), budget.forecaster.nextStepInSeconds());

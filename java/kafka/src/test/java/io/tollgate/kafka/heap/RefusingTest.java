@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Applicant;
-import io.tollgate.kafka.heap.policy.Census;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -258,13 +258,13 @@ class RefusingTest extends Simulation {
         Ledger ledger = new Ledger();
         for (Kind kind : List.of(Kind.TRANSACTIONS, Kind.PACKED)) {
             Amounts state = kind == Kind.PACKED ? entries : both;
-            Plan plan = Plan.of(policy, new Census(state, state, 0, 0, 1, false, false));
+            Plan plan = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 1, false, false));
             for (int user = 0; user < 1_000; user++) {
                 Applicant who = new Applicant(kind + "-" + user, null, 1, false);
                 ledger.charge(who, null, Amounts.NONE.plus(kind, 400), plan, 0);
             }
         }
-        Plan plan = Plan.of(policy, new Census(both, both, 0, 0, 1, false, false));
+        Plan plan = Plan.of(policy, new UsageSnapshot(both, both, 0, 0, 1, false, false));
         Applicant neighbour = new Applicant("neighbour", null, 1, false);
         assertEquals(0, ledger.waitMs(neighbour, Amounts.NONE.plus(Kind.PACKED, 39), plan, 0));
     }
@@ -274,12 +274,12 @@ class RefusingTest extends Simulation {
         Policy policy = budget.planner.policy();
         Amounts state = Amounts.NONE.plus(Kind.PACKED, 2 * BUDGET_BYTES);
         Amounts entry = Amounts.NONE.plus(Kind.PACKED, 39);
-        Plan oneReplica = Plan.of(policy, new Census(state, state, 0, 0, 1, false, false));
+        Plan oneReplica = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 1, false, false));
         Ledger ledger = new Ledger();
         for (int n = 0; n < 10_000; n++) {
             ledger.charge(new Applicant("user-" + n / 1_000, null, 1, false), null, entry, oneReplica, 0);
         }
-        Plan threeReplicas = Plan.of(policy, new Census(state, state, 0, 0, 3, false, false));
+        Plan threeReplicas = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 3, false, false));
         assertEquals(0, ledger.waitMs(new Applicant("neighbour", null, 1, false), entry, threeReplicas, 0));
     }
 

@@ -169,7 +169,7 @@ record Scenario(
         return (long) (budgetBytes() / share);
     }
 
-    int mostReplicas() {
+    int maxReplicas() {
         return topics.stream().mapToInt(Topic::replicas).reduce(coordinators, Math::max);
     }
 
@@ -179,7 +179,7 @@ record Scenario(
      */
     boolean isLittle(long bytes, double budgetBytes) {
         int floodingUsers = floods.stream().mapToInt(Flood::users).sum();
-        return bytes <= budgetBytes / 10 / mostReplicas() / (7 + floodingUsers);
+        return bytes <= budgetBytes / 10 / maxReplicas() / (7 + floodingUsers);
     }
 
     long ms(double windows) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Whom the warnings about packing, forgetting and refusing name. */
 class StepMessagesTest {
-    private static final Plan PLAN = Plan.of(Policy.OFF, new Usage().census());
+    private static final Plan PLAN = Plan.of(Policy.OFF, new Usage().snapshot());
     private final Ledger ledger = new Ledger();
 
     private void add(String user, int addresses, long bytesEach) {

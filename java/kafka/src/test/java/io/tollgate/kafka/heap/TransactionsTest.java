@@ -78,7 +78,7 @@ class TransactionsTest extends Simulation {
         assertEquals(List.of(1L), List.copyOf(log.verifications.keySet()));
 
         idle(MINUTE);
-        assertEquals(0, budget.usage.held(Kind.TRANSACTIONS));
+        assertEquals(0, budget.usage.current(Kind.TRANSACTIONS));
     }
 
     @Test
@@ -190,7 +190,7 @@ class TransactionsTest extends Simulation {
         for (int request = 0; request < 10; request++) {
             assertTrue(broker.addPartitions(LEAK, newProducerId(), Collections.nCopies(100, wide.get(0))));
             broker.advance(10);
-            assertEquals(machine.partitionBytes, budget.usage.held(Kind.TRANSACTIONS));
+            assertEquals(machine.partitionBytes, budget.usage.current(Kind.TRANSACTIONS));
         }
     }
 

@@ -70,7 +70,7 @@ public interface Agent {
 
     long usedBytes();
 
-    long unpackings();
+    long unpacks();
 
     long forgotten();
 

@@ -379,7 +379,7 @@ final class Broker {
     }
 
     private void ended(boolean isClean) {
-        twins.saw("unpacked", agent == null ? 0 : agent.unpackings());
+        twins.saw("unpacked", agent == null ? 0 : agent.unpacks());
         wasClean = isClean;
         wasSafeToRemove = false;
         agent = null;

@@ -89,7 +89,7 @@ public final class Ledger {
     /** Only for the log. Clients choose their IDs, so no refusal depends on those. */
     private final ClientBytes clients = new ClientBytes();
 
-    private boolean hasHeavyTransactions;
+    private boolean hasHeavyTransactionalProducer;
     private int accounts;
     private long withoutAccount;
 
@@ -142,8 +142,8 @@ public final class Ledger {
             return pool;
         }
         // A heavy producer lowers two rungs, so no estimate may make it one.
-        Plan exact = Plan.of(plan.policy(), plan.census().withoutEstimates());
-        hasHeavyTransactions |= poolIfLittle(who, amounts, exact, nowMs) == null;
+        Plan exact = Plan.of(plan.policy(), plan.usage().withoutEstimates());
+        hasHeavyTransactionalProducer |= poolIfLittle(who, amounts, exact, nowMs) == null;
         long spent = spent(poolOfTransactions, plan, nowMs);
         return spent + amounts.of(plan.limited()) <= plan.poolBytes() ? poolOfTransactions : null;
     }
@@ -186,15 +186,15 @@ public final class Ledger {
         return nextTurnMs[kind.ordinal()];
     }
 
-    /** See {@link Census}. */
+    /** See {@link UsageSnapshot}. */
     public synchronized long admittedEntryBytes(Policy policy, long nowMs) {
         return plainEntries.get(nowMs, policy.windowMs());
     }
 
     /** Whether a transactional producer that holds much has asked since the last call. */
-    public synchronized boolean takeHeavyTransactions() {
-        boolean hasHad = hasHeavyTransactions;
-        hasHeavyTransactions = false;
+    public synchronized boolean takeHasHeavyTransactionalProducer() {
+        boolean hasHad = hasHeavyTransactionalProducer;
+        hasHeavyTransactionalProducer = false;
         return hasHad;
     }
 

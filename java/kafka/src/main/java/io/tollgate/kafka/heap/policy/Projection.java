@@ -67,22 +67,22 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long recentBytes) {
     }
 
     private Plan planAt(long ms, long packed) {
-        Census now = plan.census();
-        Amounts expected = Amounts.from(kind -> switch (kind.remedy) {
+        UsageSnapshot now = plan.usage();
+        Amounts afterFailover = Amounts.from(kind -> switch (kind.remedy) {
             case FORGET -> packed;
-            case NONE -> now.expected().of(kind) + (long) rises.get(kind).within(ms);
+            case NONE -> now.afterFailover().of(kind) + (long) rises.get(kind).within(ms);
             case PACK, EXPIRE -> 0;
         });
-        Amounts held = Amounts.from(kind -> (long) (expected.of(kind) * heldShare(kind)));
-        return Plan.of(plan.policy(), now.with(held, expected));
+        Amounts current = Amounts.from(kind -> (long) (afterFailover.of(kind) * currentFraction(kind)));
+        return Plan.of(plan.policy(), now.with(current, afterFailover));
     }
 
-    private double heldShare(Kind kind) {
-        long expected = plan.census().expected().of(kind);
-        return expected == 0 ? 1 : (double) plan.census().held().of(kind) / expected;
+    private double currentFraction(Kind kind) {
+        long afterFailover = plan.usage().afterFailover().of(kind);
+        return afterFailover == 0 ? 1 : (double) plan.usage().current().of(kind) / afterFailover;
     }
 
     private long packed() {
-        return plan.census().held().of(Kind.PACKED);
+        return plan.usage().current().of(Kind.PACKED);
     }
 }

@@ -1,5 +1,5 @@
 /**
  * Decides, and touches no log, disk or clock. {@link Plan} follows from the settings and a {@link
- * Census} of each {@link Kind} of state. The {@link Ledger} says which client has to wait.
+ * UsageSnapshot} of each {@link Kind} of state. The {@link Ledger} says which client has to wait.
  */
 package io.tollgate.kafka.heap.policy;

@@ -84,7 +84,7 @@ public final class Coordinators {
                 measuredIds = ids;
                 measuredMs = nowMs;
                 // Of the same moment, or a leader move would seem to double the state.
-                measuredFactor = ids == 0 ? 1 : takeoverFactor(count.partitions());
+                measuredFactor = ids == 0 ? 1 : failoverFactor(count.partitions());
             }
             return measuredFactor;
         } catch (ReflectiveOperationException | ClassCastException e) {
@@ -120,7 +120,7 @@ public final class Coordinators {
      * <p>That holds only if all coordinators refuse at the same size of a partition. So each leaves
      * room for the broker that may get most partitions, even if that is another one.
      */
-    private double takeoverFactor(int led) {
+    private double failoverFactor(int led) {
         long here = logs.open().stream()
                 .filter(log -> log.state().topic().equals(Coordinator.TOPIC) && brokers.mayLead(log.state()))
                 .mapToInt(log -> log.state().partition())

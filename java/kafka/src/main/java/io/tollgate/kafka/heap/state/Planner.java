@@ -4,9 +4,9 @@ import io.tollgate.kafka.config.Conditions;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.heap.policy.Census;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.function.UnaryOperator;
 
@@ -88,9 +88,9 @@ public final class Planner {
     }
 
     private void plan(Policy ofRunning, Policy ofLoading) {
-        Census census = usage.census();
-        running = override.apply(Plan.of(ofRunning, census));
-        loading = ofLoading.equals(ofRunning) ? running : override.apply(Plan.of(ofLoading, census));
+        UsageSnapshot snapshot = usage.snapshot();
+        running = override.apply(Plan.of(ofRunning, snapshot));
+        loading = ofLoading.equals(ofRunning) ? running : override.apply(Plan.of(ofLoading, snapshot));
     }
 
     public Conditions conditions() {
@@ -111,7 +111,7 @@ public final class Planner {
     /** A plan that fits the state as it is now. */
     public Plan current(Phase phase) {
         Plan latest = latest(phase);
-        if (latest.policy().isOn() && usage.hasMoved(latest.census(), latest.stepBytes()) && renew().hasWork()) {
+        if (latest.policy().isOn() && usage.hasMoved(latest.usage(), latest.stepBytes()) && renew().hasWork()) {
             wakeBudget.run();
         }
         return latest(phase);

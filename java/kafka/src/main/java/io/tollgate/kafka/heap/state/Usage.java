@@ -2,15 +2,15 @@ package io.tollgate.kafka.heap.state;
 
 import io.tollgate.kafka.broker.Coordinator.Bytes;
 import io.tollgate.kafka.heap.policy.Amounts;
-import io.tollgate.kafka.heap.policy.Census;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.state.TrackedLog.Packed;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * The live sums of all state, from which any thread can take a {@link Census}. Each log reports its
+ * The live sums of all state, from which any thread can take a {@link UsageSnapshot}. Each log reports its
  * size when the agent has changed it or heard of new state. Other changes, such as the end of a
  * transaction, show after the next tick.
  */
@@ -21,18 +21,18 @@ public final class Usage {
     private static final int ENTRIES_FOR_MEAN = 256;
 
     /**
-     * What only the tick finds out. {@link Census} explains it.
+     * What only the tick finds out. {@link UsageSnapshot} explains it.
      *
-     * @param oldUnpackings those that no longer count
-     * @param takeoverFactor by which the coordinator's state would grow in a takeover
+     * @param oldUnpacks those that no longer count
+     * @param failoverFactor by which the coordinator's state would grow in a takeover
      */
-    public record Findings(
-            long oldUnpackings,
+    public record TickReadings(
+            long oldUnpacks,
             long admittedEntryBytes,
-            int replicas,
-            double takeoverFactor,
+            int maxReplicas,
+            double failoverFactor,
             boolean isHeapNearlyFull,
-            boolean hasHeavyTransactions) {}
+            boolean hasHeavyTransactionalProducer) {}
 
     private final AtomicLongArray bytes = new AtomicLongArray(Kind.ALL.size());
     /** On top of those. */
@@ -40,8 +40,8 @@ public final class Usage {
 
     private final AtomicLong packedEntries = new AtomicLong();
     private final AtomicLong addedEntries = new AtomicLong();
-    private final AtomicLong unpackings = new AtomicLong();
-    private volatile Findings findings = new Findings(0, 0, 1, 1, false, false);
+    private final AtomicLong unpacks = new AtomicLong();
+    private volatile TickReadings readings = new TickReadings(0, 0, 1, 1, false, false);
 
     /** Guarded by this. */
     private Packed sinceMean = Packed.NOTHING;
@@ -84,8 +84,8 @@ public final class Usage {
         return bytesPerEntry;
     }
 
-    public void addUnpacking() {
-        unpackings.incrementAndGet();
+    public void addUnpack() {
+        unpacks.incrementAndGet();
     }
 
     void addTransactionalId(long idBytes) {
@@ -97,39 +97,39 @@ public final class Usage {
         inCoordinator.set(Kind.TRANSACTIONS.ordinal(), measured.ofTransactions());
     }
 
-    public void set(Findings ofTick) {
-        findings = ofTick;
+    public void set(TickReadings ofTick) {
+        readings = ofTick;
     }
 
-    public Census census() {
-        Findings found = findings;
-        return new Census(
-                Amounts.from(this::held),
-                Amounts.from(this::expected),
-                unpackings.get() - found.oldUnpackings,
-                found.admittedEntryBytes,
-                found.replicas,
-                found.isHeapNearlyFull,
-                found.hasHeavyTransactions);
+    public UsageSnapshot snapshot() {
+        TickReadings latest = readings;
+        return new UsageSnapshot(
+                Amounts.from(this::current),
+                Amounts.from(this::afterFailover),
+                unpacks.get() - latest.oldUnpacks,
+                latest.admittedEntryBytes,
+                latest.maxReplicas,
+                latest.isHeapNearlyFull,
+                latest.hasHeavyTransactionalProducer);
     }
 
     /** Whether a kind has grown or shrunk by more than so many bytes. It allocates nothing. */
-    boolean hasMoved(Census since, long stepBytes) {
+    boolean hasMoved(UsageSnapshot since, long stepBytes) {
         for (int row = 0; row < Kind.ALL.size(); row++) {
             Kind kind = Kind.ALL.get(row);
-            if (Math.abs(expected(kind) - since.expected().of(kind)) > stepBytes) {
+            if (Math.abs(afterFailover(kind) - since.afterFailover().of(kind)) > stepBytes) {
                 return true;
             }
         }
         return false;
     }
 
-    public long held(Kind kind) {
+    public long current(Kind kind) {
         return bytes.get(kind.ordinal()) + inCoordinator(kind);
     }
 
-    private long expected(Kind kind) {
-        return bytes.get(kind.ordinal()) + (long) (inCoordinator(kind) * findings.takeoverFactor);
+    private long afterFailover(Kind kind) {
+        return bytes.get(kind.ordinal()) + (long) (inCoordinator(kind) * readings.failoverFactor);
     }
 
     public long inCoordinator(Kind kind) {
@@ -137,12 +137,12 @@ public final class Usage {
     }
 
     public long packed() {
-        return held(Kind.PACKED);
+        return current(Kind.PACKED);
     }
 
     /** All producer state. */
     public long all() {
-        return Amounts.from(this::held).all();
+        return Amounts.from(this::current).all();
     }
 
     /** The same if nothing were packed. */
@@ -158,8 +158,8 @@ public final class Usage {
         return addedEntries.get();
     }
 
-    public long unpackings() {
-        return unpackings.get();
+    public long unpacks() {
+        return unpacks.get();
     }
 
     /** Whether nothing is packed, and nothing has to be. */

@@ -65,7 +65,7 @@ public final class Forecaster {
             return;
         }
         if (nowMs >= nextSampleMs) {
-            sample(plan.census().expected(), nowMs);
+            sample(plan.usage().afterFailover(), nowMs);
         }
         int underWay = (int) steps.highest();
         if (underWay >= REFUSING) {
@@ -90,10 +90,10 @@ public final class Forecaster {
     }
 
     /** If the thread comes late, the samples that it has missed are all alike. */
-    private void sample(Amounts expected, long nowMs) {
+    private void sample(Amounts afterFailover, long nowMs) {
         long due = 1 + (nowMs - nextSampleMs) / Trend.SAMPLE_MS;
         nextSampleMs += due * Trend.SAMPLE_MS;
-        trends.forEach((kind, trend) -> trend.add(expected.of(kind), due));
+        trends.forEach((kind, trend) -> trend.add(afterFailover.of(kind), due));
     }
 
     private Projection project(Plan plan) {

@@ -34,7 +34,7 @@ public final class Packer {
      * Cuts the logs with most unpacked entries down to one level. The caller holds no log's lock.
      */
     public void tick(Plan plan) {
-        if (usage.held(Kind.UNPACKED) <= plan.unpacked().bytes()) {
+        if (usage.current(Kind.UNPACKED) <= plan.unpacked().bytes()) {
             return;
         }
         if (!plan.policy().allows(Capability.PACK)) {
@@ -78,7 +78,7 @@ public final class Packer {
 
     private long help(Plan plan, TrackedLog own, long keepEntries) {
         if (!plan.policy().allows(Capability.PACK)
-                || usage.held(Kind.UNPACKED) <= plan.unpacked().overdue()) {
+                || usage.current(Kind.UNPACKED) <= plan.unpacked().overdue()) {
             return 0;
         }
         long usedBytes = usage.all();
@@ -90,7 +90,7 @@ public final class Packer {
     /** Whether these bytes would take the unpacked entries over their limit, if it may pack. */
     public boolean isTooMuchAtOnce(TrackedLog log, long furtherBytes) {
         Plan plan = planner.current(log.phase());
-        long bytes = usage.held(Kind.UNPACKED) + furtherBytes;
+        long bytes = usage.current(Kind.UNPACKED) + furtherBytes;
         return plan.policy().allows(Capability.PACK) && bytes > plan.unpacked().bytes();
     }
 

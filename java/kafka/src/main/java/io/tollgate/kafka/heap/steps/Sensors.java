@@ -69,7 +69,7 @@ public final class Sensors {
 
     public void tick(Plan plan) {
         Policy policy = plan.policy();
-        long usedBytes = usage.held(Kind.SENSORS);
+        long usedBytes = usage.current(Kind.SENSORS);
         boolean isOver = policy.isOn() && usedBytes > plan.sensors().bytes();
         watched.forEach(sensors -> sensors.setOverShare(isOver));
 

@@ -83,7 +83,7 @@ public final class Situation {
 
     /** With the state of this moment, of which the latest plan may lack a little. */
     public Gauge gauge() {
-        return Plan.of(planner.policy(), usage.census()).gauge();
+        return Plan.of(planner.policy(), usage.snapshot()).gauge();
     }
 
     // For JMX. Each is empty if there is nothing to name.
@@ -105,7 +105,7 @@ public final class Situation {
     }
 
     private Optional<Kind> top() {
-        Amounts state = usage.census().expected();
+        Amounts state = usage.snapshot().afterFailover();
         if (!planner.policy().isOn() || state.of(Kind.ALL) == 0) {
             return Optional.empty();
         }
@@ -153,7 +153,7 @@ public final class Situation {
             return StepMessages.fixFor(kind) + ", or add heap";
         }
         long packed = usage.packedEntries();
-        if (packed > 0 && usage.census().unpackings() >= packed) {
+        if (packed > 0 && usage.snapshot().recentUnpacks() >= packed) {
             return "The packed producers keep writing, so add heap. Look for a leak only if ProducerIdCount grows";
         }
         return "Add heap if no client leaks. Otherwise reuse one producer";
@@ -165,7 +165,7 @@ public final class Situation {
 
     /** The kind of state that has led to a step. */
     Kind causeOf(Step step) {
-        Amounts state = usage.census().expected();
+        Amounts state = usage.snapshot().afterFailover();
         return switch (step) {
             case PACK -> largest(state);
             case EXPIRE_SENSORS -> Kind.SENSORS;
@@ -208,7 +208,7 @@ public final class Situation {
     }
 
     private long leastToBlame(Kind kind, long grownBytes, Policy policy) {
-        long ofState = Math.max(policy.limits().budget() / BLAME_DIVISOR, usage.held(kind) / HELD_DIVISOR);
+        long ofState = Math.max(policy.limits().budget() / BLAME_DIVISOR, usage.current(kind) / HELD_DIVISOR);
         return Math.max(ofState, grownBytes / RECENT_DIVISOR);
     }
 
@@ -224,6 +224,6 @@ public final class Situation {
                 + ". Kafka counts "
                 + brokers.unbounded() + ". The log cleaner's buffer takes "
                 + StepMessages.megabytes(policy.kafka().cleanerBytes()) + ", and the sensors of client quotas take "
-                + StepMessages.megabytes(usage.held(Kind.SENSORS)) + ".";
+                + StepMessages.megabytes(usage.current(Kind.SENSORS)) + ".";
     }
 }

@@ -161,8 +161,8 @@ public final class AgentRun implements Agent, Jvm {
     }
 
     @Override
-    public long unpackings() {
-        return probe.unpackings();
+    public long unpacks() {
+        return probe.unpacks();
     }
 
     @Override
