@@ -108,7 +108,7 @@ public final class BudgetMember implements AutoCloseable {
     }
 
     private void warnIfUnbounded(Policy policy) {
-        if (policy.limits().forgetActiveAbove() >= budget.jvm.heapBytes()) {
+        if (policy.limits().lastResort() >= budget.jvm.heapBytes()) {
             AgentLog.warn("Tollgate's heap budget is too large: the heap would be full before the last step begins,"
                     + " so a flood can still run this broker out of memory. Lower " + Setting.HEAP_SHARE.key
                     + ", or remove it");

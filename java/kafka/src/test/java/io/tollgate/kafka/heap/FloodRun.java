@@ -262,8 +262,9 @@ final class FloodRun implements AutoCloseable {
 
     private void noteDanger() {
         fixedByStep.merge(step, broker.fixedBytes(), Math::max);
-        double refuseAbove = isHeapFull() ? 1 : STEP_2;
-        if (broker.stateBytesAfterTakeover() >= (refuseAbove - STALE) * budgetBytes || sensors() >= LEAST_SENSORS) {
+        double refusalThreshold = isHeapFull() ? 1 : STEP_2;
+        if (broker.stateBytesAfterTakeover() >= (refusalThreshold - STALE) * budgetBytes
+                || sensors() >= LEAST_SENSORS) {
             dangerStep = step;
         }
     }
@@ -498,7 +499,7 @@ final class FloodRun implements AutoCloseable {
         long packed = byTopic.values().stream().mapToLong(Long::longValue).sum();
         // Only a tick notices that the coordinator has ended some state.
         long fixed = fixedByStep.tailMap(step - stepsInTick()).values().stream().reduce(broker.fixedBytes(), Math::max);
-        long room = broker.budget.planner.policy().limits().forgetActiveAbove() - fixed;
+        long room = broker.budget.planner.policy().limits().lastResort() - fixed;
         if (packed > room) {
             cutBeyondStep3Ms = nowMs();
             if (byTopic.getOrDefault(FOLLOWED, 0L) > (RESERVE - POOLS) * budgetBytes) {

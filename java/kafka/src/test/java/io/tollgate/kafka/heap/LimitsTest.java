@@ -24,13 +24,13 @@ class LimitsTest {
     void by_default_the_steps_come_at_one_two_and_two_and_a_half_budgets() {
         Limits limits = limits(6_144, "true");
         assertEquals(1_536 * MB, limits.budget());
-        assertEquals(3_072 * MB, limits.refuseAbove());
-        assertEquals(2.5, (double) limits.forgetActiveAbove() / limits.budget(), 0.03);
+        assertEquals(3_072 * MB, limits.refusalThreshold());
+        assertEquals(2.5, (double) limits.lastResort() / limits.budget(), 0.03);
     }
 
     @Test
     void the_log_cleaners_buffer_leaves_a_small_heap_less_room() {
-        assertTrue(Plan.limits(256 * MB, 0.25, 128 * MB).forgetActiveAbove() + 128 * MB < 256 * MB);
+        assertTrue(Plan.limits(256 * MB, 0.25, 128 * MB).lastResort() + 128 * MB < 256 * MB);
     }
 
     /** A follower that caught up had 45 MB in use beside its entries. */
@@ -38,7 +38,7 @@ class LimitsTest {
     void the_last_resort_leaves_a_small_heap_room_to_replicate() {
         for (long heapMb : new long[] {128, 192, 256, 512}) {
             Limits limits = limits(heapMb, "false");
-            long mostState = limits.forgetActiveAbove() + limits.budget() / 4;
+            long mostState = limits.lastResort() + limits.budget() / 4;
             assertTrue(mostState + 45 * MB < 0.92 * heapMb * MB, heapMb + " MB: " + limits);
         }
     }
@@ -50,7 +50,7 @@ class LimitsTest {
             long heap = random.nextLong(32 * MB, 1L << 40);
             Limits usual = Plan.limits(heap, random.nextDouble(0.001, 0.9), random.nextLong(heap));
             assertTrue(
-                    usual.budget() <= usual.refuseAbove() && usual.refuseAbove() < usual.forgetActiveAbove(),
+                    usual.budget() <= usual.refusalThreshold() && usual.refusalThreshold() < usual.lastResort(),
                     usual.toString());
         }
     }

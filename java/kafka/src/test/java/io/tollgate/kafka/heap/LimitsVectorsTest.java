@@ -47,12 +47,12 @@ class LimitsVectorsTest {
         assertEquals(
                 snapshotEntries,
                 Policy.limitsForLoads(settings, heapBytes, Jvm.real().workingBytes())
-                                .refuseAbove()
+                                .refusalThreshold()
                         / entryBytes);
 
         Plan plan = inFlood(policy, idBytes, atRefusal);
-        assertEquals(atForgetting, plan.forgetIdle().bytes());
-        assertEquals(atLastResort, plan.lastResort().bytes());
+        assertEquals(atForgetting, plan.idleLimit().bytes());
+        assertEquals(atLastResort, plan.lastResortLimit().bytes());
         assertTrue(plan.limited().contains(Kind.PACKED));
         assertFalse(inFlood(policy, idBytes, atRefusal - 1).limited().contains(Kind.PACKED));
     }

@@ -118,17 +118,17 @@ class PlanTest {
 
     @Test
     void active_entries_go_only_if_all_state_exceeds_the_last_resort() {
-        forEachSeed(drawn -> assertTrue(drawn.plan.lastResort().bytes() + drawn.transactionBytes()
-                >= drawn.limits().forgetActiveAbove()));
+        forEachSeed(drawn -> assertTrue(drawn.plan.lastResortLimit().bytes() + drawn.transactionBytes()
+                >= drawn.limits().lastResort()));
     }
 
     @Test
     void idle_entries_go_below_one_budget_only_if_refusals_are_near() {
         forEachSeed(drawn -> {
             long budget = drawn.limits().budget();
-            long first = drawn.plan.forgetIdle().bytes();
+            long first = drawn.plan.idleLimit().bytes();
             assertTrue(first == budget
-                    || first + drawn.transactionBytes() >= drawn.limits().refuseAbove() - budget / 16);
+                    || first + drawn.transactionBytes() >= drawn.limits().refusalThreshold() - budget / 16);
         });
     }
 
@@ -141,7 +141,7 @@ class PlanTest {
                     .limited()
                     .forEach(kind -> assertTrue(snapshot.afterFailover().of(kind) >= limits.budget() / 16));
             assertTrue(5 * drawn.plan.poolBytes() * snapshot.maxReplicas()
-                    <= limits.forgetActiveAbove() - limits.refuseAbove());
+                    <= limits.lastResort() - limits.refusalThreshold());
         });
     }
 }

@@ -43,7 +43,7 @@ public final class Amounts {
     }
 
     /** The largest kind of the producer state that packing makes no smaller. */
-    public Kind largestFirm() {
+    public Kind largestIncompressible() {
         Kind largest = Kind.PACKED;
         for (Kind kind : Kind.ALL) {
             if (kind.remedy == Remedy.NONE && of(kind) > of(largest)) {
@@ -54,7 +54,7 @@ public final class Amounts {
     }
 
     /** State that can be neither packed nor forgotten. */
-    long fixed() {
+    long transactionState() {
         long sum = 0;
         for (Kind kind : Kind.ALL) {
             sum += kind.remedy == Remedy.NONE ? of(kind) : 0;
@@ -63,12 +63,12 @@ public final class Amounts {
     }
 
     /** Producer state that packing makes no smaller. */
-    long firm() {
-        return of(Kind.PACKED) + fixed();
+    long incompressible() {
+        return of(Kind.PACKED) + transactionState();
     }
 
     /** All producer state, so without the sensors. */
     public long all() {
-        return of(Kind.UNPACKED) + firm();
+        return of(Kind.UNPACKED) + incompressible();
     }
 }

@@ -12,14 +12,14 @@ import java.util.Set;
 /**
  * The settings in force, and what they allow, for one heap and one {@link Phase}.
  *
- * @param forForgetting the same as {@code limits}, except during startup
- * @param mostUnpackedBytes the highest that the limit of unpacked entries may be. It is the refusal
+ * @param evictionLimits the same as {@code limits}, except during startup
+ * @param maxUnpackedBytes the highest that the limit of unpacked entries may be. It is the refusal
  *     threshold, but lower during startup if that would leave too little of the heap free
  */
 public record Policy(
         Limits limits,
-        Limits forForgetting,
-        long mostUnpackedBytes,
+        Limits evictionLimits,
+        long maxUnpackedBytes,
         Mode mode,
         Set<Capability> allowed,
         long minIdleMs,
@@ -44,7 +44,7 @@ public record Policy(
         return new Policy(
                 limits,
                 limits,
-                limits.refuseAbove(),
+                limits.refusalThreshold(),
                 conditions.mode(),
                 allowed,
                 settings.whole(Setting.MIN_IDLE),
@@ -70,8 +70,8 @@ public record Policy(
      */
     public Policy duringStartup(Settings settings, long heapBytes, long workingBytes) {
         Limits forLoads = limitsForLoads(settings, heapBytes, workingBytes);
-        long mostUnpacked = Plan.mostUnpackedAtStartup(limits, heapBytes, kafka.cleanerBytes() + workingBytes);
-        return isOn() ? new Policy(limits, forLoads, mostUnpacked, mode, allowed, minIdleMs, kafka) : this;
+        long maxUnpacked = Plan.maxUnpackedAtStartup(limits, heapBytes, kafka.cleanerBytes() + workingBytes);
+        return isOn() ? new Policy(limits, forLoads, maxUnpacked, mode, allowed, minIdleMs, kafka) : this;
     }
 
     public boolean allows(Capability capability) {

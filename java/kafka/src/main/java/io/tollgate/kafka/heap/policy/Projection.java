@@ -29,7 +29,7 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long recentBytes) {
                 .max(Comparator.comparingDouble(kind -> rises.get(kind).within(HORIZON_MS)))
                 .orElseThrow();
         // Beyond that, step 1 is due and finds nothing to forget.
-        int reached = Math.max(underWay, packed() > plan.forgetIdle().overdue() ? 1 : 0);
+        int reached = Math.max(underWay, packed() > plan.idleLimit().overdue() ? 1 : 0);
         if (rises.get(fastest).within(HORIZON_MS) == 0 || stepAt(HORIZON_MS, reached) <= reached) {
             return Optional.empty();
         }
@@ -54,14 +54,14 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long recentBytes) {
         if (reached > 0 && forgetsEnough()) {
             long active = Math.max(recentBytes, (long)
                     (rises.get(Kind.PACKED).perMs() * plan.policy().windowMs()));
-            later = planAt(ms, Math.min(packed, Math.max(later.forgetIdle().bytes(), active)));
+            later = planAt(ms, Math.min(packed, Math.max(later.idleLimit().bytes(), active)));
         }
         return later.dueStep();
     }
 
     /** Step 1 spares some entries, and mode pack spares all. */
     private boolean forgetsEnough() {
-        Room room = plan.forgetIdle();
+        Room room = plan.idleLimit();
         long slack = room.overdue() - room.bytes();
         return plan.policy().allows(Capability.FORGET) && packed() <= Math.max(room.bytes(), recentBytes) + slack;
     }

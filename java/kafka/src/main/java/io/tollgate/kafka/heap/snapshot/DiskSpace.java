@@ -115,7 +115,7 @@ public final class DiskSpace {
 
     private long headroom() {
         // The snapshots keep within the first. In mode observe, they may have all state.
-        long entries = Math.max(shares.limits().refuseAbove(), usage.all()) / Limits.ENTRY_BYTES;
+        long entries = Math.max(shares.limits().refusalThreshold(), usage.all()) / Limits.ENTRY_BYTES;
         long forEachLog = Math.max(LEAST_HEADROOM_BYTES, SplitSnapshot.bytesFor(entries));
         return forEachLog + bytesOfRecoveries();
     }

@@ -63,7 +63,7 @@ public final class SnapshotShares {
      */
     public synchronized void configure(Limits limits) {
         this.limits = limits;
-        capacity = limits.refuseAbove() / Limits.ENTRY_BYTES;
+        capacity = limits.refusalThreshold() / Limits.ENTRY_BYTES;
         toShare = limits.budget() / Limits.ENTRY_BYTES;
         level = Math.min(level, toShare);
     }

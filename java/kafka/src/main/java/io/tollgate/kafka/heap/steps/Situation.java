@@ -170,8 +170,9 @@ public final class Situation {
             case PACK -> largest(state);
             case EXPIRE_SENSORS -> Kind.SENSORS;
             case FORGET_IDLE -> Kind.PACKED;
-            case REFUSE -> planner.latest().limited().contains(Kind.SENSORS) ? Kind.SENSORS : state.largestFirm();
-            case LAST_RESORT -> state.largestFirm();
+            case REFUSE ->
+                planner.latest().limited().contains(Kind.SENSORS) ? Kind.SENSORS : state.largestIncompressible();
+            case LAST_RESORT -> state.largestIncompressible();
         };
     }
 
@@ -195,7 +196,7 @@ public final class Situation {
 
     /** All entries count as packed ones here, as they do in the ledger. */
     private static Kind largest(Amounts state) {
-        return state.plus(Kind.PACKED, state.of(Kind.UNPACKED)).largestFirm();
+        return state.plus(Kind.PACKED, state.of(Kind.UNPACKED)).largestIncompressible();
     }
 
     /** @param grownBytes what anybody has added lately */
