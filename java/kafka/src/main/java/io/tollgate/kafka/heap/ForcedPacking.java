@@ -19,15 +19,15 @@ final class ForcedPacking {
         if (UNPACKED_BYTES == null) {
             return plan;
         }
-        Plan.Room unpacked = new Plan.Room(UNPACKED_BYTES, 0, UNPACKED_BYTES);
+        Plan.SizeLimit unpacked = new Plan.SizeLimit(UNPACKED_BYTES, 0, UNPACKED_BYTES);
         return new Plan(
                 plan.policy(),
                 plan.usage(),
                 unpacked,
-                plan.growsWithUse(),
-                plan.ladder(),
-                plan.sensors(),
-                plan.limited(),
+                plan.canGrowUnpackedLimit(),
+                plan.evictionTiers(),
+                plan.sensorLimit(),
+                plan.rateLimitedKinds(),
                 plan.poolBytes());
     }
 

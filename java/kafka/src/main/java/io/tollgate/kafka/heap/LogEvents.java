@@ -174,7 +174,7 @@ public final class LogEvents implements TrackedLog.Listener {
                 log.count();
                 packer.help(plan, log);
             }
-            return plan.growsWithUse();
+            return plan.canGrowUnpackedLimit();
         } catch (Throwable e) {
             // The map calls this within Kafka's own code, so no advice would catch it.
             faults.add(e);

@@ -53,8 +53,8 @@ class LimitsVectorsTest {
         Plan plan = inFlood(policy, idBytes, atRefusal);
         assertEquals(atForgetting, plan.idleLimit().bytes());
         assertEquals(atLastResort, plan.lastResortLimit().bytes());
-        assertTrue(plan.limited().contains(Kind.PACKED));
-        assertFalse(inFlood(policy, idBytes, atRefusal - 1).limited().contains(Kind.PACKED));
+        assertTrue(plan.rateLimitedKinds().contains(Kind.PACKED));
+        assertFalse(inFlood(policy, idBytes, atRefusal - 1).rateLimitedKinds().contains(Kind.PACKED));
     }
 
     private static Plan inFlood(Policy policy, long idBytes, long packedBytes) {

@@ -10,8 +10,8 @@ import io.tollgate.kafka.heap.policy.Kind.Remedy;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Plan;
-import io.tollgate.kafka.heap.policy.Plan.Room;
-import io.tollgate.kafka.heap.policy.Plan.Rung;
+import io.tollgate.kafka.heap.policy.Plan.EvictionTier;
+import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import java.util.Map;
@@ -76,7 +76,7 @@ class PlanTest {
 
     @Test
     void no_estimate_moves_a_rung() {
-        forEachSeed(drawn -> assertEquals(drawn.exact.ladder(), drawn.plan.ladder()));
+        forEachSeed(drawn -> assertEquals(drawn.exact.evictionTiers(), drawn.plan.evictionTiers()));
     }
 
     /** The next census would carry that to the ladder. */
@@ -97,8 +97,9 @@ class PlanTest {
     @Test
     void estimates_only_bring_packing_and_refusals_forward() {
         forEachSeed(drawn -> {
-            assertTrue(drawn.plan.unpacked().bytes() <= drawn.exact.unpacked().bytes());
-            assertTrue(drawn.plan.limited().containsAll(drawn.exact.limited()));
+            assertTrue(drawn.plan.unpackedLimit().bytes()
+                    <= drawn.exact.unpackedLimit().bytes());
+            assertTrue(drawn.plan.rateLimitedKinds().containsAll(drawn.exact.rateLimitedKinds()));
             assertTrue(drawn.plan.poolBytes() <= drawn.exact.poolBytes());
         });
     }
@@ -107,10 +108,10 @@ class PlanTest {
     void no_rung_begins_before_a_milder_one_or_below_an_eighth_of_the_budget() {
         forEachSeed(drawn -> {
             long least = drawn.limits().budget() / 8;
-            for (Rung rung : drawn.plan.ladder()) {
-                Room room = rung.room();
-                assertTrue(room.bytes() >= least, rung.toString());
-                assertTrue(room.target() < room.bytes() && room.bytes() < room.overdue(), rung.toString());
+            for (EvictionTier tier : drawn.plan.evictionTiers()) {
+                SizeLimit room = tier.limit();
+                assertTrue(room.bytes() >= least, tier.toString());
+                assertTrue(room.target() < room.bytes() && room.bytes() < room.assistAbove(), tier.toString());
                 least = room.bytes();
             }
         });
@@ -138,7 +139,7 @@ class PlanTest {
             UsageSnapshot snapshot = drawn.plan.usage();
             Limits limits = drawn.limits();
             drawn.plan
-                    .limited()
+                    .rateLimitedKinds()
                     .forEach(kind -> assertTrue(snapshot.afterFailover().of(kind) >= limits.budget() / 16));
             assertTrue(5 * drawn.plan.poolBytes() * snapshot.maxReplicas()
                     <= limits.lastResort() - limits.refusalThreshold());

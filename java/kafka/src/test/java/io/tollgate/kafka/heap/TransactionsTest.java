@@ -166,7 +166,7 @@ class TransactionsTest extends Simulation {
 
         name(25_000_000);
         fill(table, 2 * BUDGET, BUDGET / 4);
-        assertEquals(List.of(), budget.planner.current().limited());
+        assertEquals(List.of(), budget.planner.current().rateLimitedKinds());
         assertEquals(0, budget.forgetter.entries());
     }
 

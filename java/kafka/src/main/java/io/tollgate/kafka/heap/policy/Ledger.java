@@ -95,7 +95,7 @@ public final class Ledger {
 
     /** @return 0 if the client may add that now; otherwise the time to its turn */
     public long waitMs(Applicant who, Amounts amounts, Plan plan, long nowMs) {
-        return amounts.of(plan.limited()) == 0 ? 0 : waitMsIfLimited(who, amounts, plan, nowMs);
+        return amounts.of(plan.rateLimitedKinds()) == 0 ? 0 : waitMsIfLimited(who, amounts, plan, nowMs);
     }
 
     private synchronized long waitMsIfLimited(Applicant who, Amounts amounts, Plan plan, long nowMs) {
@@ -103,7 +103,7 @@ public final class Ledger {
             return 0;
         }
         double waitMs = 0;
-        for (Kind kind : plan.limited()) {
+        for (Kind kind : plan.rateLimitedKinds()) {
             if (amounts.of(kind) > 0) {
                 waitMs = Math.max(waitMs, nextTurnMs(kind, plan, nowMs) - nowMs);
             }
@@ -113,10 +113,10 @@ public final class Ledger {
 
     /** @param client null if it is no longer known */
     public synchronized void charge(Applicant who, Member client, Amounts amounts, Plan plan, long nowMs) {
-        if (amounts.of(plan.limited()) > 0) {
+        if (amounts.of(plan.rateLimitedKinds()) > 0) {
             Account pool = poolFor(who, amounts, plan, nowMs);
             if (pool != null) {
-                pool.add(partsOfPool(amounts, plan), plan.limited(), plan::poolMs, nowMs);
+                pool.add(partsOfPool(amounts, plan), plan.rateLimitedKinds(), plan::poolMs, nowMs);
             } else {
                 takeTurn(amounts, plan, nowMs);
             }
@@ -145,7 +145,7 @@ public final class Ledger {
         Plan exact = Plan.of(plan.policy(), plan.usage().withoutEstimates());
         hasHeavyTransactionalProducer |= poolIfLittle(who, amounts, exact, nowMs) == null;
         long spent = spent(poolOfTransactions, plan, nowMs);
-        return spent + amounts.of(plan.limited()) <= plan.poolBytes() ? poolOfTransactions : null;
+        return spent + amounts.of(plan.rateLimitedKinds()) <= plan.poolBytes() ? poolOfTransactions : null;
     }
 
     private Account poolIfLittle(Applicant who, Amounts amounts, Plan plan, long nowMs) {
@@ -158,7 +158,7 @@ public final class Ledger {
     }
 
     private static long heldWith(Amounts amounts, Account account, Plan plan, long nowMs) {
-        List<Kind> limited = plan.limited();
+        List<Kind> limited = plan.rateLimitedKinds();
         return account.held(limited, plan.policy()::windowMs, nowMs) + amounts.of(limited);
     }
 
@@ -172,7 +172,7 @@ public final class Ledger {
     }
 
     private void takeTurn(Amounts amounts, Plan plan, long nowMs) {
-        for (Kind kind : plan.limited()) {
+        for (Kind kind : plan.rateLimitedKinds()) {
             if (amounts.of(kind) > 0) {
                 double fromMs = Math.max(nextTurnMs(kind, plan, nowMs), nowMs);
                 nextTurnMs[kind.ordinal()] = fromMs + plan.turnMs(kind, amounts.of(kind));

@@ -1,7 +1,7 @@
 package io.tollgate.kafka.heap.policy;
 
 import io.tollgate.kafka.config.Capability;
-import io.tollgate.kafka.heap.policy.Plan.Room;
+import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
 import io.tollgate.kafka.heap.policy.Trend.Rise;
 import java.util.Comparator;
 import java.util.Map;
@@ -29,7 +29,7 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long recentBytes) {
                 .max(Comparator.comparingDouble(kind -> rises.get(kind).within(HORIZON_MS)))
                 .orElseThrow();
         // Beyond that, step 1 is due and finds nothing to forget.
-        int reached = Math.max(underWay, packed() > plan.idleLimit().overdue() ? 1 : 0);
+        int reached = Math.max(underWay, packed() > plan.idleLimit().assistAbove() ? 1 : 0);
         if (rises.get(fastest).within(HORIZON_MS) == 0 || stepAt(HORIZON_MS, reached) <= reached) {
             return Optional.empty();
         }
@@ -61,9 +61,9 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long recentBytes) {
 
     /** Step 1 spares some entries, and mode pack spares all. */
     private boolean forgetsEnough() {
-        Room room = plan.idleLimit();
-        long slack = room.overdue() - room.bytes();
-        return plan.policy().allows(Capability.FORGET) && packed() <= Math.max(room.bytes(), recentBytes) + slack;
+        SizeLimit limit = plan.idleLimit();
+        long slack = limit.assistAbove() - limit.bytes();
+        return plan.policy().allows(Capability.FORGET) && packed() <= Math.max(limit.bytes(), recentBytes) + slack;
     }
 
     private Plan planAt(long ms, long packed) {

@@ -2,7 +2,7 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Limits;
-import io.tollgate.kafka.heap.policy.WaterLevel;
+import io.tollgate.kafka.heap.policy.MaxMinFairShare;
 import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import java.util.Collection;
@@ -75,7 +75,7 @@ public final class SnapshotShares {
     void update(Collection<TrackedLog> logs) {
         long[] entries = logs.stream().mapToLong(log -> log.size().entries()).toArray();
         long room = toShare();
-        level = Math.min(room, WaterLevel.of(entries, room));
+        level = Math.min(room, MaxMinFairShare.of(entries, room));
     }
 
     private synchronized long toShare() {

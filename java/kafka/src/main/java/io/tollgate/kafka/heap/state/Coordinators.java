@@ -61,7 +61,7 @@ public final class Coordinators {
     private void announce(Plan plan, long bytes) {
         long before = announcedBytes.getAndAdd(bytes);
         // Only once. Then the budget's thread knows, and asks when the measurement is due.
-        if (before <= plan.stepBytes() && before + bytes > plan.stepBytes()) {
+        if (before <= plan.replanBytes() && before + bytes > plan.replanBytes()) {
             wakeBudget.run();
         }
     }
@@ -97,7 +97,7 @@ public final class Coordinators {
     /** The milliseconds until news leads to a measurement. */
     public long dueInMs(Plan plan, long nowMs) {
         long newsBytes = announcedBytes.get() + Math.abs(ids - measuredIds) * ObjectSizes.HERE.transactionalId();
-        if (newsBytes <= plan.stepBytes()) {
+        if (newsBytes <= plan.replanBytes()) {
             return Long.MAX_VALUE;
         }
         return Math.max(0, measuredMs + ids / IDS_FOR_A_MS_WITH_NEWS - nowMs);

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.heap.state;
 
-import io.tollgate.kafka.heap.policy.Cut.Scope;
+import io.tollgate.kafka.heap.policy.EvictionCutoff.Scope;
 import io.tollgate.kafka.heap.state.IdleClock.History;
 import io.tollgate.kafka.heap.state.IdleClock.Mark;
 import io.tollgate.kafka.pack.Block;
@@ -39,7 +39,8 @@ public record LogView(
     private boolean isWithin(Scope scope, PackedEntry entry) {
         return switch (scope) {
             case EXPIRED -> false;
-            case IDLE_PLAIN -> !isCompacted && idle != null && idle.covers(entry) && !entry.isTransactional();
+            case IDLE_NON_TRANSACTIONAL ->
+                !isCompacted && idle != null && idle.covers(entry) && !entry.isTransactional();
             case IDLE_MEASURED -> idle != null && idle.covers(entry);
             case IDLE -> isIdle(entry);
             case ACTIVE -> true;
@@ -53,7 +54,7 @@ public record LogView(
         }
         return switch (scope) {
             case EXPIRED -> false;
-            case IDLE_PLAIN -> !isCompacted && idle != null && idle.mayCoverPlain(part);
+            case IDLE_NON_TRANSACTIONAL -> !isCompacted && idle != null && idle.mayCoverPlain(part);
             case IDLE_MEASURED -> idle != null && idle.mayCover(part);
             case IDLE -> idle != null && idle.mayCover(part) || history != null && history.mayCover(part);
             case ACTIVE -> true;

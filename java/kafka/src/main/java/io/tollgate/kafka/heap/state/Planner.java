@@ -111,7 +111,7 @@ public final class Planner {
     /** A plan that fits the state as it is now. */
     public Plan current(Phase phase) {
         Plan latest = latest(phase);
-        if (latest.policy().isOn() && usage.hasMoved(latest.usage(), latest.stepBytes()) && renew().hasWork()) {
+        if (latest.policy().isOn() && usage.hasMoved(latest.usage(), latest.replanBytes()) && renew().hasWork()) {
             wakeBudget.run();
         }
         return latest(phase);

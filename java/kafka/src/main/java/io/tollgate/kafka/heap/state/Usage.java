@@ -114,10 +114,10 @@ public final class Usage {
     }
 
     /** Whether a kind has grown or shrunk by more than so many bytes. It allocates nothing. */
-    boolean hasMoved(UsageSnapshot since, long stepBytes) {
+    boolean hasMoved(UsageSnapshot since, long replanBytes) {
         for (int row = 0; row < Kind.ALL.size(); row++) {
             Kind kind = Kind.ALL.get(row);
-            if (Math.abs(afterFailover(kind) - since.afterFailover().of(kind)) > stepBytes) {
+            if (Math.abs(afterFailover(kind) - since.afterFailover().of(kind)) > replanBytes) {
                 return true;
             }
         }

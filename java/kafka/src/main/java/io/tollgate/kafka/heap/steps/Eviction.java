@@ -1,8 +1,8 @@
 package io.tollgate.kafka.heap.steps;
 
-import io.tollgate.kafka.heap.policy.Cut.Scope;
-import io.tollgate.kafka.heap.policy.Plan.Rung;
-import io.tollgate.kafka.heap.policy.WaterLevel;
+import io.tollgate.kafka.heap.policy.EvictionCutoff.Scope;
+import io.tollgate.kafka.heap.policy.MaxMinFairShare;
+import io.tollgate.kafka.heap.policy.Plan.EvictionTier;
 import io.tollgate.kafka.heap.state.LogView;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
  * @param viewedBytes what the log's view had
  * @param keptBytes what is left of that after this rung and the milder ones
  */
-record Eviction(Rung rung, Scope scope, int log, long viewedBytes, long keptBytes) {
+record Eviction(EvictionTier tier, Scope scope, int log, long viewedBytes, long keptBytes) {
     /**
      * A pure function. It credits each rung with the most that it could free, so a harsher one gets
      * only what the milder ones cannot free.
@@ -32,31 +32,32 @@ record Eviction(Rung rung, Scope scope, int log, long viewedBytes, long keptByte
      *     only what was measured as idle. A mirror's active producers have old timestamps, too
      * @return in the order of harm, and within a rung the fullest topics first
      */
-    static List<Eviction> decide(List<LogView> views, List<Rung> ladder, long smallTopicBytes) {
+    static List<Eviction> decide(List<LogView> views, List<EvictionTier> tiers, long smallTopicBytes) {
         long[] left =
                 views.stream().mapToLong(view -> view.packed().heapBytes()).toArray();
         List<Eviction> evictions = new ArrayList<>();
-        for (Rung rung : ladder) {
-            if (Arrays.stream(left).sum() > rung.room().bytes()) {
-                evictions.addAll(ofRung(rung, views, left, smallTopicBytes));
+        for (EvictionTier tier : tiers) {
+            if (Arrays.stream(left).sum() > tier.limit().bytes()) {
+                evictions.addAll(ofTier(tier, views, left, smallTopicBytes));
             }
         }
         return evictions;
     }
 
     /** @param left the bytes of each log, from which this subtracts what the rung frees */
-    private static List<Eviction> ofRung(Rung rung, List<LogView> views, long[] left, long smallTopicBytes) {
+    private static List<Eviction> ofTier(EvictionTier tier, List<LogView> views, long[] left, long smallTopicBytes) {
         List<Topic> topics = fullestFirst(views, left);
         long[] topicBytes = topics.stream().mapToLong(Topic::bytes).toArray();
-        long topicLevel =
-                rung.sparesSmallTopics() ? WaterLevel.of(topicBytes, rung.room().target()) : 0;
-        long excess = Arrays.stream(left).sum() - rung.room().target();
+        long topicLevel = tier.sparesSmallTopics()
+                ? MaxMinFairShare.of(topicBytes, tier.limit().target())
+                : 0;
+        long excess = Arrays.stream(left).sum() - tier.limit().target();
 
         List<Eviction> evictions = new ArrayList<>();
         for (Topic topic : topics) {
-            boolean isBystander = !rung.sparesSmallTopics() && topic.bytes <= smallTopicBytes;
-            Scope scope = isBystander && rung.scope() == Scope.IDLE ? Scope.IDLE_MEASURED : rung.scope();
-            long level = WaterLevel.of(
+            boolean isBystander = !tier.sparesSmallTopics() && topic.bytes <= smallTopicBytes;
+            Scope scope = isBystander && tier.scope() == Scope.IDLE ? Scope.IDLE_MEASURED : tier.scope();
+            long level = MaxMinFairShare.of(
                     topic.logs.stream().mapToLong(log -> left[log]).toArray(), topicLevel);
             for (int log : topic.logs) {
                 long viewed = views.get(log).packed().heapBytes();
@@ -65,7 +66,7 @@ record Eviction(Rung rung, Scope scope, int log, long viewedBytes, long keptByte
                     kept = Math.max(kept, viewed - views.get(log).evictableBytes(scope));
                 }
                 if (kept < left[log]) {
-                    evictions.add(new Eviction(rung, scope, log, viewed, kept));
+                    evictions.add(new Eviction(tier, scope, log, viewed, kept));
                     excess -= left[log] - kept;
                     left[log] = kept;
                 }

@@ -3,9 +3,9 @@ package io.tollgate.kafka.heap.steps;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.MaxMinFairShare;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
-import io.tollgate.kafka.heap.policy.WaterLevel;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLog.Packed;
@@ -34,7 +34,7 @@ public final class Packer {
      * Cuts the logs with most unpacked entries down to one level. The caller holds no log's lock.
      */
     public void tick(Plan plan) {
-        if (usage.current(Kind.UNPACKED) <= plan.unpacked().bytes()) {
+        if (usage.current(Kind.UNPACKED) <= plan.unpackedLimit().bytes()) {
             return;
         }
         if (!plan.policy().allows(Capability.PACK)) {
@@ -44,7 +44,7 @@ public final class Packer {
         long[] held = logs.all().stream()
                 .mapToLong(log -> log.size().unpackedEntries())
                 .toArray();
-        long level = WaterLevel.of(held, plan.unpacked().target() / Limits.ENTRY_BYTES);
+        long level = MaxMinFairShare.of(held, plan.unpackedLimit().target() / Limits.ENTRY_BYTES);
         report(usage.all(), packDownTo(level));
     }
 
@@ -78,7 +78,7 @@ public final class Packer {
 
     private long help(Plan plan, TrackedLog own, long keepEntries) {
         if (!plan.policy().allows(Capability.PACK)
-                || usage.current(Kind.UNPACKED) <= plan.unpacked().overdue()) {
+                || usage.current(Kind.UNPACKED) <= plan.unpackedLimit().assistAbove()) {
             return 0;
         }
         long usedBytes = usage.all();
@@ -91,7 +91,8 @@ public final class Packer {
     public boolean isTooMuchAtOnce(TrackedLog log, long furtherBytes) {
         Plan plan = planner.current(log.phase());
         long bytes = usage.current(Kind.UNPACKED) + furtherBytes;
-        return plan.policy().allows(Capability.PACK) && bytes > plan.unpacked().bytes();
+        return plan.policy().allows(Capability.PACK)
+                && bytes > plan.unpackedLimit().bytes();
     }
 
     /** @param usedBytes the producer state before these entries were packed */

@@ -77,7 +77,7 @@ public final class Refuser {
      * producer pays for them, with its entries and verifications.
      */
     public boolean limitsOpenings() {
-        return planner.latest().limited().contains(Kind.TRANSACTIONS);
+        return planner.latest().rateLimitedKinds().contains(Kind.TRANSACTIONS);
     }
 
     /** Asks for room for transactions in further partitions, and takes it if there is some. */

@@ -70,10 +70,10 @@ public final class Sensors {
     public void tick(Plan plan) {
         Policy policy = plan.policy();
         long usedBytes = usage.current(Kind.SENSORS);
-        boolean isOver = policy.isOn() && usedBytes > plan.sensors().bytes();
+        boolean isOver = policy.isOn() && usedBytes > plan.sensorLimit().bytes();
         watched.forEach(sensors -> sensors.setOverShare(isOver));
 
-        boolean isDue = isInRound ? usedBytes > plan.sensors().target() : isOver && jvm.nowMs() >= nextRoundMs;
+        boolean isDue = isInRound ? usedBytes > plan.sensorLimit().target() : isOver && jvm.nowMs() >= nextRoundMs;
         // A round that fails is over.
         isInRound = false;
         long removed = isDue && policy.allows(Capability.PACK) ? goOnWithRound() : 0;

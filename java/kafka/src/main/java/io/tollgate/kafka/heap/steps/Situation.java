@@ -171,7 +171,9 @@ public final class Situation {
             case EXPIRE_SENSORS -> Kind.SENSORS;
             case FORGET_IDLE -> Kind.PACKED;
             case REFUSE ->
-                planner.latest().limited().contains(Kind.SENSORS) ? Kind.SENSORS : state.largestIncompressible();
+                planner.latest().rateLimitedKinds().contains(Kind.SENSORS)
+                        ? Kind.SENSORS
+                        : state.largestIncompressible();
             case LAST_RESORT -> state.largestIncompressible();
         };
     }

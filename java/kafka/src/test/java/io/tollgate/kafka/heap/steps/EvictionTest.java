@@ -3,10 +3,10 @@ package io.tollgate.kafka.heap.steps;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.policy.Cut;
-import io.tollgate.kafka.heap.policy.Cut.Scope;
-import io.tollgate.kafka.heap.policy.Plan.Room;
-import io.tollgate.kafka.heap.policy.Plan.Rung;
+import io.tollgate.kafka.heap.policy.EvictionCutoff;
+import io.tollgate.kafka.heap.policy.EvictionCutoff.Scope;
+import io.tollgate.kafka.heap.policy.Plan.EvictionTier;
+import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
 import io.tollgate.kafka.heap.state.IdleClock.History;
 import io.tollgate.kafka.heap.state.IdleClock.Mark;
 import io.tollgate.kafka.heap.state.LogView;
@@ -33,7 +33,7 @@ class EvictionTest {
     private static final int SPAN = 1_000;
     private static final long SMALL_TOPIC_BYTES = 1_000;
 
-    private record Drawn(long seed, List<LogView> views, List<Rung> ladder, List<Eviction> evictions) {}
+    private record Drawn(long seed, List<LogView> views, List<EvictionTier> tiers, List<Eviction> evictions) {}
 
     private final List<Drawn> all =
             LongStream.rangeClosed(1, 500).mapToObj(EvictionTest::draw).toList();
@@ -47,17 +47,17 @@ class EvictionTest {
         long[] limits = random.longs(3, 2_000, 2_001 + (bytes >> random.nextInt(3)))
                 .sorted()
                 .toArray();
-        List<Rung> ladder = List.of(
-                new Rung(Scope.EXPIRED, false, new Room(limits[0], 0, 0)),
-                new Rung(Scope.IDLE_PLAIN, true, room(limits[0])),
-                new Rung(Scope.IDLE, true, room(limits[1])),
-                new Rung(Scope.IDLE, false, room(limits[1])),
-                new Rung(Scope.ACTIVE, true, room(limits[2])));
-        return new Drawn(seed, views, ladder, Eviction.decide(views, ladder, SMALL_TOPIC_BYTES));
+        List<EvictionTier> tiers = List.of(
+                new EvictionTier(Scope.EXPIRED, false, new SizeLimit(limits[0], 0, 0)),
+                new EvictionTier(Scope.IDLE_NON_TRANSACTIONAL, true, room(limits[0])),
+                new EvictionTier(Scope.IDLE, true, room(limits[1])),
+                new EvictionTier(Scope.IDLE, false, room(limits[1])),
+                new EvictionTier(Scope.ACTIVE, true, room(limits[2])));
+        return new Drawn(seed, views, tiers, Eviction.decide(views, tiers, SMALL_TOPIC_BYTES));
     }
 
-    private static Room room(long bytes) {
-        return new Room(bytes, bytes - bytes / 16, 0);
+    private static SizeLimit room(long bytes) {
+        return new SizeLimit(bytes, bytes - bytes / 16, 0);
     }
 
     private static LogView anyLog(Random random) {
@@ -117,26 +117,27 @@ class EvictionTest {
 
     @Test
     void the_seeds_reach_each_rung() {
-        for (int index = 0; index < all.get(0).ladder.size(); index++) {
-            int rung = index;
+        for (int index = 0; index < all.get(0).tiers.size(); index++) {
+            int tier = index;
             Predicate<Drawn> reaches =
-                    drawn -> drawn.evictions.stream().anyMatch(one -> one.rung() == drawn.ladder.get(rung));
-            assertTrue(all.stream().filter(reaches).count() >= 20, "rung " + rung);
+                    drawn -> drawn.evictions.stream().anyMatch(one -> one.tier() == drawn.tiers.get(tier));
+            assertTrue(all.stream().filter(reaches).count() >= 20, "rung " + tier);
         }
     }
 
     @Test
     void no_rung_acts_if_expired_entries_are_enough_and_no_active_entry_goes_if_idle_ones_are() {
         forEachSeed(drawn -> drawn.evictions.stream()
-                .map(Eviction::rung)
+                .map(Eviction::tier)
                 .distinct()
-                .forEach(rung -> {
+                .forEach(tier -> {
                     Function<LogView, Scope> milder =
-                            view -> rung.scope() == Scope.ACTIVE ? idleIn(view, drawn) : Scope.EXPIRED;
+                            view -> tier.scope() == Scope.ACTIVE ? idleIn(view, drawn) : Scope.EXPIRED;
                     assertTrue(
-                            rung.scope() == Scope.EXPIRED
-                                    || bytesWithout(milder, drawn) > rung.room().bytes(),
-                            rung.toString());
+                            tier.scope() == Scope.EXPIRED
+                                    || bytesWithout(milder, drawn)
+                                            > tier.limit().bytes(),
+                            tier.toString());
                 }));
     }
 
@@ -153,7 +154,7 @@ class EvictionTest {
 
     private static long keptByFirstThreeRungs(int log, Drawn drawn) {
         return drawn.evictions.stream()
-                .filter(one -> one.log() == log && drawn.ladder.indexOf(one.rung()) < 3)
+                .filter(one -> one.log() == log && drawn.tiers.indexOf(one.tier()) < 3)
                 .mapToLong(Eviction::keptBytes)
                 .reduce(drawn.views.get(log).packed().heapBytes(), Math::min);
     }
@@ -166,10 +167,10 @@ class EvictionTest {
                     .toArray();
             int reached = 0;
             for (Eviction eviction : drawn.evictions) {
-                assertTrue(drawn.ladder.indexOf(eviction.rung()) >= reached);
-                reached = drawn.ladder.indexOf(eviction.rung());
+                assertTrue(drawn.tiers.indexOf(eviction.tier()) >= reached);
+                reached = drawn.tiers.indexOf(eviction.tier());
                 left[eviction.log()] = eviction.keptBytes();
-                assertTrue(LongStream.of(left).sum() >= eviction.rung().room().target());
+                assertTrue(LongStream.of(left).sum() >= eviction.tier().limit().target());
             }
         });
     }
@@ -180,8 +181,8 @@ class EvictionTest {
             long topics = drawn.views.stream().map(LogView::topic).distinct().count();
             for (Eviction eviction : drawn.evictions) {
                 long ofTopic = bytesOfTopic(drawn.views.get(eviction.log()), drawn);
-                assertTrue(!eviction.rung().sparesSmallTopics()
-                        || ofTopic > eviction.rung().room().target() / topics);
+                assertTrue(!eviction.tier().sparesSmallTopics()
+                        || ofTopic > eviction.tier().limit().target() / topics);
             }
         });
     }
@@ -193,11 +194,11 @@ class EvictionTest {
             long bytes = drawn.views.stream()
                     .mapToLong(view -> view.packed().heapBytes())
                     .sum();
-            assertTrue(bytes <= drawn.ladder.get(4).room().bytes() || !drawn.evictions.isEmpty());
+            assertTrue(bytes <= drawn.tiers.get(4).limit().bytes() || !drawn.evictions.isEmpty());
             for (Eviction eviction : drawn.evictions) {
                 LogView view = drawn.views.get(eviction.log());
                 Scope scope = eviction.scope();
-                Cut cut = Cut.of(scope, view.packed().blocks(), view.evictable(scope), 1);
+                EvictionCutoff cut = EvictionCutoff.of(scope, view.packed().blocks(), view.evictable(scope), 1);
                 assertTrue(Entries.of(view.packed()).stream()
                         .anyMatch(view.evictable(scope).and(cut::takes)));
             }

@@ -3,8 +3,8 @@ package io.tollgate.kafka.heap.policy;
 import java.util.Arrays;
 
 /** Shares room fairly: those who hold most are cut to one level, and all others lose nothing. */
-public final class WaterLevel {
-    private WaterLevel() {}
+public final class MaxMinFairShare {
+    private MaxMinFairShare() {}
 
     /**
      * The highest level at which all fit into the room; {@link Long#MAX_VALUE} if they fit uncut.

@@ -13,7 +13,7 @@ import java.util.function.Predicate;
  * @param plainUpTo the rank of the youngest entry without transactions that goes
  * @param transactionalUpTo the same for entries of transactional producers
  */
-public record Cut(long plainUpTo, long transactionalUpTo) {
+public record EvictionCutoff(long plainUpTo, long transactionalUpTo) {
     private static final long NONE = Long.MIN_VALUE;
 
     /** Which packed entries may go, in the order of harm. Each includes those before it. */
@@ -21,7 +21,7 @@ public record Cut(long plainUpTo, long transactionalUpTo) {
         /** Kafka itself checks only every ten minutes, and never while it replays a log. */
         EXPIRED,
         /** Idle ones without transactions, unless their topic is compacted. */
-        IDLE_PLAIN,
+        IDLE_NON_TRANSACTIONAL,
         /** All that the broker has measured as idle. Transactional producers go last. */
         IDLE_MEASURED,
         /** Also the history of a replica that was behind, whose timestamps suggest it is idle. */
@@ -34,7 +34,7 @@ public record Cut(long plainUpTo, long transactionalUpTo) {
     }
 
     /** It rests on a sample of the blocks and on their mean size, so it frees about these bytes. */
-    public static Cut of(Scope scope, List<Block> blocks, Predicate<PackedEntry> evictable, long bytes) {
+    public static EvictionCutoff of(Scope scope, List<Block> blocks, Predicate<PackedEntry> evictable, long bytes) {
         double share =
                 (double) bytes / blocks.stream().mapToLong(Block::heapBytes).sum();
         long entries =
@@ -45,16 +45,16 @@ public record Cut(long plainUpTo, long transactionalUpTo) {
         long excess = (entries + ranks.stride() - 1) / ranks.stride();
         if (excess >= plain.length + transactional.length) {
             // Also those that the sample has missed.
-            return new Cut(Long.MAX_VALUE, Long.MAX_VALUE);
+            return new EvictionCutoff(Long.MAX_VALUE, Long.MAX_VALUE);
         }
         long ofPlain = Math.min(excess, plain.length);
         if (scope == Scope.ACTIVE) {
             long[] held = {plain.length, transactional.length};
-            long level = WaterLevel.of(held, plain.length + transactional.length - excess);
+            long level = MaxMinFairShare.of(held, plain.length + transactional.length - excess);
             ofPlain = Math.min(excess, Math.max(0, plain.length - level));
         }
         long ofTransactional = Math.min(excess - ofPlain, transactional.length);
-        return new Cut(upTo(plain, ofPlain), upTo(transactional, ofTransactional));
+        return new EvictionCutoff(upTo(plain, ofPlain), upTo(transactional, ofTransactional));
     }
 
     private static long upTo(long[] ranks, long count) {
