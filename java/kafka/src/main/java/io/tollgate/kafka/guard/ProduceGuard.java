@@ -11,7 +11,7 @@ import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.guard.Produce.Write;
 import io.tollgate.kafka.guard.Verdict.Refuse;
 import io.tollgate.kafka.heap.HeapGuard;
-import io.tollgate.kafka.heap.policy.Applicant;
+import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Context;
 import io.tollgate.kafka.report.ThrottleLog;
@@ -154,30 +154,30 @@ final class ProduceGuard implements AutoCloseable {
     /** Charges the user for each producer ID that is new to the engine and to this broker. */
     private Verdict charge(Produce produce, long nowMs) {
         String user = produce.user();
-        Applicant applicant = heap.applicant(
+        Requester requester = heap.requester(
                 produce.request(), user, produce.client(), quota.source(produce.client()), produce.isTransactional());
         int waitToOpenMs =
-                needsRoomToOpen(produce.request()) ? heap.openInLogs(applicant, openings(produce), nowMs) : 0;
+                needsRoomToOpen(produce.request()) ? heap.openInLogs(requester, openings(produce), nowMs) : 0;
         if (waitToOpenMs > 0) {
             return new Refuse(Cause.HEAP, waitToOpenMs);
         }
         newTransactionalIds.rememberPaid(user, nowMs);
-        List<NewProducer> producers = rememberOldOnes(produce, applicant, nowMs);
+        List<NewProducer> producers = rememberOldOnes(produce, requester, nowMs);
         for (NewProducer producer : producers) {
             // Before the quota, which knows the producer ID once it has admitted it.
-            int throttleMs = heap.waitMs(applicant, producer.entries, nowMs);
+            int throttleMs = heap.waitMs(requester, producer.entries, nowMs);
             if (throttleMs > 0) {
                 return new Refuse(Cause.HEAP, throttleMs);
             }
             boolean mayDelay = producers.size() == 1 && !produce.isTransactional();
             if (mayDelay && delayed.add(produce.request(), user, produce.client(), producer.id, nowMs)) {
-                return admitDelayed(applicant, producer, nowMs);
+                return admitDelayed(requester, producer, nowMs);
             }
             throttleMs = chargeQuota(produce, producer.id, nowMs);
             if (throttleMs > 0) {
                 return new Refuse(Cause.QUOTA, throttleMs);
             }
-            heap.admit(applicant, producer.id, producer.entries, nowMs);
+            heap.admit(requester, producer.id, producer.entries, nowMs);
         }
         return Verdict.PASS;
     }
@@ -204,7 +204,7 @@ final class ProduceGuard implements AutoCloseable {
      *
      * @return the others, if they would add something here
      */
-    private List<NewProducer> rememberOldOnes(Produce produce, Applicant applicant, long nowMs) {
+    private List<NewProducer> rememberOldOnes(Produce produce, Requester requester, long nowMs) {
         List<NewProducer> producers = new ArrayList<>();
         for (List<Write> writes : produce.byProducer()) {
             long id = writes.get(0).batch().producerId();
@@ -214,7 +214,7 @@ final class ProduceGuard implements AutoCloseable {
             }
             if (count(writes, Presence.PRESENT) > 0 || entries > 0 && wasHere(produce, writes, id)) {
                 quota.remember(produce.user(), id, nowMs);
-                heap.admit(applicant, id, 0, nowMs);
+                heap.admit(requester, id, 0, nowMs);
             } else if (entries > 0) {
                 producers.add(new NewProducer(id, entries));
             }
@@ -243,9 +243,9 @@ final class ProduceGuard implements AutoCloseable {
     }
 
     /** The request is no longer ours, so Kafka must not get it even if something fails here. */
-    private Verdict admitDelayed(Applicant applicant, NewProducer producer, long nowMs) {
+    private Verdict admitDelayed(Requester requester, NewProducer producer, long nowMs) {
         try {
-            heap.admit(applicant, producer.id, producer.entries, nowMs);
+            heap.admit(requester, producer.id, producer.entries, nowMs);
         } catch (Throwable e) {
             faults.add(e);
         }

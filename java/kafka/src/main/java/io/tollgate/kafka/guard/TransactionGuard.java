@@ -6,7 +6,7 @@ import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.Throttle;
 import io.tollgate.kafka.broker.TransactionAdapter;
 import io.tollgate.kafka.heap.HeapGuard;
-import io.tollgate.kafka.heap.policy.Applicant;
+import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.seen.OldProducers;
 
@@ -84,9 +84,9 @@ final class TransactionGuard {
         }
         String user = broker.user(request);
         Client client = broker.client(request);
-        Applicant applicant = heap.applicant(request, user, client, quota.source(client), true);
+        Requester requester = heap.requester(request, user, client, quota.source(client), true);
         short errorCode = RefusalCode.COORDINATOR_LOAD_IN_PROGRESS;
-        int throttleMs = heap.waitMsForTransactionalId(applicant, transactionalId, nowMs);
+        int throttleMs = heap.waitMsForTransactionalId(requester, transactionalId, nowMs);
         if (throttleMs > 0) {
             return refuse(request, client, errorCode, Cause.HEAP, throttleMs, nowMs);
         }
@@ -97,7 +97,7 @@ final class TransactionGuard {
         if (throttleMs > 0) {
             return refuse(request, client, errorCode, Cause.QUOTA, throttleMs, nowMs);
         }
-        heap.admitTransactionalId(applicant, transactionalId, nowMs);
+        heap.admitTransactionalId(requester, transactionalId, nowMs);
         return false;
     }
 
@@ -118,8 +118,8 @@ final class TransactionGuard {
             return false;
         }
         Client client = broker.client(request);
-        Applicant applicant = new Applicant(broker.user(request), client, quota.source(client), true);
-        int throttleMs = heap.openInCoordinator(applicant, transactions.openings(request), nowMs);
+        Requester requester = new Requester(broker.user(request), client, quota.source(client), true);
+        int throttleMs = heap.openInCoordinator(requester, transactions.openings(request), nowMs);
         return throttleMs > 0
                 && refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);
     }
@@ -142,8 +142,8 @@ final class TransactionGuard {
         }
         newIds.rememberPaid(user, nowMs);
         Client client = broker.client(request);
-        Applicant applicant = heap.applicant(request, user, client, quota.source(client), true);
-        int throttleMs = heap.waitMs(applicant, 1, nowMs);
+        Requester requester = heap.requester(request, user, client, quota.source(client), true);
+        int throttleMs = heap.waitMs(requester, 1, nowMs);
         if (throttleMs > 0) {
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);
         }
@@ -151,7 +151,7 @@ final class TransactionGuard {
         if (throttleMs > 0) {
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.QUOTA, throttleMs, nowMs);
         }
-        heap.admit(applicant, producerId, 1, nowMs);
+        heap.admit(requester, producerId, 1, nowMs);
         return false;
     }
 

@@ -61,9 +61,9 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("ForgottenEarly", budget.forgetter::early);
         beans.attribute("ForgottenIdleSeconds", () -> Math.floorDiv(budget.forgetter.latestIdleMs(), 1_000L));
         beans.attribute("RemovalIdleSeconds", () -> Math.floorDiv(budget.removal.idleMs(), 1_000L));
-        beans.attribute("HeapRefusals", guard::refusals);
-        beans.attribute("RefusedForHeap", guard::refused);
-        beans.attribute("HeapSharedAccounts", budget.ledger::withoutAccount);
+        beans.attribute("HeapRefusals", guard::refusalsDecided);
+        beans.attribute("RefusedForHeap", guard::refusalsSent);
+        beans.attribute("HeapSharedAccounts", budget.ledger::sharedAccountUses);
         beans.attribute("ClientSensorBytes", () -> budget.usage.current(Kind.SENSORS));
         beans.attribute("ExpiredClientSensors", budget.sensors::expired);
     }

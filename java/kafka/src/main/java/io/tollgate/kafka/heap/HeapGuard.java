@@ -5,8 +5,8 @@ import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.config.Capability;
-import io.tollgate.kafka.heap.policy.Applicant;
 import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.steps.Refuser;
@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class HeapGuard {
     /** Turns may come much faster. But a client that has few retries would use them up. */
-    private static final long LEAST_WAIT_MS = 1_000;
+    private static final long MIN_WAIT_MS = 1_000;
 
     private final Planner planner;
     private final Coordinators coordinators;
@@ -31,9 +31,9 @@ public final class HeapGuard {
 
     private final long maxThrottleMs;
     /** With those that the mode lets pass. */
-    private final AtomicLong refusals = new AtomicLong();
+    private final AtomicLong refusalsDecided = new AtomicLong();
 
-    private final AtomicLong refused = new AtomicLong();
+    private final AtomicLong refusalsSent = new AtomicLong();
 
     HeapGuard(Planner planner, Coordinators coordinators, Refuser refuser, HeapAdapter adapter, long maxThrottleMs) {
         this.planner = planner;
@@ -44,9 +44,9 @@ public final class HeapGuard {
     }
 
     /** @param source the number of the client's address, as in the quota */
-    public Applicant applicant(Object request, String user, Client client, long source, boolean isTransactional) {
+    public Requester requester(Object request, String user, Client client, long source, boolean isTransactional) {
         int sensorBytes = adapter == null ? 0 : adapter.sensors().bytesAddedBy(request);
-        return new Applicant(user, client, source, isTransactional, sensorBytes);
+        return new Requester(user, client, source, isTransactional, sensorBytes);
     }
 
     /**
@@ -55,13 +55,13 @@ public final class HeapGuard {
      * @return 0 if the producer may pass; otherwise how long its client has to wait, in
      *     milliseconds
      */
-    public int waitMs(Applicant applicant, int entries, long nowMs) {
-        return throttleMs(refuser.waitMs(applicant, entries, nowMs));
+    public int waitMs(Requester requester, int entries, long nowMs) {
+        return throttleMs(refuser.waitMs(requester, entries, nowMs));
     }
 
     /** The same for a new transactional ID. */
-    public int waitMsForTransactionalId(Applicant applicant, String id, long nowMs) {
-        return throttleMs(refuser.waitMsForTransactionalId(applicant, bytesOf(id), nowMs));
+    public int waitMsForTransactionalId(Requester requester, String id, long nowMs) {
+        return throttleMs(refuser.waitMsForTransactionalId(requester, bytesOf(id), nowMs));
     }
 
     private static long bytesOf(String transactionalId) {
@@ -78,13 +78,13 @@ public final class HeapGuard {
      *
      * @return as {@link #waitMs}
      */
-    public int openInLogs(Applicant applicant, List<Opening> openings, long nowMs) {
-        return throttleMs(refuser.openInLogs(applicant, openings, nowMs));
+    public int openInLogs(Requester requester, List<Opening> openings, long nowMs) {
+        return throttleMs(refuser.openInLogs(requester, openings, nowMs));
     }
 
     /** The same for partitions that a client adds to its transaction at this coordinator. */
-    public int openInCoordinator(Applicant applicant, List<Opening> openings, long nowMs) {
-        return throttleMs(refuser.openInCoordinator(applicant, openings, nowMs));
+    public int openInCoordinator(Requester requester, List<Opening> openings, long nowMs) {
+        return throttleMs(refuser.openInCoordinator(requester, openings, nowMs));
     }
 
     /** The modes pack and observe count a refusal, and let the request pass. */
@@ -92,12 +92,12 @@ public final class HeapGuard {
         if (waitMs == 0) {
             return 0;
         }
-        refusals.incrementAndGet();
+        refusalsDecided.incrementAndGet();
         if (!planner.policy().allows(Capability.REFUSE)) {
             return 0;
         }
-        refused.incrementAndGet();
-        return (int) Math.min(Math.max(waitMs, LEAST_WAIT_MS), maxThrottleMs);
+        refusalsSent.incrementAndGet();
+        return (int) Math.min(Math.max(waitMs, MIN_WAIT_MS), maxThrottleMs);
     }
 
     /**
@@ -105,14 +105,14 @@ public final class HeapGuard {
      *
      * @param entries those that its request would add
      */
-    public void admit(Applicant applicant, long producerId, int entries, long nowMs) {
-        refuser.admit(applicant, producerId, entries, nowMs);
+    public void admit(Requester requester, long producerId, int entries, long nowMs) {
+        refuser.admit(requester, producerId, entries, nowMs);
     }
 
-    public void admitTransactionalId(Applicant applicant, String id, long nowMs) {
+    public void admitTransactionalId(Requester requester, String id, long nowMs) {
         Plan plan = planner.latest();
         if (plan.policy().isOn()) {
-            refuser.admitTransactionalId(applicant, bytesOf(id), nowMs);
+            refuser.admitTransactionalId(requester, bytesOf(id), nowMs);
             coordinators.expectId(plan, bytesOf(id));
         }
     }
@@ -130,11 +130,11 @@ public final class HeapGuard {
         return StepMessages.gauge(planner.latest().gauge().percent());
     }
 
-    long refusals() {
-        return refusals.get();
+    long refusalsDecided() {
+        return refusalsDecided.get();
     }
 
-    long refused() {
-        return refused.get();
+    long refusalsSent() {
+        return refusalsSent.get();
     }
 }

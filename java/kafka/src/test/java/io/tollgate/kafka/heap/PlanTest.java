@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.policy.Amounts;
-import io.tollgate.kafka.heap.policy.Applicant;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Kind.Remedy;
 import io.tollgate.kafka.heap.policy.Ledger;
@@ -13,6 +12,7 @@ import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Plan.EvictionTier;
 import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import java.util.Map;
 import java.util.Random;
@@ -90,7 +90,7 @@ class PlanTest {
 
     private static boolean isHeavy(Amounts asked, Plan plan) {
         Ledger ledger = new Ledger();
-        ledger.waitMs(new Applicant("job", null, 1, true), asked, plan, 0);
+        ledger.waitMs(new Requester("job", null, 1, true), asked, plan, 0);
         return ledger.takeHasHeavyTransactionalProducer();
     }
 

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.heap.policy.Amounts;
-import io.tollgate.kafka.heap.policy.Applicant;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.ArrayDeque;
@@ -81,7 +81,7 @@ class RefusingTest extends Simulation {
             atRate(second, BUDGET / 100.0, () -> assertTrue(produce("busy neighbour", 1, one)));
         });
         assertNoLastResort();
-        assertEquals(addresses > Ledger.ACCOUNTS, budget.ledger.withoutAccount() > 0);
+        assertEquals(addresses > Ledger.ACCOUNTS, budget.ledger.sharedAccountUses() > 0);
     }
 
     @Test
@@ -260,12 +260,12 @@ class RefusingTest extends Simulation {
             Amounts state = kind == Kind.PACKED ? entries : both;
             Plan plan = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 1, false, false));
             for (int user = 0; user < 1_000; user++) {
-                Applicant who = new Applicant(kind + "-" + user, null, 1, false);
+                Requester who = new Requester(kind + "-" + user, null, 1, false);
                 ledger.charge(who, null, Amounts.NONE.plus(kind, 400), plan, 0);
             }
         }
         Plan plan = Plan.of(policy, new UsageSnapshot(both, both, 0, 0, 1, false, false));
-        Applicant neighbour = new Applicant("neighbour", null, 1, false);
+        Requester neighbour = new Requester("neighbour", null, 1, false);
         assertEquals(0, ledger.waitMs(neighbour, Amounts.NONE.plus(Kind.PACKED, 39), plan, 0));
     }
 
@@ -277,17 +277,17 @@ class RefusingTest extends Simulation {
         Plan oneReplica = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 1, false, false));
         Ledger ledger = new Ledger();
         for (int n = 0; n < 10_000; n++) {
-            ledger.charge(new Applicant("user-" + n / 1_000, null, 1, false), null, entry, oneReplica, 0);
+            ledger.charge(new Requester("user-" + n / 1_000, null, 1, false), null, entry, oneReplica, 0);
         }
         Plan threeReplicas = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 3, false, false));
-        assertEquals(0, ledger.waitMs(new Applicant("neighbour", null, 1, false), entry, threeReplicas, 0));
+        assertEquals(0, ledger.waitMs(new Requester("neighbour", null, 1, false), entry, threeReplicas, 0));
     }
 
     @Test
     void a_name_counts_with_the_bytes_that_java_takes_for_it() {
         HeapGuard guard = new HeapGuard(budget.planner, budget.coordinators, budget.refuser, null, 0);
         guard.admitTransactionalId(
-                new Applicant("leak", Sender.of("leak", 1).client(), 1, true),
+                new Requester("leak", Sender.of("leak", 1).client(), 1, true),
                 "n".repeat(9_999) + "\u20ac",
                 machine.nowMs);
         assertTrue(budget.usage.all() > 20_000);

@@ -3,11 +3,11 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tollgate.kafka.heap.policy.Amounts;
-import io.tollgate.kafka.heap.policy.Applicant;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.report.TopClients;
@@ -24,7 +24,7 @@ class StepMessagesTest {
     private void add(String user, int addresses, long bytesEach) {
         for (int address = 0; address < addresses; address++) {
             ledger.charge(
-                    new Applicant(user, null, address, false),
+                    new Requester(user, null, address, false),
                     null,
                     Amounts.NONE.plus(Kind.PACKED, bytesEach),
                     PLAN,
@@ -34,7 +34,7 @@ class StepMessagesTest {
 
     private String culprits() {
         return StepMessages.culprits(
-                ledger.shares(Kind.PACKED, PLAN.policy(), 0),
+                ledger.bytesByUser(Kind.PACKED, PLAN.policy(), 0),
                 0,
                 user -> user == TopClients.ALL_USERS ? "clients of all" : "clients of " + user);
     }

@@ -7,7 +7,7 @@ import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.heap.policy.Kind;
-import io.tollgate.kafka.heap.policy.Ledger.Share;
+import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -127,8 +127,8 @@ class TransactionsTest extends Simulation {
         assertTrue(broker.begin(NEIGHBOUR, producerId, wide.subList(0, 2)));
         assertTrue(begin(NEIGHBOUR, producerId, wide.get(2)));
 
-        List<Share> shares = budget.ledger.shares(Kind.TRANSACTIONS, budget.planner.policy(), machine.nowMs);
-        assertEquals(new Share("neighbour", 3L * ObjectSizes.HERE.openTransaction()), shares.get(1));
+        List<UserBytes> shares = budget.ledger.bytesByUser(Kind.TRANSACTIONS, budget.planner.policy(), machine.nowMs);
+        assertEquals(new UserBytes("neighbour", 3L * ObjectSizes.HERE.openTransaction()), shares.get(1));
     }
 
     @Test

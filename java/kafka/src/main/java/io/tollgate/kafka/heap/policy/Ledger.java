@@ -43,7 +43,7 @@ public final class Ledger {
     private static final double WHOLE_POOL = 1L << 48;
 
     /** A user and what it holds. The user is null for all those that share one account. */
-    public record Share(String user, long bytes) {}
+    public record UserBytes(String user, long bytes) {}
 
     private static final class Account {
         /** By kind; null until it has some of that kind. */
@@ -91,15 +91,15 @@ public final class Ledger {
 
     private boolean hasHeavyTransactionalProducer;
     private int accounts;
-    private long withoutAccount;
+    private long sharedAccountUses;
 
     /** @return 0 if the client may add that now; otherwise the time to its turn */
-    public long waitMs(Applicant who, Amounts amounts, Plan plan, long nowMs) {
-        return amounts.of(plan.rateLimitedKinds()) == 0 ? 0 : waitMsIfLimited(who, amounts, plan, nowMs);
+    public long waitMs(Requester requester, Amounts amounts, Plan plan, long nowMs) {
+        return amounts.of(plan.rateLimitedKinds()) == 0 ? 0 : waitMsIfLimited(requester, amounts, plan, nowMs);
     }
 
-    private synchronized long waitMsIfLimited(Applicant who, Amounts amounts, Plan plan, long nowMs) {
-        if (poolFor(who, amounts, plan, nowMs) != null) {
+    private synchronized long waitMsIfLimited(Requester requester, Amounts amounts, Plan plan, long nowMs) {
+        if (poolFor(requester, amounts, plan, nowMs) != null) {
             return 0;
         }
         double waitMs = 0;
@@ -112,48 +112,48 @@ public final class Ledger {
     }
 
     /** @param client null if it is no longer known */
-    public synchronized void charge(Applicant who, Member client, Amounts amounts, Plan plan, long nowMs) {
+    public synchronized void charge(Requester requester, Member client, Amounts amounts, Plan plan, long nowMs) {
         if (amounts.of(plan.rateLimitedKinds()) > 0) {
-            Account pool = poolFor(who, amounts, plan, nowMs);
+            Account pool = poolFor(requester, amounts, plan, nowMs);
             if (pool != null) {
                 pool.add(partsOfPool(amounts, plan), plan.rateLimitedKinds(), plan::poolMs, nowMs);
             } else {
                 takeTurn(amounts, plan, nowMs);
             }
         }
-        if (!who.isTransactional()) {
+        if (!requester.isTransactional()) {
             plainEntries.add(amounts.of(Kind.PACKED), nowMs, plan.policy().windowMs());
         }
-        User user = user(who.user());
+        User user = user(requester.user());
         user.account.add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
-        address(user, who.source()).add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
+        address(user, requester.source()).add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
         for (Kind kind : Kind.ALL) {
             if (amounts.of(kind) > 0) {
                 long periodMs = SlidingSum.longestMs(plan.policy().windowMs(kind));
-                clients.add(kind.name(), who.user(), client, amounts.of(kind), periodMs, nowMs);
+                clients.add(kind.name(), requester.user(), client, amounts.of(kind), periodMs, nowMs);
             }
         }
     }
 
     /** @return null if the client needs a turn */
-    private Account poolFor(Applicant who, Amounts amounts, Plan plan, long nowMs) {
-        Account pool = poolIfLittle(who, amounts, plan, nowMs);
-        if (pool != null || !who.isTransactional()) {
+    private Account poolFor(Requester requester, Amounts amounts, Plan plan, long nowMs) {
+        Account pool = poolIfLittle(requester, amounts, plan, nowMs);
+        if (pool != null || !requester.isTransactional()) {
             return pool;
         }
         // A heavy producer lowers two rungs, so no estimate may make it one.
         Plan exact = Plan.of(plan.policy(), plan.usage().withoutEstimates());
-        hasHeavyTransactionalProducer |= poolIfLittle(who, amounts, exact, nowMs) == null;
+        hasHeavyTransactionalProducer |= poolIfLittle(requester, amounts, exact, nowMs) == null;
         long spent = spent(poolOfTransactions, plan, nowMs);
         return spent + amounts.of(plan.rateLimitedKinds()) <= plan.poolBytes() ? poolOfTransactions : null;
     }
 
-    private Account poolIfLittle(Applicant who, Amounts amounts, Plan plan, long nowMs) {
-        User user = user(who.user());
+    private Account poolIfLittle(Requester requester, Amounts amounts, Plan plan, long nowMs) {
+        User user = user(requester.user());
         if (plan.isLittle(heldWith(amounts, user.account, plan, nowMs), spent(poolOfUsers, plan, nowMs))) {
             return poolOfUsers;
         }
-        long ofAddress = heldWith(amounts, address(user, who.source()), plan, nowMs);
+        long ofAddress = heldWith(amounts, address(user, requester.source()), plan, nowMs);
         return plan.isLittleForAddress(ofAddress, spent(poolOfAddresses, plan, nowMs)) ? poolOfAddresses : null;
     }
 
@@ -222,7 +222,7 @@ public final class Ledger {
             accounts++;
             return true;
         }
-        withoutAccount++;
+        sharedAccountUses++;
         return false;
     }
 
@@ -238,14 +238,16 @@ public final class Ledger {
     }
 
     /** What each user holds of a kind, the heaviest first. */
-    public synchronized List<Share> shares(Kind kind, Policy policy, long nowMs) {
+    public synchronized List<UserBytes> bytesByUser(Kind kind, Policy policy, long nowMs) {
         List<Kind> kinds = List.of(kind);
-        Stream<Share> named = users.entrySet().stream()
-                .map(user -> new Share(user.getKey(), user.getValue().account.held(kinds, policy::windowMs, nowMs)));
+        Stream<UserBytes> named = users.entrySet().stream()
+                .map(user ->
+                        new UserBytes(user.getKey(), user.getValue().account.held(kinds, policy::windowMs, nowMs)));
         return Stream.concat(
-                        named, Stream.of(new Share(null, furtherUsers.account.held(kinds, policy::windowMs, nowMs))))
+                        named,
+                        Stream.of(new UserBytes(null, furtherUsers.account.held(kinds, policy::windowMs, nowMs))))
                 .filter(share -> share.bytes > 0)
-                .sorted(Comparator.comparingLong(Share::bytes).reversed())
+                .sorted(Comparator.comparingLong(UserBytes::bytes).reversed())
                 .toList();
     }
 
@@ -255,7 +257,7 @@ public final class Ledger {
     }
 
     /** Times that a user or an address had to share an account. */
-    public synchronized long withoutAccount() {
-        return withoutAccount;
+    public synchronized long sharedAccountUses() {
+        return sharedAccountUses;
     }
 }

@@ -3,18 +3,18 @@ package io.tollgate.kafka.heap.steps;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.heap.policy.Amounts;
-import io.tollgate.kafka.heap.policy.Applicant;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.ProducerOwners.Owner;
 import io.tollgate.kafka.heap.steps.StepReporter.Step;
-import io.tollgate.kafka.heap.steps.Tickets.Ticket;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.report.Member;
 import io.tollgate.kafka.report.RecentClients;
@@ -32,9 +32,9 @@ public final class Refuser {
     private final Usage usage;
     private final Ledger ledger;
     private final StepReporter steps;
-    private final Tickets tickets = new Tickets();
+    private final ProducerOwners owners = new ProducerOwners();
     private final RecentClients clients = new RecentClients();
-    private final PaidOpenings paid;
+    private final ChargedPartitions charged;
 
     public Refuser(Jvm jvm, Planner planner, Brokers brokers, Usage usage, Ledger ledger, StepReporter steps) {
         this.jvm = jvm;
@@ -43,33 +43,33 @@ public final class Refuser {
         this.usage = usage;
         this.ledger = ledger;
         this.steps = steps;
-        this.paid = new PaidOpenings(jvm.secret());
+        this.charged = new ChargedPartitions(jvm.secret());
     }
 
     /** For a new producer with so many entries. */
-    public long waitMs(Applicant who, int entries, long nowMs) {
-        return waitMs(who, ofEntries(who, entries).plus(Kind.SENSORS, who.sensorBytes()), nowMs);
+    public long waitMs(Requester requester, int entries, long nowMs) {
+        return waitMs(requester, ofEntries(requester, entries).plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
     }
 
     /** Its first entries count at once, because Kafka may add them much later. */
-    public void admit(Applicant who, long producerId, int entries, long nowMs) {
-        Member client = Member.of(who.client());
-        charge(who, client, ofEntries(who, entries).plus(Kind.SENSORS, who.sensorBytes()), nowMs);
-        tickets.put(new Ticket(producerId, who, clients.handleOf(client), entries));
+    public void admit(Requester requester, long producerId, int entries, long nowMs) {
+        Member client = Member.of(requester.client());
+        charge(requester, client, ofEntries(requester, entries).plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
+        owners.put(new Owner(producerId, requester, clients.handleOf(client), entries));
     }
 
     /** Its producer is known afterwards, so that needs room, too. */
-    public long waitMsForTransactionalId(Applicant who, long idBytes, long nowMs) {
+    public long waitMsForTransactionalId(Requester requester, long idBytes, long nowMs) {
         Amounts ofId = Amounts.NONE
                 .plus(Kind.TRANSACTIONAL_IDS, idBytes)
                 .plus(Kind.PACKED, usage.bytesPerEntry())
                 .plus(Kind.TRANSACTIONS, ObjectSizes.HERE.openTransaction());
-        return waitMs(who, ofId.plus(Kind.SENSORS, who.sensorBytes()), nowMs);
+        return waitMs(requester, ofId.plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
     }
 
-    public void admitTransactionalId(Applicant who, long idBytes, long nowMs) {
+    public void admitTransactionalId(Requester requester, long idBytes, long nowMs) {
         Amounts ofId = Amounts.NONE.plus(Kind.TRANSACTIONAL_IDS, idBytes);
-        charge(who, Member.of(who.client()), ofId.plus(Kind.SENSORS, who.sensorBytes()), nowMs);
+        charge(requester, Member.of(requester.client()), ofId.plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
     }
 
     /**
@@ -81,26 +81,26 @@ public final class Refuser {
     }
 
     /** Asks for room for transactions in further partitions, and takes it if there is some. */
-    public long openInLogs(Applicant who, List<Opening> openings, long nowMs) {
-        return open(who, openings, ObjectSizes.HERE.openTransaction(), nowMs);
+    public long openInLogs(Requester requester, List<Opening> openings, long nowMs) {
+        return open(requester, openings, ObjectSizes.HERE.openTransaction(), nowMs);
     }
 
-    public long openInCoordinator(Applicant who, List<Opening> openings, long nowMs) {
+    public long openInCoordinator(Requester requester, List<Opening> openings, long nowMs) {
         // A partition is paid apart here and in its log. No log has a negative number.
         List<Opening> apart = openings.stream()
                 .map(one -> new Opening(one.producerId(), one.topic(), ~one.partition()))
                 .toList();
-        return open(who, apart, ObjectSizes.HERE.partition(), nowMs);
+        return open(requester, apart, ObjectSizes.HERE.partition(), nowMs);
     }
 
-    private long open(Applicant who, List<Opening> openings, long bytesEach, long nowMs) {
-        List<Opening> unpaid =
-                openings.stream().filter(one -> !paid.contains(one)).toList();
-        Amounts amounts = Amounts.NONE.plus(Kind.TRANSACTIONS, unpaid.size() * bytesEach);
-        long waitMs = waitMs(who, amounts, nowMs);
-        if (waitMs == 0 && !unpaid.isEmpty()) {
-            charge(who, Member.of(who.client()), amounts, nowMs);
-            unpaid.forEach(one -> paid.add(one, planner.policy().limits(), nowMs));
+    private long open(Requester requester, List<Opening> openings, long bytesEach, long nowMs) {
+        List<Opening> uncharged =
+                openings.stream().filter(one -> !charged.contains(one)).toList();
+        Amounts amounts = Amounts.NONE.plus(Kind.TRANSACTIONS, uncharged.size() * bytesEach);
+        long waitMs = waitMs(requester, amounts, nowMs);
+        if (waitMs == 0 && !uncharged.isEmpty()) {
+            charge(requester, Member.of(requester.client()), amounts, nowMs);
+            uncharged.forEach(one -> charged.add(one, planner.policy().limits(), nowMs));
         }
         return waitMs;
     }
@@ -110,50 +110,50 @@ public final class Refuser {
      * partitions of other leaders are charged there.
      */
     public void chargeEntry(TrackedLog log, long producerId) {
-        Ticket ticket = log.isLoading() ? null : tickets.get(producerId);
-        if (ticket != null && brokers.replicasIfLeader(log.state()) > 0 && !ticket.takePrepaid()) {
-            charge(ticket, ofEntries(ticket.who, 1));
+        Owner owner = log.isLoading() ? null : owners.get(producerId);
+        if (owner != null && brokers.replicasIfLeader(log.state()) > 0 && !owner.takePrepaid()) {
+            charge(owner, ofEntries(owner.requester, 1));
         }
     }
 
     /** A producer with an entry has paid for this partition, however many transactions follow. */
     public void chargeVerification(TrackedLog log, long producerId) {
-        Ticket ticket = tickets.get(producerId);
-        if (ticket != null && !limitsOpenings() && !log.state().producers().containsKey(producerId)) {
-            charge(ticket, Amounts.NONE.plus(Kind.TRANSACTIONS, Limits.VERIFICATION_BYTES));
+        Owner owner = owners.get(producerId);
+        if (owner != null && !limitsOpenings() && !log.state().producers().containsKey(producerId)) {
+            charge(owner, Amounts.NONE.plus(Kind.TRANSACTIONS, Limits.VERIFICATION_BYTES));
         }
     }
 
     /** Nobody knows yet whether a transaction will stay open, so each counts as if it did. */
-    private Amounts ofEntries(Applicant who, long entries) {
-        long openings = who.isTransactional() && !limitsOpenings() ? entries : 0;
+    private Amounts ofEntries(Requester requester, long entries) {
+        long openings = requester.isTransactional() && !limitsOpenings() ? entries : 0;
         return Amounts.NONE
                 .plus(Kind.PACKED, entries * usage.bytesPerEntry())
                 .plus(Kind.TRANSACTIONS, openings * ObjectSizes.HERE.openTransaction());
     }
 
-    private long waitMs(Applicant who, Amounts amounts, long nowMs) {
+    private long waitMs(Requester requester, Amounts amounts, long nowMs) {
         Plan plan = planner.current();
-        long waitMs = ledger.waitMs(who, amounts, plan, nowMs);
+        long waitMs = ledger.waitMs(requester, amounts, plan, nowMs);
         if (waitMs > 0) {
             steps.needed(Step.REFUSE, plan.policy(), usage.all(), 1, nowMs);
         }
         return waitMs;
     }
 
-    private void charge(Ticket ticket, Amounts amounts) {
-        charge(ticket.who, clients.use(ticket.client), amounts, jvm.nowMs());
+    private void charge(Owner owner, Amounts amounts) {
+        charge(owner.requester, clients.use(owner.client), amounts, jvm.nowMs());
     }
 
-    private void charge(Applicant who, Member client, Amounts amounts, long nowMs) {
+    private void charge(Requester requester, Member client, Amounts amounts, long nowMs) {
         Plan plan = planner.latest();
         if (plan.policy().isOn() && amounts.of(Kind.ALL) > 0) {
-            ledger.charge(who, client, amounts, plan, nowMs);
+            ledger.charge(requester, client, amounts, plan, nowMs);
         }
     }
 
     public void sweep(Policy policy, long nowMs) {
         ledger.sweep(policy, nowMs);
-        paid.sweep(policy.windowMs(Kind.TRANSACTIONS), nowMs);
+        charged.sweep(policy.windowMs(Kind.TRANSACTIONS), nowMs);
     }
 }

@@ -7,7 +7,7 @@ import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
-import io.tollgate.kafka.heap.policy.Ledger.Share;
+import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
@@ -133,8 +133,8 @@ public final class Situation {
 
     private String topClient(Kind kind) {
         Policy policy = planner.policy();
-        List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());
-        long all = shares.stream().mapToLong(Share::bytes).sum();
+        List<UserBytes> shares = ledger.bytesByUser(kind, policy, jvm.nowMs());
+        long all = shares.stream().mapToLong(UserBytes::bytes).sum();
         if (all == 0 || all < leastToBlame(kind, recentEntries * usage.bytesPerEntry(), policy)) {
             return "";
         }
@@ -206,7 +206,7 @@ public final class Situation {
         if (parts.isOff(Part.ENGINE)) {
             return "Without its native library, Tollgate cannot tell which clients added it.";
         }
-        List<Share> shares = ledger.shares(kind, policy, jvm.nowMs());
+        List<UserBytes> shares = ledger.bytesByUser(kind, policy, jvm.nowMs());
         return StepMessages.culprits(shares, leastToBlame(kind, grownBytes, policy), user -> clients(kind, user));
     }
 

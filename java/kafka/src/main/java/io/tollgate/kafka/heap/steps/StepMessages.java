@@ -2,7 +2,7 @@ package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Kind;
-import io.tollgate.kafka.heap.policy.Ledger.Share;
+import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.report.Portion;
 import io.tollgate.kafka.report.TopClients;
 import java.util.List;
@@ -70,7 +70,7 @@ public final class StepMessages {
         return heldByTopic.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    static boolean standsOut(Share share, long all) {
+    static boolean standsOut(UserBytes share, long all) {
         return share.user() != null && Portion.exact(share.bytes(), all).explainsEnough();
     }
 
@@ -110,13 +110,13 @@ public final class StepMessages {
      * @param leastBytes what all users together must have added
      * @param clients describes the clients of a user, or of {@link TopClients#ALL_USERS}
      */
-    public static String culprits(List<Share> shares, long leastBytes, UnaryOperator<String> clients) {
-        long all = shares.stream().mapToLong(Share::bytes).sum();
+    public static String culprits(List<UserBytes> shares, long leastBytes, UnaryOperator<String> clients) {
+        long all = shares.stream().mapToLong(UserBytes::bytes).sum();
         if (all == 0 || all < leastBytes) {
             return "This broker's clients added little lately: earlier warnings, or the logs of other leaders, name"
                     + " the client.";
         }
-        Share top = shares.get(0);
+        UserBytes top = shares.get(0);
         if (standsOut(top, all)) {
             String its = clients.apply(top.user());
             return "Top source by bytes: user " + top.user() + " (" + percent(top.bytes(), all)

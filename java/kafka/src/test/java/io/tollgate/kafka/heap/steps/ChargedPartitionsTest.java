@@ -7,11 +7,11 @@ import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Plan;
 import org.junit.jupiter.api.Test;
 
-class PaidOpeningsTest {
+class ChargedPartitionsTest {
     @Test
     void a_busy_producer_seldom_pays_again_while_a_flood_fills_the_table() {
         Limits limits = Plan.limits(4 << 20, 0.25, 0);
-        PaidOpenings paid = new PaidOpenings(1);
+        ChargedPartitions paid = new ChargedPartitions(1);
         Opening busy = new Opening(0, "orders", 0);
         int payments = 0;
         // At 80 bytes each, these openings take more than the whole reserve. The busy producer

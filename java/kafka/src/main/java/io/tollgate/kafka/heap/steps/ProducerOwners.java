@@ -1,6 +1,6 @@
 package io.tollgate.kafka.heap.steps;
 
-import io.tollgate.kafka.heap.policy.Applicant;
+import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.report.RecentClients.Handle;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
@@ -11,19 +11,19 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
  * <p>Bounded: {@value #SLOTS} slots, in which a newer producer replaces an older one. What that one
  * adds later counts against the budget, but for no user.
  */
-final class Tickets {
+final class ProducerOwners {
     static final int SLOTS = 1 << 15;
 
-    static final class Ticket {
+    static final class Owner {
         private final long producerId;
-        final Applicant who;
+        final Requester requester;
         final Handle client;
         /** Charged at its admission, and not yet added. Guarded by this. */
         private int prepaidEntries;
 
-        Ticket(long producerId, Applicant who, Handle client, int prepaidEntries) {
+        Owner(long producerId, Requester requester, Handle client, int prepaidEntries) {
             this.producerId = producerId;
-            this.who = who.withoutClient();
+            this.requester = requester.withoutClient();
             this.client = client;
             this.prepaidEntries = prepaidEntries;
         }
@@ -38,16 +38,16 @@ final class Tickets {
         }
     }
 
-    private final AtomicReferenceArray<Ticket> slots = new AtomicReferenceArray<>(SLOTS);
+    private final AtomicReferenceArray<Owner> slots = new AtomicReferenceArray<>(SLOTS);
 
-    void put(Ticket ticket) {
-        slots.set(slot(ticket.producerId), ticket);
+    void put(Owner owner) {
+        slots.set(slot(owner.producerId), owner);
     }
 
     /** @return null if the producer has none */
-    Ticket get(long producerId) {
-        Ticket ticket = slots.get(slot(producerId));
-        return ticket != null && ticket.producerId == producerId ? ticket : null;
+    Owner get(long producerId) {
+        Owner owner = slots.get(slot(producerId));
+        return owner != null && owner.producerId == producerId ? owner : null;
     }
 
     /** Producer IDs are sequential, so neighbours fall into different slots. */

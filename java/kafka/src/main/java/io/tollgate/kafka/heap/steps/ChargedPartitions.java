@@ -13,7 +13,7 @@ import io.tollgate.kafka.heap.policy.Limits;
  * emptied after each window, and when it is full. Every producer then pays once more. A flood pays
  * for each opening, too, so the {@link Ledger}'s pools limit how often it can fill the table.
  */
-final class PaidOpenings {
+final class ChargedPartitions {
     private static final int BUDGET_BYTES_FOR_A_SLOT = 256;
     private static final int LEAST_SLOTS = 1 << 10;
     private static final int MOST_SLOTS = 1 << 20;
@@ -30,7 +30,7 @@ final class PaidOpenings {
     private int size;
     private long sinceMs;
 
-    PaidOpenings(long secret) {
+    ChargedPartitions(long secret) {
         this.secret = secret;
     }
 

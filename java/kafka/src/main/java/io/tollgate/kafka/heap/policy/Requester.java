@@ -9,13 +9,13 @@ import io.tollgate.kafka.broker.Client;
  * @param source the number of the client's address, as in the quota
  * @param sensorBytes what its client adds in sensors of quotas, while those are over their share
  */
-public record Applicant(String user, Client client, long source, boolean isTransactional, int sensorBytes) {
-    public Applicant(String user, Client client, long source, boolean isTransactional) {
+public record Requester(String user, Client client, long source, boolean isTransactional, int sensorBytes) {
+    public Requester(String user, Client client, long source, boolean isTransactional) {
         this(user, client, source, isTransactional, 0);
     }
 
     /** To be kept beyond the request. A client's ID can take 32 kB. */
-    public Applicant withoutClient() {
-        return new Applicant(user, null, source, isTransactional, sensorBytes);
+    public Requester withoutClient() {
+        return new Requester(user, null, source, isTransactional, sensorBytes);
     }
 }
