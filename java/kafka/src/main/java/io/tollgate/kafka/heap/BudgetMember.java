@@ -41,15 +41,15 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute(
                 "HeapBudgetBytes", () -> budget.planner.policy().limits().budget());
         beans.attribute("HeapUsedBytes", () -> budget.planner.policy().isOn() ? budget.usage.all() : 0);
-        beans.attribute("HeapLimitPercent", () -> budget.situation.gauge().percent());
+        beans.attribute("HeapLimitPercent", () -> budget.diagnostics.gauge().percent());
         beans.attribute("UnpackedBytes", () -> snapshot().current().of(Kind.UNPACKED));
         beans.attribute("TransactionBytes", () -> snapshot().current().of(Kind.TRANSACTIONS));
         beans.attribute("TransactionalIdBytes", () -> snapshot().current().of(Kind.TRANSACTIONAL_IDS));
         beans.attribute("HeapFailoverBytes", () -> snapshot().failoverBytes());
-        beans.attribute("HeapTopKind", budget.situation::topKind);
-        beans.attribute("HeapTopTopic", budget.situation::topTopic);
-        beans.attribute("HeapTopClient", budget.situation::topClient);
-        beans.attribute("HeapFix", budget.situation::fix);
+        beans.attribute("HeapTopKind", budget.diagnostics::topKind);
+        beans.attribute("HeapTopTopic", budget.diagnostics::topTopic);
+        beans.attribute("HeapTopClient", budget.diagnostics::topClient);
+        beans.attribute("HeapFix", budget.diagnostics::fix);
         beans.attribute("PackedEntries", budget.usage::packedEntries);
         beans.attribute("PackedBytes", budget.usage::packed);
         beans.attribute("Unpacked", budget.usage::unpacks);

@@ -9,9 +9,9 @@ final class FullHeapLog {
     private final Lasting full = new Lasting();
 
     /** For one thread, each time that it finds the heap so. */
-    void report(Supplier<String> situation, long nowMs) {
+    void report(Supplier<String> diagnostics, long nowMs) {
         if (full.isNews(nowMs)) {
-            AgentLog.warn("Tollgate cannot free this heap: " + situation.get()
+            AgentLog.warn("Tollgate cannot free this heap: " + diagnostics.get()
                     + " Tollgate bounds only what producers bring. Give the broker more heap, and read"
                     + " \"What is not bounded\" in docs/heap.md");
         }

@@ -7,7 +7,7 @@ import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.snapshot.Disks;
-import io.tollgate.kafka.heap.snapshot.Removal;
+import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
 import io.tollgate.kafka.heap.snapshot.SavedClocks;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
 import io.tollgate.kafka.heap.snapshot.SnapshotShares;
@@ -20,10 +20,10 @@ import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.Forecaster;
 import io.tollgate.kafka.heap.steps.Forgetter;
+import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.heap.steps.Packer;
 import io.tollgate.kafka.heap.steps.Refuser;
 import io.tollgate.kafka.heap.steps.Sensors;
-import io.tollgate.kafka.heap.steps.Situation;
 import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.heap.steps.StepReporter;
 import io.tollgate.kafka.jvm.Jvm;
@@ -45,7 +45,7 @@ public final class HeapBudget {
     final Planner planner;
     final Ledger ledger = new Ledger();
     final SnapshotShares shares = new SnapshotShares();
-    final Situation situation;
+    final HeapDiagnostics diagnostics;
     final StepReporter steps;
     final Forecaster forecaster;
     final Coordinators coordinators;
@@ -53,7 +53,7 @@ public final class HeapBudget {
     final Forgetter forgetter;
     final Refuser refuser;
     final Sensors sensors;
-    final Removal removal;
+    final RemovalEstimate removal;
     final DiskSpace space;
     final Tick tick;
 
@@ -76,11 +76,11 @@ public final class HeapBudget {
         this.parts = parts;
         planner = new Planner(jvm, usage, parts, ForcedPacking::override, this::wake);
         TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
-        situation = new Situation(jvm, planner, brokers, logs, usage, ledger, parts);
-        steps = new StepReporter(planner, situation);
-        forecaster = new Forecaster(brokers, logs, usage, situation, steps);
+        diagnostics = new HeapDiagnostics(jvm, planner, brokers, logs, usage, ledger, parts);
+        steps = new StepReporter(planner, diagnostics);
+        forecaster = new Forecaster(brokers, logs, usage, diagnostics, steps);
         coordinators = new Coordinators(brokers, logs, usage, this::wake, parts);
-        Counter counter = new Counter(jvm, brokers, logs, usage, ledger, coordinators, situation);
+        UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, ledger, coordinators, diagnostics);
         packer = new Packer(jvm, planner, logs, usage, steps);
         forgetter = new Forgetter(jvm, planner, logs, usage, steps, oldProducers::record);
         refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
@@ -108,7 +108,7 @@ public final class HeapBudget {
                 faults);
         snapshots = new Snapshots(jvm, planner, logs, usage, shares, disks, space);
         loads = new SnapshotLoads(logs, usage, shares, disks, packer, forgetter, oldProducers, cleanerBuffer::hold);
-        removal = new Removal(planner, logs, shares, snapshots);
+        removal = new RemovalEstimate(planner, logs, shares, snapshots);
         tick = new Tick(
                 jvm,
                 planner,

@@ -47,7 +47,7 @@ public final class LogEvents implements TrackedLog.Listener {
     private final SavedClocks clocks;
     private final OldProducers oldProducers;
     private final CleanerBuffer cleanerBuffer;
-    private final Runnable wakeBudget;
+    private final Runnable wakeBackgroundThread;
     private final Faults faults;
     /** The packed entries in the latest line about a load. */
     private final AtomicLong toldEntries = new AtomicLong();
@@ -68,7 +68,7 @@ public final class LogEvents implements TrackedLog.Listener {
             SavedClocks clocks,
             OldProducers oldProducers,
             CleanerBuffer cleanerBuffer,
-            Runnable wakeBudget,
+            Runnable wakeBackgroundThread,
             Faults faults) {
         this.jvm = jvm;
         this.planner = planner;
@@ -83,7 +83,7 @@ public final class LogEvents implements TrackedLog.Listener {
         this.clocks = clocks;
         this.oldProducers = oldProducers;
         this.cleanerBuffer = cleanerBuffer;
-        this.wakeBudget = wakeBudget;
+        this.wakeBackgroundThread = wakeBackgroundThread;
         this.faults = faults;
     }
 
@@ -106,7 +106,7 @@ public final class LogEvents implements TrackedLog.Listener {
         disks.opened(log);
         reportLoad(log);
         if (log.size().entries() > 0) {
-            wakeBudget.run();
+            wakeBackgroundThread.run();
         }
     }
 

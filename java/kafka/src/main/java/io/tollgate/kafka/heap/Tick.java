@@ -2,7 +2,7 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
-import io.tollgate.kafka.heap.snapshot.Removal;
+import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
 import io.tollgate.kafka.heap.snapshot.SavedClocks;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.heap.state.Brokers;
@@ -30,33 +30,33 @@ final class Tick {
     private final Jvm jvm;
     private final Planner planner;
     private final Brokers brokers;
-    private final Counter counter;
+    private final UsageCounter counter;
     private final Packer packer;
     private final Forgetter forgetter;
     private final Refuser refuser;
     private final Sensors sensors;
     private final Snapshots snapshots;
     private final SavedClocks clocks;
-    private final Removal removal;
+    private final RemovalEstimate removal;
     private final StepReporter steps;
     private final Forecaster forecaster;
     private final OldProducers oldProducers;
     private final CleanerBuffer cleanerBuffer;
 
-    private long markedMs = Long.MIN_VALUE / 2;
+    private long sampledMs = Long.MIN_VALUE / 2;
 
     Tick(
             Jvm jvm,
             Planner planner,
             Brokers brokers,
-            Counter counter,
+            UsageCounter counter,
             Packer packer,
             Forgetter forgetter,
             Refuser refuser,
             Sensors sensors,
             Snapshots snapshots,
             SavedClocks clocks,
-            Removal removal,
+            RemovalEstimate removal,
             StepReporter steps,
             Forecaster forecaster,
             OldProducers oldProducers,
@@ -90,7 +90,7 @@ final class Tick {
         counter.countLogs(policy);
         if (policy.isOn()) {
             counter.countTheRest(planner.latest(), nowMs);
-            markIfDue(planner.renew(), nowMs);
+            sampleIfDue(planner.renew(), nowMs);
             packer.tick(planner.current());
             // The newly packed entries leave less room for unpacked ones, so more may be due.
             // That must not wait for the next tick, because forgetting can take long.
@@ -108,15 +108,15 @@ final class Tick {
     }
 
     /** The work that visits each log and each account, so not in each tick. */
-    private void markIfDue(Plan plan, long nowMs) {
+    private void sampleIfDue(Plan plan, long nowMs) {
         Policy policy = plan.policy();
-        if (nowMs - markedMs < policy.markMs()) {
+        if (nowMs - sampledMs < policy.sampleIntervalMs()) {
             return;
         }
         // A JVM that stood still has served no client meanwhile.
-        long elapsedMs = Math.min(nowMs - markedMs, 4 * policy.markMs());
-        markedMs = nowMs;
-        counter.markLogs(policy, elapsedMs, nowMs);
+        long elapsedMs = Math.min(nowMs - sampledMs, 4 * policy.sampleIntervalMs());
+        sampledMs = nowMs;
+        counter.sampleLogs(policy, elapsedMs, nowMs);
         refuser.sweep(policy, nowMs);
         snapshots.sweep();
         removal.update(nowMs);
@@ -129,7 +129,7 @@ final class Tick {
             return CALM_MS;
         }
         boolean isBusy = plan.isOverBudget() || plan.hasWork() || counter.isHeapFilling() || brokers.isStarting();
-        long toMarkMs = markedMs + policy.markMs() - jvm.nowMs();
-        return Math.min(isBusy ? BUSY_MS : CALM_MS, Math.min(toMarkMs, counter.dueInMs(plan)));
+        long toSampleMs = sampledMs + policy.sampleIntervalMs() - jvm.nowMs();
+        return Math.min(isBusy ? BUSY_MS : CALM_MS, Math.min(toSampleMs, counter.dueInMs(plan)));
     }
 }

@@ -128,7 +128,7 @@ class AdviceTest extends Simulation {
         leak(Stage.PACKS, 3 * MIN_IDLE / 2);
         idle(2 * HOUR);
         Advice advice = broker.status();
-        assertEquals("", budget.situation.topClient());
+        assertEquals("", budget.diagnostics.topClient());
         assertEquals(1, advice.exitStatus());
         assertTrue(advice.next().contains("for 'WARN Tollgate'"), advice.next());
         assertTrue(lines("Tollgate packs").get(0).contains("user leak"), lines("")::toString);

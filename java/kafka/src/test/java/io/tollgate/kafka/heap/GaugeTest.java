@@ -47,9 +47,9 @@ class GaugeTest extends Simulation {
     }
 
     private void assertNames(String kind, String topic) {
-        assertEquals(kind, budget.situation.topKind());
-        assertEquals(topic, budget.situation.topTopic());
-        assertEquals("user leak, 100 % from 0.0.0.1 client.id \"export\"", budget.situation.topClient());
+        assertEquals(kind, budget.diagnostics.topKind());
+        assertEquals(topic, budget.diagnostics.topTopic());
+        assertEquals("user leak, 100 % from 0.0.0.1 client.id \"export\"", budget.diagnostics.topClient());
     }
 
     @Test
@@ -90,7 +90,7 @@ class GaugeTest extends Simulation {
         long id = newProducerId();
         if (!broker.produce(LEAK.withClientId("export-" + id), id, events)) {
             assertEquals(100, gauge(), 7);
-            assertEquals("sensors", budget.situation.topKind());
+            assertEquals("sensors", budget.diagnostics.topKind());
         }
     }
 
@@ -99,8 +99,8 @@ class GaugeTest extends Simulation {
         fill(events.get(0), 0, UNPACKED + 100);
         idle(MINUTE);
         assertTrue(broker.jmx("PackedEntries") > 0 && gauge() <= 100 * held() / BUDGET, "gauge " + gauge());
-        assertEquals("events", budget.situation.topTopic());
-        assertEquals("", budget.situation.topClient());
+        assertEquals("events", budget.diagnostics.topTopic());
+        assertEquals("", budget.diagnostics.topClient());
     }
 
     @Test
@@ -115,6 +115,6 @@ class GaugeTest extends Simulation {
 
         change(settings(Map.of("producer.id.quota.heap.share", "0")));
         assertEquals(0, gauge() + broker.jmx("TransactionalIdBytes"));
-        assertEquals("", budget.situation.fix());
+        assertEquals("", budget.diagnostics.fix());
     }
 }

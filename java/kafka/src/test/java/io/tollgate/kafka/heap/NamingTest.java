@@ -65,7 +65,7 @@ class NamingTest extends Simulation {
         machine.isStarting = false;
         idle(MINUTE);
         assertHas("8\\d % of the entries are in topic wide", lines(PACKS).get(0));
-        assertEquals("wide", broker.budget.situation.topTopic());
+        assertEquals("wide", broker.budget.diagnostics.topTopic());
     }
 
     @Test
@@ -76,7 +76,7 @@ class NamingTest extends Simulation {
         String line = until(PACKS, second -> start(1, EXPORT, tenants));
         assertHas("No topic stands out: the entries are spread over 41 topics\\. ", line);
         assertFalse(line.contains("narrow"), line);
-        assertEquals("", budget.situation.topTopic());
+        assertEquals("", budget.diagnostics.topTopic());
     }
 
     @Test
@@ -87,10 +87,10 @@ class NamingTest extends Simulation {
             }
         });
         assertTrue(broker.jmx("PackedEntries") > 0);
-        assertHas("^The packed producers keep writing, so add heap", budget.situation.fix());
+        assertHas("^The packed producers keep writing, so add heap", budget.diagnostics.fix());
 
         run(MINUTE, second -> start(1, EXPORT, wide));
-        assertHas("reuse one producer", budget.situation.fix());
+        assertHas("reuse one producer", budget.diagnostics.fix());
     }
 
     @Test
@@ -99,7 +99,7 @@ class NamingTest extends Simulation {
             broker.produce(Sender.of("fleet", pod), pod, wide);
         }
         idle(MINUTE);
-        String advice = budget.situation.fix();
+        String advice = budget.diagnostics.fix();
         assertHas("^Add heap if no client leaks", advice);
         assertTrue(lines(PACKS).get(0).endsWith(advice), lines(PACKS).get(0));
     }
@@ -110,7 +110,7 @@ class NamingTest extends Simulation {
         idle(HOUR);
         start(2, BILLING, narrow);
         idle(MINUTE);
-        assertEquals("", budget.situation.topClient());
+        assertEquals("", budget.diagnostics.topClient());
     }
 
     @Test

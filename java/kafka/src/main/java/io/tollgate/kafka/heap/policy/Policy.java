@@ -28,7 +28,7 @@ public record Policy(
             new Policy(Limits.NONE, Limits.NONE, 0, Mode.OFF, Set.of(), 0, KafkaLimits.DEFAULTS);
 
     private static final double LEAST_SHARE_FOR_LOADS = 0.25;
-    private static final int MARKS_IN_MIN_IDLE = 16;
+    private static final int SAMPLES_PER_WINDOW = 16;
     private static final long LEAST_WINDOW_MS = 1_000;
 
     public static Policy of(Settings settings, Conditions conditions, Phase phase, long heapBytes, long workingBytes) {
@@ -98,7 +98,7 @@ public record Policy(
     }
 
     /** The time between two marks of an {@code IdleClock}. */
-    public long markMs() {
-        return windowMs() / MARKS_IN_MIN_IDLE;
+    public long sampleIntervalMs() {
+        return windowMs() / SAMPLES_PER_WINDOW;
     }
 }

@@ -2,7 +2,7 @@ package io.tollgate.kafka.heap.policy;
 
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
-import io.tollgate.kafka.heap.policy.Trend.Rise;
+import io.tollgate.kafka.heap.policy.Trend.Growth;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
@@ -11,10 +11,10 @@ import java.util.Optional;
  * Asks the {@link Plan} what it would do with the state of a later time. So a forecast has no
  * thresholds of its own. It covers steps 1 and 2, because refusals then change the pace.
  *
- * @param rises in bytes, after a takeover: those of packed entries and of each kind of fixed state
+ * @param growths in bytes, after a takeover: those of packed entries and of each kind of fixed state
  * @param recentBytes the packed size of the entries that are too young to be idle
  */
-public record Projection(Plan plan, Map<Kind, Rise> rises, long recentBytes) {
+public record Projection(Plan plan, Map<Kind, Growth> growths, long recentBytes) {
     private static final long HORIZON_MS = 14 * 86_400_000L;
 
     /** @param kind the one that grows most, by so many bytes */
@@ -25,12 +25,12 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long recentBytes) {
      * @return empty if nothing grows, or no further step begins within the horizon
      */
     public Optional<Forecast> nextStep(int underWay) {
-        Kind fastest = rises.keySet().stream()
-                .max(Comparator.comparingDouble(kind -> rises.get(kind).within(HORIZON_MS)))
+        Kind fastest = growths.keySet().stream()
+                .max(Comparator.comparingDouble(kind -> growths.get(kind).within(HORIZON_MS)))
                 .orElseThrow();
         // Beyond that, step 1 is due and finds nothing to forget.
         int reached = Math.max(underWay, packed() > plan.idleLimit().assistAbove() ? 1 : 0);
-        if (rises.get(fastest).within(HORIZON_MS) == 0 || stepAt(HORIZON_MS, reached) <= reached) {
+        if (growths.get(fastest).within(HORIZON_MS) == 0 || stepAt(HORIZON_MS, reached) <= reached) {
             return Optional.empty();
         }
         long beforeMs = 0;
@@ -45,15 +45,15 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long recentBytes) {
             }
         }
         return Optional.of(new Forecast(
-                stepAt(atMs, reached), atMs, fastest, rises.get(fastest).perMs()));
+                stepAt(atMs, reached), atMs, fastest, growths.get(fastest).perMs()));
     }
 
     private int stepAt(long ms, int reached) {
-        long packed = packed() + (long) rises.get(Kind.PACKED).within(ms);
+        long packed = packed() + (long) growths.get(Kind.PACKED).within(ms);
         Plan later = planAt(ms, packed);
         if (reached > 0 && forgetsEnough()) {
             long active = Math.max(recentBytes, (long)
-                    (rises.get(Kind.PACKED).perMs() * plan.policy().windowMs()));
+                    (growths.get(Kind.PACKED).perMs() * plan.policy().windowMs()));
             later = planAt(ms, Math.min(packed, Math.max(later.idleLimit().bytes(), active)));
         }
         return later.dueStep();
@@ -70,7 +70,7 @@ public record Projection(Plan plan, Map<Kind, Rise> rises, long recentBytes) {
         UsageSnapshot now = plan.usage();
         Amounts afterFailover = Amounts.from(kind -> switch (kind.remedy) {
             case FORGET -> packed;
-            case NONE -> now.afterFailover().of(kind) + (long) rises.get(kind).within(ms);
+            case NONE -> now.afterFailover().of(kind) + (long) growths.get(kind).within(ms);
             case PACK, EXPIRE -> 0;
         });
         Amounts current = Amounts.from(kind -> (long) (afterFailover.of(kind) * currentFraction(kind)));

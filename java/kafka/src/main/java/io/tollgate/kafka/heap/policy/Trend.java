@@ -2,7 +2,7 @@ package io.tollgate.kafka.heap.policy;
 
 /**
  * The history of one amount, and how fast it grows. It compares whole days, so the time of day is
- * no trend. The tool has the same {@link #pace}, and tests/vectors/pace.csv holds both to it.
+ * no trend. The tool has the same {@link #rate}, and tests/vectors/pace.csv holds both to it.
  *
  * <p>Ages are in samples, and paces are per millisecond. Bounded: 60 hours of samples. Not
  * thread-safe.
@@ -18,7 +18,7 @@ public final class Trend {
     private static final int NOISE_DIVISOR = 16;
 
     /** A steady growth, which ends when the amount has grown by {@code most}. */
-    public record Rise(double perMs, double most) {
+    public record Growth(double perMs, double most) {
         double within(long ms) {
             return Math.min(most, perMs * ms);
         }
@@ -41,27 +41,27 @@ public final class Trend {
     }
 
     /** The growth that comes day after day. It levels off when Kafka expires as much as comes. */
-    public Rise lasting(long expirationMs) {
-        double slowest = dailyPace(0);
+    public Growth lasting(long expirationMs) {
+        double slowest = dailyRate(0);
         for (int age = HOUR; age + DAY < SAMPLES && slowest > 0; age += HOUR) {
-            slowest = Math.min(slowest, dailyPace(age));
+            slowest = Math.min(slowest, dailyRate(age));
         }
-        return new Rise(dailyPace(0), Math.max(0, slowest * expirationMs - at(0)));
+        return new Growth(dailyRate(0), Math.max(0, slowest * expirationMs - at(0)));
     }
 
     /** Any growth, as if it had only just begun. */
-    public Rise atWorst(long expirationMs) {
-        double pace = pace();
-        return new Rise(pace, pace * expirationMs);
+    public Growth atWorst(long expirationMs) {
+        double rate = rate();
+        return new Growth(rate, rate * expirationMs);
     }
 
     /** The pace of the last day, or that of a newer leak if it is faster. */
-    double pace() {
-        return Math.max(dailyPace(0), recentPace());
+    double rate() {
+        return Math.max(dailyRate(0), recentRate());
     }
 
     /** A shorter history is not scaled up, because its hours may be the busy ones. */
-    private double dailyPace(int age) {
+    private double dailyRate(int age) {
         long begin = Math.min(age + DAY, count - 1 - startupSamples);
         return begin <= age ? 0 : perMs(at(age) - at(begin), DAY);
     }
@@ -70,7 +70,7 @@ public final class Trend {
      * Splits the time in which the latest half of today's rise came into two spans. The slower one
      * counts, so a burst has no pace, and neither has a leak that is over.
      */
-    private double recentPace() {
+    private double recentRate() {
         long lowest = at(0);
         for (int age = 1; age <= DAY; age++) {
             lowest = Math.min(lowest, at(age));

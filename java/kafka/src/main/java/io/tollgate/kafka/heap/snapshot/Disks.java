@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  */
 public final class Disks {
     /** An empty file in each of Kafka's log directories. */
-    private static final String MARKER = "tollgate.packed";
+    private static final String FLAG_FILE = "tollgate.packed";
 
     private static final String CHECK_THE_DISK =
             "Check that disk and its free space. Further such errors are not logged";
@@ -40,7 +40,7 @@ public final class Disks {
     private final BooleanSupplier canPack;
     private final Consumer<Throwable> faults;
     private final Set<TrackedLog> waiting = ConcurrentHashMap.newKeySet();
-    private final Set<String> marked = ConcurrentHashMap.newKeySet();
+    private final Set<String> flagged = ConcurrentHashMap.newKeySet();
 
     private final Lasting whole = new Lasting();
     private final Lasting unsaved = new Lasting();
@@ -48,7 +48,7 @@ public final class Disks {
     private final Lasting unsynced = new Lasting();
     private final Lasting untidy = new Lasting();
     private final Lasting unmoved = new Lasting();
-    private final Lasting unmarked = new Lasting();
+    private final Lasting unflagged = new Lasting();
 
     /** @param canPack whether all hooks that packing needs fit this Kafka */
     public Disks(
@@ -84,7 +84,7 @@ public final class Disks {
      * segment alone, so no packed file would tell of it.
      */
     public void willLoad(Path directory) {
-        if (!hasPacked() && Files.exists(directory.resolveSibling(MARKER))) {
+        if (!hasPacked() && Files.exists(directory.resolveSibling(FLAG_FILE))) {
             foundPacked();
         }
         try {
@@ -98,28 +98,28 @@ public final class Disks {
     }
 
     /** Entries are packed. All disks get the marker, because any of them may load first. */
-    void mark() {
+    void setPackedFlag() {
         for (TrackedLog log : logs.all()) {
             String disk = log.state().disk();
-            if (marked.add(disk)) {
-                inBackground(() -> createMarker(disk));
+            if (flagged.add(disk)) {
+                inBackground(() -> createFlag(disk));
             }
         }
     }
 
-    private void createMarker(String disk) {
+    private void createFlag(String disk) {
         try {
-            Files.createFile(Path.of(disk, MARKER));
+            Files.createFile(Path.of(disk, FLAG_FILE));
             try (FileChannel directory = FileChannel.open(Path.of(disk))) {
                 directory.force(true);
             }
         } catch (FileAlreadyExistsException e) {
             // An earlier run has packed, too.
         } catch (IOException e) {
-            marked.remove(disk);
+            flagged.remove(disk);
             warn(
-                    unmarked,
-                    "Tollgate cannot write " + Path.of(disk, MARKER) + " (" + e + "). It tries again. Until then, a"
+                    unflagged,
+                    "Tollgate cannot write " + Path.of(disk, FLAG_FILE) + " (" + e + "). It tries again. Until then, a"
                             + " start needs the mode enforce in server.properties to stay within the heap");
         }
     }

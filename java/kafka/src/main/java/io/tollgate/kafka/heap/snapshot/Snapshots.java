@@ -38,7 +38,7 @@ public final class Snapshots {
     /** Null while a broker runs. Then the logs close one by one, so the usage no longer tells. */
     private volatile Boolean hadRoomAtStop;
     /** Only for the thread that ticks. */
-    private boolean isMarked;
+    private boolean isFlagged;
 
     public Snapshots(
             Jvm jvm,
@@ -92,20 +92,20 @@ public final class Snapshots {
     public void tick(Policy policy) {
         // Below the budget each snapshot is whole, so there is nothing to share.
         shares.update(usage.isBelowBudget(policy.limits()) ? List.of() : logs.all());
-        if (!isMarked) {
-            markDisks();
+        if (!isFlagged) {
+            flagDisks();
         }
     }
 
     public void sweep() {
         shares.sweep(logs.all());
-        markDisks();
+        flagDisks();
     }
 
-    private void markDisks() {
+    private void flagDisks() {
         if (usage.packedEntries() > 0) {
-            isMarked = true;
-            disks.mark();
+            isFlagged = true;
+            disks.setPackedFlag();
         }
     }
 

@@ -27,7 +27,7 @@ public final class Coordinators {
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
-    private final Runnable wakeBudget;
+    private final Runnable wakeBackgroundThread;
     private final Parts parts;
     /** What requests may have added since the latest measurement. */
     private final AtomicLong announcedBytes = new AtomicLong();
@@ -39,11 +39,11 @@ public final class Coordinators {
     private double measuredFactor = 1;
     private boolean hasFailed;
 
-    public Coordinators(Brokers brokers, TrackedLogs logs, Usage usage, Runnable wakeBudget, Parts parts) {
+    public Coordinators(Brokers brokers, TrackedLogs logs, Usage usage, Runnable wakeBackgroundThread, Parts parts) {
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
-        this.wakeBudget = wakeBudget;
+        this.wakeBackgroundThread = wakeBackgroundThread;
         this.parts = parts;
     }
 
@@ -62,7 +62,7 @@ public final class Coordinators {
         long before = announcedBytes.getAndAdd(bytes);
         // Only once. Then the budget's thread knows, and asks when the measurement is due.
         if (before <= plan.replanBytes() && before + bytes > plan.replanBytes()) {
-            wakeBudget.run();
+            wakeBackgroundThread.run();
         }
     }
 

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.heap.state;
 
-import io.tollgate.kafka.heap.state.IdleClock.Mark;
+import io.tollgate.kafka.heap.state.IdleClock.OffsetSample;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -32,15 +32,15 @@ import java.util.zip.CRC32C;
  *
  * @param identity the log in which the marks' offsets are valid
  * @param forgotWallMs when the log last forgot an entry, by the wall clock
- * @param marks as {@link IdleClock#save} returns them
+ * @param samples as {@link IdleClock#save} returns them
  */
-public record IdleFile(LogIdentity identity, long forgotWallMs, List<Mark> marks) {
+public record IdleFile(LogIdentity identity, long forgotWallMs, List<OffsetSample> samples) {
     public static final String NAME = "tollgate.idle";
 
     private static final int MAGIC = 0x5447_4944;
     private static final short VERSION = 1;
     private static final int HEADER_BYTES = 24;
-    private static final int CHECKSUM_AT = HEADER_BYTES + IdleClock.MARKS * 3 * Long.BYTES;
+    private static final int CHECKSUM_AT = HEADER_BYTES + IdleClock.MAX_SAMPLES * 3 * Long.BYTES;
     private static final int BYTES = CHECKSUM_AT + Integer.BYTES;
 
     /** @throws IOException also if the file is damaged or from a newer release */
@@ -68,20 +68,20 @@ public record IdleFile(LogIdentity identity, long forgotWallMs, List<Mark> marks
             throw new IOException("it has version " + version + ", and this release reads up to " + VERSION);
         }
         int count = Short.toUnsignedInt(bytes.getShort());
-        if (bytes.limit() != BYTES || bytes.getInt(CHECKSUM_AT) != checksum(bytes) || count > IdleClock.MARKS) {
+        if (bytes.limit() != BYTES || bytes.getInt(CHECKSUM_AT) != checksum(bytes) || count > IdleClock.MAX_SAMPLES) {
             throw new IOException("it is damaged");
         }
         int topicChecksum = bytes.getInt();
         int leaderEpoch = bytes.getInt();
         long forgotWallMs = bytes.getLong();
-        List<Mark> marks = new ArrayList<>();
+        List<OffsetSample> samples = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             long ageMs = bytes.getLong();
             long endOffset = bytes.getLong();
             long wallMs = bytes.getLong();
-            marks.add(new Mark(-ageMs, endOffset, wallMs));
+            samples.add(new OffsetSample(-ageMs, endOffset, wallMs));
         }
-        return new IdleFile(new LogIdentity(topicChecksum, leaderEpoch), forgotWallMs, marks);
+        return new IdleFile(new LogIdentity(topicChecksum, leaderEpoch), forgotWallMs, samples);
     }
 
     public void write(Path file) throws IOException {
@@ -96,10 +96,10 @@ public record IdleFile(LogIdentity identity, long forgotWallMs, List<Mark> marks
 
     private ByteBuffer encode() {
         ByteBuffer bytes = ByteBuffer.allocate(BYTES);
-        bytes.putInt(MAGIC).putShort(VERSION).putShort((short) marks.size());
+        bytes.putInt(MAGIC).putShort(VERSION).putShort((short) samples.size());
         bytes.putInt(identity.topicChecksum()).putInt(identity.leaderEpoch()).putLong(forgotWallMs);
-        for (Mark mark : marks) {
-            bytes.putLong(-mark.clockMs()).putLong(mark.endOffset()).putLong(mark.wallMs());
+        for (OffsetSample sample : samples) {
+            bytes.putLong(-sample.clockMs()).putLong(sample.endOffset()).putLong(sample.wallMs());
         }
         return bytes.putInt(CHECKSUM_AT, checksum(bytes)).rewind();
     }

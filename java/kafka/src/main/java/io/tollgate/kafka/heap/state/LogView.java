@@ -2,7 +2,7 @@ package io.tollgate.kafka.heap.state;
 
 import io.tollgate.kafka.heap.policy.EvictionCutoff.Scope;
 import io.tollgate.kafka.heap.state.IdleClock.History;
-import io.tollgate.kafka.heap.state.IdleClock.Mark;
+import io.tollgate.kafka.heap.state.IdleClock.OffsetSample;
 import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;
@@ -20,7 +20,12 @@ import java.util.stream.Stream;
  * @param history null if the replica has never been behind
  */
 public record LogView(
-        String topic, PackedEntries packed, boolean isCompacted, long expiredUpToMs, Mark idle, History history) {
+        String topic,
+        PackedEntries packed,
+        boolean isCompacted,
+        long expiredUpToMs,
+        OffsetSample idle,
+        History history) {
 
     public boolean isExpired(PackedEntry entry) {
         return Block.forExpiry(entry.lastTimeMs()) <= expiredUpToMs;

@@ -21,7 +21,7 @@ public final class Planner {
     private final Usage usage;
     private final Parts parts;
     private final UnaryOperator<Plan> override;
-    private final Runnable wakeBudget;
+    private final Runnable wakeBackgroundThread;
 
     // They change only under this object's monitor.
     private Settings settings;
@@ -31,12 +31,12 @@ public final class Planner {
     private volatile Plan loading;
 
     /** @param override may replace each new plan */
-    public Planner(Jvm jvm, Usage usage, Parts parts, UnaryOperator<Plan> override, Runnable wakeBudget) {
+    public Planner(Jvm jvm, Usage usage, Parts parts, UnaryOperator<Plan> override, Runnable wakeBackgroundThread) {
         this.jvm = jvm;
         this.usage = usage;
         this.parts = parts;
         this.override = override;
-        this.wakeBudget = wakeBudget;
+        this.wakeBackgroundThread = wakeBackgroundThread;
         use(
                 Settings.DEFAULTS,
                 Conditions.of(Settings.DEFAULTS, parts, false, false).withoutGuard());
@@ -112,7 +112,7 @@ public final class Planner {
     public Plan current(Phase phase) {
         Plan latest = latest(phase);
         if (latest.policy().isOn() && usage.hasMoved(latest.usage(), latest.replanBytes()) && renew().hasWork()) {
-            wakeBudget.run();
+            wakeBackgroundThread.run();
         }
         return latest(phase);
     }

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.heap.state;
 
-import io.tollgate.kafka.heap.state.IdleClock.Mark;
+import io.tollgate.kafka.heap.state.IdleClock.OffsetSample;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ public final class SavedClock {
     /** Kafka renames a log's directory when its partition moves or is deleted. */
     private final Supplier<Path> directory;
 
-    private final Supplier<List<Mark>> marks;
+    private final Supplier<List<OffsetSample>> samples;
 
     /** When the log last forgot an entry, by the wall clock; or {@link #NO_FILE}. */
     private volatile long forgotWallMs = NO_FILE;
@@ -32,10 +32,10 @@ public final class SavedClock {
     /** Guarded by this object's monitor. */
     private boolean isClosed;
 
-    /** @param marks returns {@link IdleClock#save} of the log's clock */
-    SavedClock(Supplier<Path> directory, Supplier<List<Mark>> marks) {
+    /** @param samples returns {@link IdleClock#save} of the log's clock */
+    SavedClock(Supplier<Path> directory, Supplier<List<OffsetSample>> samples) {
         this.directory = directory;
-        this.marks = marks;
+        this.samples = samples;
     }
 
     public Path file() {
@@ -43,7 +43,7 @@ public final class SavedClock {
     }
 
     /** Returns the saved marks, lowered so that they cover no record that was written later. */
-    List<Mark> load() throws IOException {
+    List<OffsetSample> load() throws IOException {
         if (!Files.exists(file())) {
             return List.of();
         }
@@ -52,7 +52,7 @@ public final class SavedClock {
         IdleFile saved = IdleFile.read(file());
         long validOffset = saved.identity().firstLaterOffset(directory.get());
         forgotWallMs = saved.forgotWallMs();
-        return saved.marks().stream().map(mark -> mark.upTo(validOffset)).toList();
+        return saved.samples().stream().map(sample -> sample.upTo(validOffset)).toList();
     }
 
     public void noteForgetting(long wallMs) {
@@ -85,7 +85,7 @@ public final class SavedClock {
         LogIdentity identity = LogIdentity.of(folder);
         // After a rename, the old name may be that of a new topic's log.
         if (!isClosed && folder.equals(directory.get())) {
-            new IdleFile(identity, forgotWallMs, marks.get()).write(folder.resolve(IdleFile.NAME));
+            new IdleFile(identity, forgotWallMs, samples.get()).write(folder.resolve(IdleFile.NAME));
         }
     }
 

@@ -1,7 +1,7 @@
 package io.tollgate.kafka.heap.state;
 
 import io.tollgate.kafka.broker.ProducerState;
-import io.tollgate.kafka.heap.state.IdleClock.Mark;
+import io.tollgate.kafka.heap.state.IdleClock.OffsetSample;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -29,9 +29,9 @@ public final class Verifications {
     }
 
     /** Needs the log's lock. Without a mark, nothing is idle. */
-    public void removeIdleSince(Mark mark) {
-        if (mark != null) {
-            state.removeVerifications(mark.wallMs(), reusedMs::containsKey);
+    public void removeIdleSince(OffsetSample sample) {
+        if (sample != null) {
+            state.removeVerifications(sample.wallMs(), reusedMs::containsKey);
         }
     }
 }

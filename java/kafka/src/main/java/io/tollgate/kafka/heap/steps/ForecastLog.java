@@ -11,27 +11,28 @@ import java.util.Map;
 /** Writes a line when a step first comes within three days, a day and an hour. Not thread-safe. */
 final class ForecastLog {
     private static final long HOUR_MS = 3_600_000;
-    private static final List<Long> MARKS_MS = List.of(72 * HOUR_MS, 24 * HOUR_MS, HOUR_MS);
+    private static final List<Long> WARNING_TIMES_MS = List.of(72 * HOUR_MS, 24 * HOUR_MS, HOUR_MS);
     /** If a step was not in sight for so long, the next growth is news again. */
     private static final long QUIET_MS = 24 * HOUR_MS;
 
-    /** @param marks how many of them the latest line had passed */
-    private record Told(long marks, long seenMs) {}
+    /** @param warnings how many of them the latest line had passed */
+    private record Told(long warnings, long seenMs) {}
 
-    private final Situation situation;
+    private final HeapDiagnostics diagnostics;
     /** By step. */
     private final Map<Integer, Told> told = new HashMap<>();
 
-    ForecastLog(Situation situation) {
-        this.situation = situation;
+    ForecastLog(HeapDiagnostics diagnostics) {
+        this.diagnostics = diagnostics;
     }
 
     void report(Forecast forecast, Plan plan, long nowMs) {
-        long marks = MARKS_MS.stream().filter(ms -> forecast.inMs() < ms).count();
+        long warnings =
+                WARNING_TIMES_MS.stream().filter(ms -> forecast.inMs() < ms).count();
         Told before = told.get(forecast.step());
-        long toldMarks = before == null || nowMs - before.seenMs >= QUIET_MS ? 0 : before.marks;
-        told.put(forecast.step(), new Told(Math.max(marks, toldMarks), nowMs));
-        if (marks > toldMarks) {
+        long warningsBefore = before == null || nowMs - before.seenMs >= QUIET_MS ? 0 : before.warnings;
+        told.put(forecast.step(), new Told(Math.max(warnings, warningsBefore), nowMs));
+        if (warnings > warningsBefore) {
             AgentLog.warn(line(forecast, plan));
         }
     }
@@ -42,11 +43,11 @@ final class ForecastLog {
         String harm = forecast.step() == 1 ? "forget idle producers" : "refuse new producers";
         String risk = forecast.step() == 1 ? "Late retries can write duplicates " : "Messages can fail ";
         String when = forecast.inMs() < 1_000 ? "any moment now" : "in about " + StepMessages.time(forecast.inMs());
-        String pace = StepMessages.megabytes((long) (forecast.bytesPerMs() * HOUR_MS));
+        String rate = StepMessages.megabytes((long) (forecast.bytesPerMs() * HOUR_MS));
         return "Tollgate expects " + who + harm + ": "
                 + StepMessages.gauge(plan.gauge().percent()) + ", and "
-                + StepMessages.nameOf(forecast.kind()) + " grow by " + pace + " per hour. "
+                + StepMessages.nameOf(forecast.kind()) + " grow by " + rate + " per hour. "
                 + (enforces ? risk : "That would begin ") + when + ". "
-                + situation.origin(forecast, plan.policy()) + " " + situation.fix(forecast.kind());
+                + diagnostics.origin(forecast, plan.policy()) + " " + diagnostics.fix(forecast.kind());
     }
 }

@@ -7,7 +7,7 @@ import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Projection;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.heap.policy.Trend;
-import io.tollgate.kafka.heap.policy.Trend.Rise;
+import io.tollgate.kafka.heap.policy.Trend.Growth;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
@@ -35,7 +35,7 @@ public final class Forecaster {
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
-    private final Situation situation;
+    private final HeapDiagnostics diagnostics;
     private final StepReporter steps;
 
     // Only for the thread that ticks:
@@ -46,13 +46,13 @@ public final class Forecaster {
 
     private volatile Forecast latest = NONE;
 
-    public Forecaster(Brokers brokers, TrackedLogs logs, Usage usage, Situation situation, StepReporter steps) {
+    public Forecaster(Brokers brokers, TrackedLogs logs, Usage usage, HeapDiagnostics diagnostics, StepReporter steps) {
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
-        this.situation = situation;
+        this.diagnostics = diagnostics;
         this.steps = steps;
-        this.log = new ForecastLog(situation);
+        this.log = new ForecastLog(diagnostics);
     }
 
     public void tick(Plan plan, long nowMs) {
@@ -98,14 +98,14 @@ public final class Forecaster {
 
     private Projection project(Plan plan) {
         boolean isNear = plan.gauge().percent() >= NEAR_PERCENT;
-        Map<Kind, Rise> rises = new EnumMap<>(Kind.class);
+        Map<Kind, Growth> growths = new EnumMap<>(Kind.class);
         trends.forEach((kind, trend) -> {
             long expirationMs = kind == Kind.PACKED
                     ? plan.policy().kafka().producerIdMs()
                     : plan.policy().windowMs(kind);
-            rises.put(kind, isNear ? trend.atWorst(expirationMs) : trend.lasting(expirationMs));
+            growths.put(kind, isNear ? trend.atWorst(expirationMs) : trend.lasting(expirationMs));
         });
-        return new Projection(plan, rises, situation.recentEntries() * usage.bytesPerEntry());
+        return new Projection(plan, growths, diagnostics.recentEntries() * usage.bytesPerEntry());
     }
 
     /** 1 or 2, or 0 if none is in sight. */

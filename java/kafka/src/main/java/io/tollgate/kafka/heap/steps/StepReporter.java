@@ -75,7 +75,7 @@ public final class StepReporter {
     }
 
     private final Planner planner;
-    private final Situation situation;
+    private final HeapDiagnostics diagnostics;
     private final Map<Step, UnderWay> taken = new EnumMap<>(Step.class);
     private final Map<Step, UnderWay> announced = new EnumMap<>(Step.class);
     private final List<Map<Step, UnderWay>> both = List.of(taken, announced);
@@ -83,9 +83,9 @@ public final class StepReporter {
     private long toldIdleMs;
     private long toldMs;
 
-    public StepReporter(Planner planner, Situation situation) {
+    public StepReporter(Planner planner, HeapDiagnostics diagnostics) {
         this.planner = planner;
-        this.situation = situation;
+        this.diagnostics = diagnostics;
     }
 
     /**
@@ -127,7 +127,7 @@ public final class StepReporter {
 
     /** Packing can wait until all logs have loaded. The first ones may be those of a bystander. */
     private void tell(UnderWay underWay, Policy policy) {
-        if (!underWay.isTold && !(underWay.step == Step.PACK && situation.isStarting())) {
+        if (!underWay.isTold && !(underWay.step == Step.PACK && diagnostics.isStarting())) {
             underWay.isTold = true;
             AgentLog.warn(beginning(underWay.step, policy, underWay.usedBytes));
         }
@@ -138,11 +138,11 @@ public final class StepReporter {
         boolean isTaken = policy.allows(step.needs);
         String what = isTaken ? "Tollgate " + step.verb + "s" : policy.mode().would() + " " + step.verb;
         // Forgetting has lowered the gauge again by now.
-        long percent = step.number > 0 ? 100 : situation.gauge().percent();
+        long percent = step.number > 0 ? 100 : diagnostics.gauge().percent();
         String risk = isTaken ? riskOf(step, usedBytes) : "In this mode, it can fill the heap.";
-        Kind cause = situation.causeOf(step);
+        Kind cause = diagnostics.causeOf(step);
         return what + " " + step.whom + ": " + StepMessages.gauge(percent) + ". " + risk + " "
-                + situation.origin(cause, policy) + " " + situation.fix(cause) + otherFix(step, policy);
+                + diagnostics.origin(cause, policy) + " " + diagnostics.fix(cause) + otherFix(step, policy);
     }
 
     private String riskOf(Step step, long usedBytes) {
@@ -191,7 +191,7 @@ public final class StepReporter {
         String ended = underWay.heldBackBy == null
                 ? "Tollgate no longer " + step.verb + "s " + step.whom + ": " + counted + " in " + lasted
                 : underWay.heldBackBy.would() + " no longer " + step.verb + " " + step.whom + ", after " + lasted;
-        String now = ". Now " + StepMessages.gauge(situation.gauge().percent());
+        String now = ". Now " + StepMessages.gauge(diagnostics.gauge().percent());
         AgentLog.info(policy.isOn() ? ended + now : ended);
     }
 

@@ -28,7 +28,7 @@ class TrendTest {
     @ParameterizedTest(name = "{0}")
     @CsvFileSource(files = "../../tests/vectors/pace.csv", numLinesToSkip = 1)
     void the_pace_is_that_of_the_tool(String name, long first, String series, double perHour) {
-        assertEquals(perHour, of(0, first, series).pace() * HOUR_MS, 0.5);
+        assertEquals(perHour, of(0, first, series).rate() * HOUR_MS, 0.5);
     }
 
     @Test
@@ -49,14 +49,14 @@ class TrendTest {
 
     @Test
     void what_a_coordinator_loads_after_a_restart_is_no_growth() {
-        assertEquals(0, of(HOUR_MS, 0, "10*0 1*900000 500*0").pace());
-        assertEquals(1_200, of(HOUR_MS, 0, "10*0 1*900000 500*10").pace() * HOUR_MS, 0.5);
+        assertEquals(0, of(HOUR_MS, 0, "10*0 1*900000 500*0").rate());
+        assertEquals(1_200, of(HOUR_MS, 0, "10*0 1*900000 500*10").rate() * HOUR_MS, 0.5);
     }
 
     @Test
     void a_clock_that_jumps_far_ahead_leaves_no_growth() {
         Trend trend = of(0, 0, "100*100");
         trend.add(10_000, Long.MAX_VALUE);
-        assertEquals(0, trend.pace());
+        assertEquals(0, trend.rate());
     }
 }

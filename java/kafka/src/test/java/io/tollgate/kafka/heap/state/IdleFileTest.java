@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.state.IdleClock.Mark;
+import io.tollgate.kafka.heap.state.IdleClock.OffsetSample;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ class IdleFileTest {
                 .toList();
         List<String> loaded = new SavedClock(() -> STORED, List::of)
                 .load().stream()
-                        .map(mark -> -mark.clockMs() + " " + mark.endOffset() + " " + mark.wallMs())
+                        .map(sample -> -sample.clockMs() + " " + sample.endOffset() + " " + sample.wallMs())
                         .toList();
         assertEquals(promised, loaded);
     }
@@ -41,11 +41,12 @@ class IdleFileTest {
         Path file = folder.resolve(IdleFile.NAME);
         Random random = new Random(1);
         for (int round = 0; round < 300; round++) {
-            List<Mark> marks = Stream.generate(() -> new Mark(random.nextLong(), random.nextLong(), random.nextLong()))
-                    .limit(random.nextInt(IdleClock.MARKS + 1))
+            List<OffsetSample> samples = Stream.generate(
+                            () -> new OffsetSample(random.nextLong(), random.nextLong(), random.nextLong()))
+                    .limit(random.nextInt(IdleClock.MAX_SAMPLES + 1))
                     .toList();
             IdleFile saved =
-                    new IdleFile(new LogIdentity(random.nextInt(), random.nextInt()), random.nextLong(), marks);
+                    new IdleFile(new LogIdentity(random.nextInt(), random.nextInt()), random.nextLong(), samples);
             saved.write(file);
             assertEquals(saved, IdleFile.read(file));
 

@@ -8,7 +8,7 @@ import io.tollgate.kafka.heap.policy.EvictionCutoff.Scope;
 import io.tollgate.kafka.heap.policy.Plan.EvictionTier;
 import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
 import io.tollgate.kafka.heap.state.IdleClock.History;
-import io.tollgate.kafka.heap.state.IdleClock.Mark;
+import io.tollgate.kafka.heap.state.IdleClock.OffsetSample;
 import io.tollgate.kafka.heap.state.LogView;
 import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.Entries;
@@ -68,7 +68,7 @@ class EvictionTest {
                 PackedEntries.EMPTY.with(entries),
                 random.nextInt(4) == 0,
                 random.nextInt(4) == 0 ? random.nextInt(SPAN) : -1,
-                random.nextBoolean() ? new Mark(0, random.nextInt(SPAN), random.nextInt(SPAN)) : null,
+                random.nextBoolean() ? new OffsetSample(0, random.nextInt(SPAN), random.nextInt(SPAN)) : null,
                 random.nextInt(3) == 0 ? new History(random.nextInt(SPAN), random.nextInt(SPAN)) : null);
     }
 

@@ -14,7 +14,7 @@ import java.util.Map;
  * Tells what a clean stop and a start without the agent would forget: for how long the youngest of
  * those producers has been idle. In doubt it says less.
  */
-public final class Removal {
+public final class RemovalEstimate {
     public static final long FORGETS_NOBODY = -1;
 
     /** An estimate walks a log's unpacked entries with its lock, so a large log gets fewer. */
@@ -34,7 +34,7 @@ public final class Removal {
     /** 0 until an estimate has been made since the state outgrew the budget. */
     private volatile long idleMs;
 
-    public Removal(Planner planner, TrackedLogs logs, SnapshotShares shares, Snapshots snapshots) {
+    public RemovalEstimate(Planner planner, TrackedLogs logs, SnapshotShares shares, Snapshots snapshots) {
         this.planner = planner;
         this.logs = logs;
         this.shares = shares;

@@ -3,7 +3,7 @@ package io.tollgate.kafka.heap.state;
 import io.tollgate.kafka.heap.policy.SlidingSum;
 
 /** Tells by how much a counter has grown lately, if it is read now and then. Not thread-safe. */
-public final class Growth {
+public final class RecentGrowth {
     private final SlidingSum recent = new SlidingSum();
     private long before;
 

@@ -5,46 +5,46 @@ import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Coordinators;
-import io.tollgate.kafka.heap.state.Growth;
 import io.tollgate.kafka.heap.state.IdleClock;
+import io.tollgate.kafka.heap.state.RecentGrowth;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.state.Usage.TickReadings;
-import io.tollgate.kafka.heap.steps.Situation;
+import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.jvm.Jvm;
 
 /** Keeps the {@link Usage} up to date where Kafka reports no change. For the thread that ticks. */
-final class Counter {
+final class UsageCounter {
     private final Jvm jvm;
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
     private final Ledger ledger;
     private final Coordinators coordinators;
-    private final Situation situation;
+    private final HeapDiagnostics diagnostics;
 
     private final HeapPressure pressure = new HeapPressure();
     private final FullHeapLog fullHeap = new FullHeapLog();
-    private final Growth unpacks = new Growth();
+    private final RecentGrowth unpacks = new RecentGrowth();
     private Policy countedWith = Policy.OFF;
     private boolean isHeapFilling;
 
-    Counter(
+    UsageCounter(
             Jvm jvm,
             Brokers brokers,
             TrackedLogs logs,
             Usage usage,
             Ledger ledger,
             Coordinators coordinators,
-            Situation situation) {
+            HeapDiagnostics diagnostics) {
         this.jvm = jvm;
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
         this.ledger = ledger;
         this.coordinators = coordinators;
-        this.situation = situation;
+        this.diagnostics = diagnostics;
     }
 
     /**
@@ -68,7 +68,7 @@ final class Counter {
     }
 
     /** Sets a mark in each log's {@link IdleClock}, and counts the log. */
-    void markLogs(Policy policy, long elapsedMs, long nowMs) {
+    void sampleLogs(Policy policy, long elapsedMs, long nowMs) {
         for (TrackedLog log : logs.open()) {
             log.observeSync(brokers, jvm.wallMs());
             log.observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), policy.minIdleMs());
@@ -87,7 +87,7 @@ final class Counter {
                 failoverFactor,
                 readCollector(latest.policy(), nowMs),
                 ledger.takeHasHeavyTransactionalProducer()));
-        situation.observe(latest.policy(), nowMs);
+        diagnostics.observe(latest.policy(), nowMs);
     }
 
     private int maxReplicas() {
@@ -104,7 +104,7 @@ final class Counter {
         isHeapFilling = HeapPressure.isFilling(reading);
         boolean isNearlyFull = pressure.observe(reading, nowMs);
         if (isNearlyFull && usage.all() < reading.liveBytes() / 2) {
-            fullHeap.report(() -> situation.ofFullHeap(policy, reading), nowMs);
+            fullHeap.report(() -> diagnostics.ofFullHeap(policy, reading), nowMs);
         }
         return isNearlyFull;
     }

@@ -12,8 +12,8 @@ import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.heap.state.Brokers;
-import io.tollgate.kafka.heap.state.Growth;
 import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.RecentGrowth;
 import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Says for the log and JMX what the heap holds, and whose that is. It takes no log's lock. */
-public final class Situation {
+public final class HeapDiagnostics {
     /** The log names no user unless all users together added this part of the budget, packed. */
     private static final int BLAME_DIVISOR = 30_000;
     /**
@@ -58,11 +58,11 @@ public final class Situation {
     private final Parts parts;
 
     /** Only for the thread that ticks. */
-    private final Growth addedEntries = new Growth();
+    private final RecentGrowth addedEntries = new RecentGrowth();
     /** Those that were added or loaded within the window, by anybody. */
     private volatile long recentEntries;
 
-    public Situation(
+    public HeapDiagnostics(
             Jvm jvm, Planner planner, Brokers brokers, TrackedLogs logs, Usage usage, Ledger ledger, Parts parts) {
         this.jvm = jvm;
         this.planner = planner;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.snapshot.Removal;
+import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a start without the agent forgets, and what JMX has said of that before. */
-class RemovalTest extends Simulation {
+class RemovalEstimateTest extends Simulation {
     private final Map<FakeLog, Map<Long, Long>> usedMs = new HashMap<>();
 
     @TempDir
@@ -93,7 +93,7 @@ class RemovalTest extends Simulation {
     void it_says_at_once_when_packing_has_begun() throws IOException {
         FakeLog log = onDisk("flooded");
         idle(HOUR);
-        assertEquals(Removal.FORGETS_NOBODY, budget.removal.idleMs());
+        assertEquals(RemovalEstimate.FORGETS_NOBODY, budget.removal.idleMs());
         fill(log, 0, 3 * UNPACKED);
         assertEquals(0, budget.removal.idleMs());
     }
@@ -116,7 +116,7 @@ class RemovalTest extends Simulation {
         FakeLog healthy = onDisk("healthy");
         fill(healthy, 0, 50);
         idle(MINUTE);
-        assertEquals(Removal.FORGETS_NOBODY, budget.removal.idleMs());
+        assertEquals(RemovalEstimate.FORGETS_NOBODY, budget.removal.idleMs());
         assertEquals(Long.MAX_VALUE, stop());
     }
 
@@ -132,7 +132,7 @@ class RemovalTest extends Simulation {
 
         flooded.clear();
         idle(2 * MINUTE);
-        assertEquals(Removal.FORGETS_NOBODY, budget.removal.idleMs());
+        assertEquals(RemovalEstimate.FORGETS_NOBODY, budget.removal.idleMs());
         broker.close();
         budget.snapshots().closing(quiet.in(budget));
         SplitSnapshot last = SplitSnapshot.open(quiet.directory.resolve("%020d.snapshot".formatted(5)));
