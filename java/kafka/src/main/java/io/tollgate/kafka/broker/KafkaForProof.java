@@ -4,7 +4,7 @@ import static io.tollgate.kafka.pack.PackedEntry.FIELDS;
 import static io.tollgate.kafka.pack.PackedEntry.NONE;
 
 import io.tollgate.kafka.pack.PackedEntry;
-import io.tollgate.kafka.pack.PackingProof;
+import io.tollgate.kafka.pack.PackingSelfTest;
 import io.tollgate.kafka.pack.ProducerMap;
 import java.io.File;
 import java.io.IOException;
@@ -29,15 +29,15 @@ import org.apache.kafka.storage.internals.log.ProducerStateEntry;
 import org.apache.kafka.storage.internals.log.ProducerStateManager;
 import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
 
-/** Kafka's side of the {@link PackingProof}, for any supported version. */
-public final class KafkaForProof implements PackingProof.Kafka<ProducerStateEntry> {
+/** Kafka's side of the {@link PackingSelfTest}, for any supported version. */
+public final class KafkaForProof implements PackingSelfTest.Kafka<ProducerStateEntry> {
     /** A manager lists its directory, and writes nothing by itself. This one cannot exist. */
     private static final File NO_DIRECTORY = new File("/dev/null/tollgate-0");
 
     private KafkaForProof() {}
 
-    public static PackingProof<?> newProof() {
-        return new PackingProof<>(new KafkaForProof());
+    public static PackingSelfTest<?> newProof() {
+        return new PackingSelfTest<>(new KafkaForProof());
     }
 
     @Override

@@ -192,8 +192,8 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     @Override
-    public int mostListed() {
-        return describes.get() == null ? Integer.MAX_VALUE : shares.mostListed();
+    public int maxListed() {
+        return describes.get() == null ? Integer.MAX_VALUE : shares.maxListed();
     }
 
     /**
@@ -223,7 +223,7 @@ public final class LogEvents implements TrackedLog.Listener {
         if (!log.state().producers().hasForgotten()) {
             shares.expired(log.state(), entries);
         }
-        disks.tidy(log);
+        disks.cleanLater(log);
     }
 
     /**

@@ -2,14 +2,14 @@ package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.KafkaForProof;
 import io.tollgate.kafka.log.AgentLog;
-import io.tollgate.kafka.pack.PackingProof;
+import io.tollgate.kafka.pack.PackingSelfTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs the {@link PackingProof}, once in a JVM, so that it cannot stop a start.
+ * Runs the {@link PackingSelfTest}, once in a JVM, so that it cannot stop a start.
  *
  * <p>It has a thread of its own. So a start need not wait for a disk that hangs, and the hooks can
  * tell the proof's calls from those of a log.
@@ -74,10 +74,10 @@ final class ProofRun extends Thread {
     @Override
     public void run() {
         try {
-            PackingProof<?> proof = KafkaForProof.newProof();
+            PackingSelfTest<?> proof = KafkaForProof.newProof();
             proof.checkEntries();
             obstacle = checkSnapshots(proof);
-        } catch (PackingProof.Difference e) {
+        } catch (PackingSelfTest.Difference e) {
             difference = e.getMessage();
         } catch (OutOfMemoryError e) {
             obstacle = e.toString();
@@ -87,7 +87,7 @@ final class ProofRun extends Thread {
     }
 
     /** @return why it could not, or null */
-    private String checkSnapshots(PackingProof<?> proof) throws PackingProof.Difference {
+    private String checkSnapshots(PackingSelfTest<?> proof) throws PackingSelfTest.Difference {
         for (String name : folders) {
             Path folder = Path.of(name).toAbsolutePath();
             if (!isInLogDirectory(folder) && checkSnapshots(proof, folder)) {
@@ -98,7 +98,7 @@ final class ProofRun extends Thread {
     }
 
     /** @return false if the folder takes no file */
-    private static boolean checkSnapshots(PackingProof<?> proof, Path folder) throws PackingProof.Difference {
+    private static boolean checkSnapshots(PackingSelfTest<?> proof, Path folder) throws PackingSelfTest.Difference {
         try {
             Path file = Files.createTempFile(folder, "tollgate-proof", null);
             try {

@@ -35,7 +35,7 @@ public final class SnapshotCallbacks {
             budget().addFault(e);
             // This snapshot misses most packed entries, but the log can go on.
             Map<Long, ?> listed =
-                    log.state().producers().copy(budget().snapshots().mostListed());
+                    log.state().producers().copy(budget().snapshots().maxListed());
             if (listed.size() < entries.size()) {
                 AgentLog.warn("Tollgate has lost packed producers in " + file + ": it could not write them (" + e
                         + "). They are forgotten if Kafka loads this snapshot. Please report this error");
@@ -90,7 +90,7 @@ public final class SnapshotCallbacks {
     public static void deleted(Object manager) {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {
-            budget().disks().tidy(log);
+            budget().disks().cleanLater(log);
         }
     }
 

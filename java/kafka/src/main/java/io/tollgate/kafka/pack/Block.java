@@ -130,7 +130,7 @@ public final class Block implements Summary {
     }
 
     @Override
-    public boolean hasPlainUpTo(long rank) {
+    public boolean hasNonTransactionalUpTo(long rank) {
         return transactionalCount < count && lowestPlainRank <= rank;
     }
 
@@ -143,7 +143,7 @@ public final class Block implements Summary {
         return highestPlainRank;
     }
 
-    boolean hasPlainFrom(long rank) {
+    boolean hasNonTransactionalFrom(long rank) {
         return transactionalCount < count && highestPlainRank >= rank;
     }
 

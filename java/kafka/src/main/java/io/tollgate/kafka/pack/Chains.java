@@ -49,7 +49,7 @@ public final class Chains {
 
     private static void add(Block block, PackedFile file, long offset, Sink sink) {
         boolean isOwnAndWhole = file.isWhole() && file.id().offset() == offset;
-        if (isOwnAndWhole || block.transactionalCount() == 0 && !block.hasPlainFrom(offset)) {
+        if (isOwnAndWhole || block.transactionalCount() == 0 && !block.hasNonTransactionalFrom(offset)) {
             sink.add(block);
             return;
         }

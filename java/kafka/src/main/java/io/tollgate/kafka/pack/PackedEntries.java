@@ -65,10 +65,10 @@ public final class PackedEntries {
     }
 
     /** At least what the matching blocks take, with their index. */
-    public long mostBytesWith(Predicate<Summary> matches) {
+    public long maxBytesWith(Predicate<Summary> matches) {
         return pages.stream()
                 .filter(matches)
-                .mapToLong(page -> page.mostBytesWith(matches))
+                .mapToLong(page -> page.maxBytesWith(matches))
                 .sum();
     }
 

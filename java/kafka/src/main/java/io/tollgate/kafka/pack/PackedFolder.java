@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 
 /**
  * The agent's files in one log's directory. Kafka's threads write and load snapshots there, and
- * {@link Tidying} shrinks and deletes files: in the background, or between the writes of a load.
+ * {@link PackedFileCleaner} shrinks and deletes files: in the background, or between the writes of a load.
  *
  * <p>Kafka's threads hold this object's monitor while they write or load. The tidying holds it only
  * to list, create, rename or delete a file, and never while it waits for a sync.
@@ -175,7 +175,7 @@ public final class PackedFolder {
     }
 
     /** Writes the snapshot that Kafka would have written without the agent. */
-    public synchronized void writeWhole(Path snapshot, Frozen entries, boolean sync) throws IOException {
+    public synchronized void writeWhole(Path snapshot, ImmutableEntries entries, boolean sync) throws IOException {
         KafkaSnapshot.write(snapshot, null, entries.all(), sync);
     }
 

@@ -48,7 +48,7 @@ record Page(
     }
 
     /** If both ends match, it counts in full. That spares a large heap a visit to each block. */
-    long mostBytesWith(Predicate<Summary> matches) {
+    long maxBytesWith(Predicate<Summary> matches) {
         if (matches.test(blocks.get(0)) && matches.test(blocks.get(blocks.size() - 1))) {
             return heapBytes;
         }
@@ -61,7 +61,7 @@ record Page(
     }
 
     @Override
-    public boolean hasPlainUpTo(long rank) {
+    public boolean hasNonTransactionalUpTo(long rank) {
         return lowestPlainRank <= rank;
     }
 

@@ -66,7 +66,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         /**
          * How many packed entries a walk by this thread shows. Only DescribeProducers has a limit.
          */
-        int mostListed();
+        int maxListed();
     }
 
     private final Codec<E> codec;
@@ -323,10 +323,10 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /** Needs the log's lock. It copies only the unpacked entries. */
-    public synchronized Frozen freeze() {
+    public synchronized ImmutableEntries freeze() {
         List<PackedEntry> copies = new ArrayList<>(unpacked.size());
         unpacked.values().forEach(entry -> copies.add(codec.toPacked(entry)));
-        return new Frozen(copies, packed);
+        return new ImmutableEntries(copies, packed);
     }
 
     /** Needs the log's lock. It takes far less heap than {@link #freeze}. */
@@ -399,7 +399,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
 
         @Override
         public Iterator<T> iterator() {
-            Walk<E> walk = walk(owner.mostListed());
+            Walk<E> walk = walk(owner.maxListed());
             return new Iterator<>() {
                 @Override
                 public boolean hasNext() {
@@ -428,7 +428,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
 
         @Override
         public int size() {
-            long listed = Math.min(packed.count(), owner.mostListed());
+            long listed = Math.min(packed.count(), owner.maxListed());
             return (int) Math.min(Integer.MAX_VALUE, unpackedCount() + listed);
         }
     }

@@ -9,35 +9,35 @@ import java.util.stream.LongStream;
  * The {@linkplain PackedEntry#rank ranks} of some entries of a log, by kind. Above {@value
  * #MOST_BLOCKS} blocks it is a sample, so it takes little time and memory however many there are.
  *
- * @param plain of entries without transactions, in rising order
+ * @param nonTransactional of entries without transactions, in rising order
  * @param transactional of the others, in rising order
  * @param stride for how many entries each rank stands
  */
-public record Ranks(long[] plain, long[] transactional, int stride) {
+public record Ranks(long[] nonTransactional, long[] transactional, int stride) {
     private static final int MOST_BLOCKS = 512;
 
     public static Ranks of(List<Block> blocks, List<PackedEntry> unpacked, Predicate<PackedEntry> counts) {
         int stride = 1 + (blocks.size() + unpacked.size() / BlockFormat.MOST_ENTRIES) / MOST_BLOCKS;
-        LongStream.Builder plain = LongStream.builder();
+        LongStream.Builder nonTransactional = LongStream.builder();
         LongStream.Builder transactional = LongStream.builder();
         for (int i = stride / 2; i < blocks.size(); i += stride) {
             for (PackedEntry entry : blocks.get(i).entries()) {
-                add(entry, counts, plain, transactional);
+                add(entry, counts, nonTransactional, transactional);
             }
         }
         for (int i = stride / 2; i < unpacked.size(); i += stride) {
-            add(unpacked.get(i), counts, plain, transactional);
+            add(unpacked.get(i), counts, nonTransactional, transactional);
         }
-        return new Ranks(sorted(plain), sorted(transactional), stride);
+        return new Ranks(sorted(nonTransactional), sorted(transactional), stride);
     }
 
     private static void add(
             PackedEntry entry,
             Predicate<PackedEntry> counts,
-            LongStream.Builder plain,
+            LongStream.Builder nonTransactional,
             LongStream.Builder transactional) {
         if (counts.test(entry)) {
-            (entry.isTransactional() ? transactional : plain).add(entry.rank());
+            (entry.isTransactional() ? transactional : nonTransactional).add(entry.rank());
         }
     }
 

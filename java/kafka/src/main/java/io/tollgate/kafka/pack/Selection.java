@@ -53,7 +53,7 @@ public final class Selection {
     private final long count;
 
     /** @param most entries that cannot be packed are chosen even if they are more */
-    public Selection(Frozen entries, long most) {
+    public Selection(ImmutableEntries entries, long most) {
         count = entries.count();
         List<PackedEntry> packable = new ArrayList<>();
         for (PackedEntry entry : entries.unpacked()) {
@@ -68,24 +68,25 @@ public final class Selection {
         long room = Math.max(0, most - chosen.size());
         Ranks ranks = Ranks.of(blocks, packable, entry -> true);
         Newest transactional = new Newest(room, transactionalCount, ranks.transactional(), ranks.stride());
-        Newest plain = new Newest(room - transactional.left, plainCount, ranks.plain(), ranks.stride());
+        Newest nonTransactional =
+                new Newest(room - transactional.left, plainCount, ranks.nonTransactional(), ranks.stride());
 
         for (int i = packable.size() - 1; i >= 0; i--) {
             PackedEntry entry = packable.get(i);
-            boolean isTaken = (entry.isTransactional() ? transactional : plain).tryTake(entry);
+            boolean isTaken = (entry.isTransactional() ? transactional : nonTransactional).tryTake(entry);
             (isTaken ? chosen : otherUnpacked).add(entry);
         }
         for (int i = blocks.size() - 1; i >= 0; i--) {
-            choose(blocks.get(i), plain, transactional);
+            choose(blocks.get(i), nonTransactional, transactional);
         }
     }
 
-    private void choose(Block block, Newest plain, Newest transactional) {
-        boolean mayHavePlain = plain.left > 0 && block.hasPlainFrom(plain.fromRank);
+    private void choose(Block block, Newest nonTransactional, Newest transactional) {
+        boolean mayHavePlain = nonTransactional.left > 0 && block.hasNonTransactionalFrom(nonTransactional.fromRank);
         boolean mayHaveTransactional = transactional.left > 0 && block.transactionalCount() > 0;
         if (mayHavePlain || mayHaveTransactional) {
             for (PackedEntry entry : block.entries()) {
-                if ((entry.isTransactional() ? transactional : plain).tryTake(entry)) {
+                if ((entry.isTransactional() ? transactional : nonTransactional).tryTake(entry)) {
                     chosen.add(entry);
                 }
             }

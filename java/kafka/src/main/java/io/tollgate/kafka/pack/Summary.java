@@ -3,7 +3,7 @@ package io.tollgate.kafka.pack;
 /** What a block or a page knows of its entries, so that a search can skip it without decoding. */
 public interface Summary {
     /** If false, no entry without transactions has a {@link PackedEntry#rank} up to this. */
-    boolean hasPlainUpTo(long rank);
+    boolean hasNonTransactionalUpTo(long rank);
 
     /** The same for entries of transactional producers. */
     boolean hasTransactionalUpTo(long rank);

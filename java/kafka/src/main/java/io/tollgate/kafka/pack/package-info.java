@@ -8,8 +8,8 @@
  * reader needs no lock.
  *
  * <p>On disk, {@link PackedFolder} writes a {@link SplitSnapshot} and its {@link PackedFile}.
- * {@link Tidying} shrinks the older files, and {@link Chains} reads them.
+ * {@link PackedFileCleaner} shrinks the older files, and {@link Chains} reads them.
  *
- * <p>{@link PackingProof} tries what all this assumes about Kafka.
+ * <p>{@link PackingSelfTest} tries what all this assumes about Kafka.
  */
 package io.tollgate.kafka.pack;

@@ -5,7 +5,7 @@ import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.log.AgentLog;
-import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.ImmutableEntries;
 import io.tollgate.kafka.pack.PackedEntry;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
@@ -44,7 +44,7 @@ public final class OldProducers {
         long entries();
 
         /** Takes the log's lock. */
-        Frozen freeze();
+        ImmutableEntries freeze();
     }
 
     /** So many entries of a log are recorded while it loads. */
@@ -208,7 +208,7 @@ public final class OldProducers {
         if (recording == null) {
             return false;
         }
-        Frozen entries = recording.freeze();
+        ImmutableEntries entries = recording.freeze();
         entries.packed().blocks().forEach(block -> partsToRecord.add(block::entries));
         // The newest last, because a full table drops the oldest first.
         List<PackedEntry> unpacked = entries.unpacked();

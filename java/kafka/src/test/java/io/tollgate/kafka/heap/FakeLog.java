@@ -272,7 +272,7 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     }
 
     @Override
-    public int mostListed() {
+    public int maxListed() {
         return 0;
     }
 

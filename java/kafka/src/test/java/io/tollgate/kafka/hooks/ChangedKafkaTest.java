@@ -20,7 +20,7 @@ import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.pack.Entries;
-import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.ImmutableEntries;
 import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.PackedFolder;
@@ -242,8 +242,8 @@ class ChangedKafkaTest {
         }
 
         static void failToLoad(Path folder) throws IOException {
-            Frozen entries =
-                    new Frozen(List.of(Entries.open(0, 0)), PackedEntries.EMPTY.with(Entries.plainOnes(1, 500)));
+            ImmutableEntries entries = new ImmutableEntries(
+                    List.of(Entries.open(0, 0)), PackedEntries.EMPTY.with(Entries.plainOnes(1, 500)));
             new PackedFolder(() -> folder)
                     .write(folder.resolve("00000000000000001000.snapshot"), new Selection(entries, 1), 1, false);
             ProducerStateManager manager = manager(folder);

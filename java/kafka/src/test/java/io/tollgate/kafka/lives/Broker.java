@@ -243,7 +243,7 @@ final class Broker {
     }
 
     /** The agent's thread for its files. */
-    void tidy(Crash crash) throws Exception {
+    void cleanFiles(Crash crash) throws Exception {
         plan(crash);
         if (agent != null) {
             agent.runBackground();

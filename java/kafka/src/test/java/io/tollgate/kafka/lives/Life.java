@@ -205,8 +205,8 @@ final class Life {
             replicate(partition, partition.clients.flood(LEAK_WAVE, 0), null);
             quietMinutes(minIdleMinutes + 1);
         }
-        broker.tidy(null);
-        broker.tidy(new Crash(0, null));
+        broker.cleanFiles(null);
+        broker.cleanFiles(new Crash(0, null));
         startWithAgent(usualSettings(), broker.partitions, null);
         if (broker.agent.forgottenEarly() > 0) {
             throw new AssertionError("idle producers that a replay has brought back count as active");
@@ -390,7 +390,7 @@ final class Life {
             case FLUSH -> broker.step(partition, Log::flush, crash);
             case TICK -> {
                 broker.tick();
-                broker.tidy(crash);
+                broker.cleanFiles(crash);
             }
             case QUIET_MINUTES -> quietMinutes(random.nextInt(2 * minIdleMinutes) + minIdleMinutes);
             case EXPIRY -> expire(partition, crash);
@@ -494,16 +494,16 @@ final class Life {
             broker.step(partition, Log::roll, null);
         }
         if (flushesEachWrite) {
-            broker.tidy(new Crash(Integer.MAX_VALUE, random.nextLong()));
+            broker.cleanFiles(new Crash(Integer.MAX_VALUE, random.nextLong()));
             return;
         }
         broker.step(partition, Log::runBackground, null);
-        broker.tidy(null);
+        broker.cleanFiles(null);
         if (chance(50)) {
             broker.storeCheckpoints();
             compact(partition, false, new Crash(random.nextInt(8), null));
         } else {
-            broker.tidy(new Crash(0, null));
+            broker.cleanFiles(new Crash(0, null));
             fillDisk(chance(30) ? Disk.AMPLE_BYTES : random.nextInt(16_000));
         }
     }
@@ -590,7 +590,7 @@ final class Life {
             broker.storeCheckpoints();
         }
         if (broker.runs()) {
-            broker.tidy(crash);
+            broker.cleanFiles(crash);
         }
     }
 
@@ -603,7 +603,7 @@ final class Life {
         for (Partition one : broker.partitions) {
             broker.step(one, Log::expire, null);
         }
-        broker.tidy(crash);
+        broker.cleanFiles(crash);
     }
 
     private void truncate(Partition partition, long offset, Crash crash) throws Exception {
@@ -636,7 +636,7 @@ final class Life {
         broker.setExpiration(expirationInFileMs);
         isGuarded = true;
         startWithAgent(usualSettings(), broker.partitions, null);
-        broker.tidy(null);
+        broker.cleanFiles(null);
         for (Partition partition : broker.partitions) {
             if (partition.clients.areOdd || chance(80)) {
                 for (long offset : Partition.snapshots(partition.stockFolder).descendingSet()) {
@@ -657,7 +657,7 @@ final class Life {
         broker.setClock(broker.nowMs() + 10L * Log.DAY_MS);
         broker.step(partition, Log::expire, null);
         broker.tick();
-        broker.tidy(null);
+        broker.cleanFiles(null);
         for (Path file : Partition.files(partition.guardedFolder, Disk::isOfAgent)) {
             boolean hasSnapshot = Partition.snapshots(partition.guardedFolder).contains(Partition.offsetOf(file));
             if (!hasSnapshot || Files.size(file) != EMPTY_FILE_BYTES) {

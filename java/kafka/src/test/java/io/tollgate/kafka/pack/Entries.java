@@ -72,7 +72,7 @@ public final class Entries {
     }
 
     /** Sorted by their IDs. An ID that is in both parts comes twice. */
-    public static List<PackedEntry> of(Frozen frozen) {
+    public static List<PackedEntry> of(ImmutableEntries frozen) {
         List<PackedEntry> entries = of(frozen.packed());
         entries.addAll(frozen.unpacked());
         entries.sort(PackedEntry.BY_ID);

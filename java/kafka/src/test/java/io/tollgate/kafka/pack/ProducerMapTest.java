@@ -27,7 +27,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     private boolean hasRoom = true;
     private int packedBeforeUnpacking;
     private List<Long> forgottenBeforeUnpacking = List.of();
-    private IntSupplier mostListed = () -> Integer.MAX_VALUE;
+    private IntSupplier maxListed = () -> Integer.MAX_VALUE;
 
     @Override
     public PackedEntry toPacked(PackedEntry entry) {
@@ -51,8 +51,8 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Override
-    public int mostListed() {
-        return mostListed.getAsInt();
+    public int maxListed() {
+        return maxListed.getAsInt();
     }
 
     private void putAll(List<PackedEntry> entries) {
@@ -192,7 +192,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     @Test
     void a_stream_survives_entries_that_expire_while_it_begins() {
         map.addPacked(Entries.plainOnes(0, 10));
-        mostListed = () -> {
+        maxListed = () -> {
             long highest = map.packed().count() - 1;
             map.removePacked(List.of(highest));
             return (int) map.packed().count();
@@ -202,7 +202,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
 
     @Test
     void a_shortened_walk_shows_the_unpacked_entries_and_the_highest_packed_ones() {
-        mostListed = () -> 3;
+        maxListed = () -> 3;
         map.addPacked(Entries.plainOnes(10, 129));
         map.put(1L, Entries.open(1, 0));
         assertEquals(Set.of(1L, 136L, 137L, 138L), Set.copyOf(map.keySet()));
@@ -239,7 +239,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
 
     @Test
     void the_keys_contain_an_entry_that_a_shortened_walk_leaves_out() {
-        mostListed = () -> 0;
+        maxListed = () -> 0;
         map.addPacked(Entries.plainOnes(0, 10));
         assertTrue(map.keySet().contains(3L));
         assertFalse(map.keySet().contains(10L));
@@ -248,7 +248,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
 
     @Test
     void a_walk_keeps_the_contract_of_an_iterator() {
-        mostListed = () -> 1;
+        maxListed = () -> 1;
         map.addPacked(Entries.plainOnes(0, 2));
         Iterator<Long> ids = map.keySet().iterator();
         assertThrows(IllegalStateException.class, ids::remove);

@@ -39,11 +39,11 @@ class SelectionTest {
         return entries;
     }
 
-    private Frozen partlyPacked(List<PackedEntry> entries) {
+    private ImmutableEntries partlyPacked(List<PackedEntry> entries) {
         List<PackedEntry> unpacked = new ArrayList<>();
         List<PackedEntry> packed = new ArrayList<>();
         entries.forEach(entry -> (entry.canBePacked() && random.nextInt(4) > 0 ? packed : unpacked).add(entry));
-        return new Frozen(unpacked, PackedEntries.EMPTY.with(packed));
+        return new ImmutableEntries(unpacked, PackedEntries.EMPTY.with(packed));
     }
 
     @Test
@@ -51,7 +51,7 @@ class SelectionTest {
         for (int round = 0; round < 200; round++) {
             List<PackedEntry> entries = mixed(random.nextInt(600));
             int most = random.nextInt(round % 2 == 0 ? 100 : 700);
-            Frozen frozen = partlyPacked(entries);
+            ImmutableEntries frozen = partlyPacked(entries);
             Selection selection = new Selection(frozen, most);
 
             long open = entries.stream().filter(PackedEntry::hasOpenTransaction).count();
@@ -75,7 +75,8 @@ class SelectionTest {
         for (int id = 0; id < 1_000; id++) {
             entries.add(Entries.committed(id, id == 0 ? 8 : 7));
         }
-        List<PackedEntry> chosen = new Selection(new Frozen(List.of(), PackedEntries.EMPTY.with(entries)), 10).chosen();
+        List<PackedEntry> chosen =
+                new Selection(new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries)), 10).chosen();
         assertEquals(10, chosen.size());
         assertTrue(chosen.contains(entries.get(0)));
     }
@@ -85,7 +86,7 @@ class SelectionTest {
         List<PackedEntry> entries = new ArrayList<>(Entries.plainOnes(0, 140_000));
         // An old producer that has just written.
         entries.set(3, Entries.plain(3, 140_000));
-        Frozen frozen = new Frozen(List.of(), PackedEntries.EMPTY.with(entries));
+        ImmutableEntries frozen = new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries));
         assertTrue(Ranks.of(frozen.packed().blocks(), List.of(), entry -> false).stride() > 1);
 
         Set<PackedEntry> chosen = Set.copyOf(new Selection(frozen, 10_000).chosen());

@@ -27,10 +27,10 @@ class SplitSnapshotTest {
     }
 
     private Path write(long offset, List<PackedEntry> packed, long most) throws IOException {
-        return write(offset, new Frozen(List.of(), PackedEntries.EMPTY.with(packed)), most);
+        return write(offset, new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(packed)), most);
     }
 
-    private Path write(long offset, Frozen entries, long most) throws IOException {
+    private Path write(long offset, ImmutableEntries entries, long most) throws IOException {
         Path snapshot = file(offset, "snapshot");
         new PackedFolder(() -> folder).write(snapshot, new Selection(entries, most), random.nextInt(), false);
         return snapshot;
@@ -56,7 +56,7 @@ class SplitSnapshotTest {
                     (random.nextInt(3) == 0 ? unpacked : packed).add(entry);
                 }
             }
-            Frozen frozen = new Frozen(unpacked, PackedEntries.EMPTY.with(packed));
+            ImmutableEntries frozen = new ImmutableEntries(unpacked, PackedEntries.EMPTY.with(packed));
             long most = round % 3 == 0 ? round / 3 : random.nextLong(frozen.count());
             write(1, frozen, most);
             new PackedFolder(() -> folder).writeWhole(file(2, "snapshot"), frozen, false);
@@ -168,7 +168,7 @@ class SplitSnapshotTest {
         List<PackedEntry> entries = Entries.plainOnes(0, 300);
         Path path = write(7, entries, 10);
         SplitSnapshot old = SplitSnapshot.open(path);
-        Selection larger = new Selection(new Frozen(entries, PackedEntries.EMPTY), 100);
+        Selection larger = new Selection(new ImmutableEntries(entries, PackedEntries.EMPTY), 100);
         // No file can be renamed over a directory.
         Path aside = Files.move(path, folder.resolve("aside"));
         Files.createDirectory(path);

@@ -10,10 +10,10 @@ import java.util.function.Predicate;
 /**
  * Which packed entries of a log go: the oldest of each kind, up to a rank.
  *
- * @param plainUpTo the rank of the youngest entry without transactions that goes
+ * @param nonTransactionalUpTo the rank of the youngest entry without transactions that goes
  * @param transactionalUpTo the same for entries of transactional producers
  */
-public record EvictionCutoff(long plainUpTo, long transactionalUpTo) {
+public record EvictionCutoff(long nonTransactionalUpTo, long transactionalUpTo) {
     private static final long NONE = Long.MIN_VALUE;
 
     /** Which packed entries may go, in the order of harm. Each includes those before it. */
@@ -40,21 +40,21 @@ public record EvictionCutoff(long plainUpTo, long transactionalUpTo) {
         long entries =
                 (long) Math.ceil(share * blocks.stream().mapToLong(Block::count).sum());
         Ranks ranks = Ranks.of(blocks, List.of(), evictable);
-        long[] plain = ranks.plain();
+        long[] nonTransactional = ranks.nonTransactional();
         long[] transactional = ranks.transactional();
         long excess = (entries + ranks.stride() - 1) / ranks.stride();
-        if (excess >= plain.length + transactional.length) {
+        if (excess >= nonTransactional.length + transactional.length) {
             // Also those that the sample has missed.
             return new EvictionCutoff(Long.MAX_VALUE, Long.MAX_VALUE);
         }
-        long ofPlain = Math.min(excess, plain.length);
+        long ofNonTransactional = Math.min(excess, nonTransactional.length);
         if (scope == Scope.ACTIVE) {
-            long[] held = {plain.length, transactional.length};
-            long level = MaxMinFairShare.of(held, plain.length + transactional.length - excess);
-            ofPlain = Math.min(excess, Math.max(0, plain.length - level));
+            long[] held = {nonTransactional.length, transactional.length};
+            long level = MaxMinFairShare.of(held, nonTransactional.length + transactional.length - excess);
+            ofNonTransactional = Math.min(excess, Math.max(0, nonTransactional.length - level));
         }
-        long ofTransactional = Math.min(excess - ofPlain, transactional.length);
-        return new EvictionCutoff(upTo(plain, ofPlain), upTo(transactional, ofTransactional));
+        long ofTransactional = Math.min(excess - ofNonTransactional, transactional.length);
+        return new EvictionCutoff(upTo(nonTransactional, ofNonTransactional), upTo(transactional, ofTransactional));
     }
 
     private static long upTo(long[] ranks, long count) {
@@ -63,11 +63,11 @@ public record EvictionCutoff(long plainUpTo, long transactionalUpTo) {
     }
 
     public boolean touches(Summary part) {
-        return part.hasPlainUpTo(plainUpTo) || part.hasTransactionalUpTo(transactionalUpTo);
+        return part.hasNonTransactionalUpTo(nonTransactionalUpTo) || part.hasTransactionalUpTo(transactionalUpTo);
     }
 
     public boolean takes(PackedEntry entry) {
-        long upTo = entry.isTransactional() ? transactionalUpTo : plainUpTo;
+        long upTo = entry.isTransactional() ? transactionalUpTo : nonTransactionalUpTo;
         return upTo != NONE && entry.rank() <= upTo;
     }
 }

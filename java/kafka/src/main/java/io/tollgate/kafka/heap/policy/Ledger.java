@@ -84,7 +84,7 @@ public final class Ledger {
     /** By kind. One turn for a transactional ID can take hours, and must hold up no entry. */
     private final double[] nextTurnMs = new double[Kind.ALL.size()];
 
-    private final SlidingSum plainEntries = new SlidingSum();
+    private final SlidingSum nonTransactionalBytes = new SlidingSum();
 
     /** Only for the log. Clients choose their IDs, so no refusal depends on those. */
     private final ClientBytes clients = new ClientBytes();
@@ -122,7 +122,8 @@ public final class Ledger {
             }
         }
         if (!requester.isTransactional()) {
-            plainEntries.add(amounts.of(Kind.PACKED), nowMs, plan.policy().windowMs());
+            nonTransactionalBytes.add(
+                    amounts.of(Kind.PACKED), nowMs, plan.policy().windowMs());
         }
         User user = user(requester.user());
         user.account.add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
@@ -188,7 +189,7 @@ public final class Ledger {
 
     /** See {@link UsageSnapshot}. */
     public synchronized long admittedEntryBytes(Policy policy, long nowMs) {
-        return plainEntries.get(nowMs, policy.windowMs());
+        return nonTransactionalBytes.get(nowMs, policy.windowMs());
     }
 
     /** Whether a transactional producer that holds much has asked since the last call. */

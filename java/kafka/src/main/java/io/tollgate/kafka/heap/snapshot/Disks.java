@@ -7,8 +7,8 @@ import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Lasting;
+import io.tollgate.kafka.pack.PackedFileCleaner;
 import io.tollgate.kafka.pack.PackedFolder;
-import io.tollgate.kafka.pack.Tidying;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
@@ -46,7 +46,7 @@ public final class Disks {
     private final Lasting unsaved = new Lasting();
     private final Lasting stillSplit = new Lasting();
     private final Lasting unsynced = new Lasting();
-    private final Lasting untidy = new Lasting();
+    private final Lasting uncleaned = new Lasting();
     private final Lasting unmoved = new Lasting();
     private final Lasting unflagged = new Lasting();
 
@@ -130,9 +130,9 @@ public final class Disks {
             if (log.folder().findFiles()) {
                 foundPacked();
             }
-            tidy(log);
+            cleanLater(log);
         } catch (IOException e) {
-            reportUntidy(log.state(), e);
+            reportUncleaned(log.state(), e);
         }
     }
 
@@ -140,7 +140,7 @@ public final class Disks {
     public void flush(TrackedLog log, long offset) {
         try {
             if (log.isOpen() && log.folder().sync(offset)) {
-                tidy(log);
+                cleanLater(log);
             }
         } catch (IOException e) {
             warn(
@@ -152,21 +152,21 @@ public final class Disks {
     }
 
     /** Kafka has deleted a snapshot, or let entries expire. */
-    public void tidy(TrackedLog log) {
+    public void cleanLater(TrackedLog log) {
         if (log.isOpen() && log.folder().mayHaveFiles() && waiting.add(log)) {
-            inBackground(() -> tidyNow(log));
+            inBackground(() -> cleanNow(log));
         }
     }
 
     /** Only for the background, or for the thread that loads the log. */
-    void tidyNow(TrackedLog log) {
+    void cleanNow(TrackedLog log) {
         // Before the round, so that a change during it asks for a further one.
         waiting.remove(log);
         try {
-            Tidying.run(
+            PackedFileCleaner.run(
                     log.folder(), log, space::borrow, jvm.wallMs(), log.state().expirationMs());
         } catch (IOException e) {
-            reportUntidy(log.state(), e);
+            reportUncleaned(log.state(), e);
         } catch (RuntimeException e) {
             faults.accept(e);
         }
@@ -182,9 +182,9 @@ public final class Disks {
         });
     }
 
-    private void reportUntidy(ProducerState state, IOException cause) {
+    private void reportUncleaned(ProducerState state, IOException cause) {
         warn(
-                untidy,
+                uncleaned,
                 "Tollgate cannot shrink or delete its files of packed producers in " + state.directory() + " (" + cause
                         + "). Nothing is lost, and it tries again");
     }

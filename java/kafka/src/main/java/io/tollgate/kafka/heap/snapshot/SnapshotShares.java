@@ -101,7 +101,7 @@ public final class SnapshotShares {
     }
 
     /** How many packed entries of a partition DescribeProducers shows. */
-    public int mostListed() {
+    public int maxListed() {
         return (int) Math.min(MOST_LISTED, level / LISTED_DIVISOR);
     }
 

@@ -10,7 +10,7 @@ import io.tollgate.kafka.heap.state.TrackedLog.Stage;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.ImmutableEntries;
 import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.pack.Selection;
@@ -109,9 +109,9 @@ public final class Snapshots {
         }
     }
 
-    /** See {@link SnapshotShares#mostListed}. */
-    public int mostListed() {
-        return shares.mostListed();
+    /** See {@link SnapshotShares#maxListed}. */
+    public int maxListed() {
+        return shares.maxListed();
     }
 
     /**
@@ -131,7 +131,7 @@ public final class Snapshots {
         if (stage == Stage.OPEN) {
             writeSplit(log, log.folder(), file, most, sync);
             if (sync) {
-                disks.tidy(log);
+                disks.cleanLater(log);
             }
         } else if (stage != Stage.LOADING) {
             // Nobody will flush a log that is closed.
@@ -152,14 +152,14 @@ public final class Snapshots {
      * The log is not open yet, so this thread has to keep the files small.
      */
     private void writeInLoad(TrackedLog log, Path file, long most) throws IOException {
-        disks.tidyNow(log);
+        disks.cleanNow(log);
         writeSplit(log, log.folder(), file, most, true);
-        disks.tidyNow(log);
+        disks.cleanNow(log);
     }
 
     private void writeSplit(TrackedLog log, PackedFolder folder, Path file, long most, boolean sync)
             throws IOException {
-        Frozen entries = log.state().producers().freeze();
+        ImmutableEntries entries = log.state().producers().freeze();
         Selection selection = new Selection(entries, most);
         if (selection.leftOut() == 0) {
             // It is the very file that Kafka would write.
@@ -177,7 +177,7 @@ public final class Snapshots {
     }
 
     /** At startup and shutdown, the snapshots of all other logs follow, and need the headroom. */
-    private Closeable claim(TrackedLog log, Path file, long bytes, Frozen entries) throws IOException {
+    private Closeable claim(TrackedLog log, Path file, long bytes, ImmutableEntries entries) throws IOException {
         return log.isOpen()
                 ? space.claimAtRoll(file.getParent(), bytes, SplitSnapshot.bytesFor(entries.count()))
                 : space.claim(file.getParent(), bytes);
@@ -206,7 +206,7 @@ public final class Snapshots {
             TrackedLog log,
             PackedFolder folder,
             Path file,
-            Frozen entries,
+            ImmutableEntries entries,
             Selection selection,
             boolean sync,
             Exception failure)

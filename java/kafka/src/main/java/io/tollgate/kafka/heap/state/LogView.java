@@ -59,7 +59,7 @@ public record LogView(
         }
         return switch (scope) {
             case EXPIRED -> false;
-            case IDLE_NON_TRANSACTIONAL -> !isCompacted && idle != null && idle.mayCoverPlain(part);
+            case IDLE_NON_TRANSACTIONAL -> !isCompacted && idle != null && idle.mayCoverNonTransactional(part);
             case IDLE_MEASURED -> idle != null && idle.mayCover(part);
             case IDLE -> idle != null && idle.mayCover(part) || history != null && history.mayCover(part);
             case ACTIVE -> true;
@@ -73,7 +73,7 @@ public record LogView(
      */
     public long evictableBytes(Scope scope) {
         Predicate<Summary> mayHave = part -> mayHaveEvictable(scope, part);
-        long bytes = packed.mostBytesWith(mayHave);
+        long bytes = packed.maxBytesWith(mayHave);
         Stream<PackedEntry> entries = packed.blocksWith(mayHave).flatMap(block -> block.entries().stream());
         return bytes > 0 && entries.anyMatch(evictable(scope)) ? bytes : 0;
     }

@@ -3,7 +3,7 @@ package io.tollgate.kafka.lives.inside;
 import io.tollgate.kafka.lives.Entry;
 import io.tollgate.kafka.lives.Log;
 import io.tollgate.kafka.lives.RawBatch;
-import io.tollgate.kafka.pack.Frozen;
+import io.tollgate.kafka.pack.ImmutableEntries;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
 import java.lang.reflect.Field;
@@ -314,7 +314,7 @@ public final class AnyLog implements Log {
         Object producers = producers();
         synchronized (lock) {
             if (producers instanceof ProducerMap<?> map) {
-                Frozen frozen = map.freeze();
+                ImmutableEntries frozen = map.freeze();
                 List<PackedEntry> all = new ArrayList<>(frozen.unpacked());
                 frozen.packed().blocks().forEach(block -> all.addAll(block.entries()));
                 for (PackedEntry entry : all) {

@@ -23,7 +23,7 @@ import java.util.Set;
  *
  * @param <E> Kafka's entry
  */
-public final class PackingProof<E> {
+public final class PackingSelfTest<E> {
     private static final long NOW_MS = 1_800_000_000_000L;
     private static final int EXPIRATION_MS = 1_000_000;
 
@@ -61,7 +61,7 @@ public final class PackingProof<E> {
     /** In the order of their IDs. */
     private final List<PackedEntry> samples;
 
-    public PackingProof(Kafka<E> kafka) {
+    public PackingSelfTest(Kafka<E> kafka) {
         this.kafka = kafka;
         long expiredMs = NOW_MS - EXPIRATION_MS;
         int most = kafka.batchesKept();

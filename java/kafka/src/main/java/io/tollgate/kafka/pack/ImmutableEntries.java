@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  *
  * @param unpacked a copy, the least recently used first
  */
-public record Frozen(List<PackedEntry> unpacked, PackedEntries packed) {
+public record ImmutableEntries(List<PackedEntry> unpacked, PackedEntries packed) {
     public long count() {
         return unpacked.size() + packed.count();
     }

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The packed files of a log stay small, and each of its snapshots keeps its entries. */
-class TidyingTest implements Tidying.Log {
+class PackedFileCleanerTest implements PackedFileCleaner.Log {
     private static final long DAY_MS = 86_400_000;
     private static final int FLOOD = 20_000;
     private static final int IN_SNAPSHOT = 50;
@@ -94,7 +94,7 @@ class TidyingTest implements Tidying.Log {
     }
 
     private void snapshot() throws IOException {
-        Selection selection = new Selection(new Frozen(List.of(), entries), IN_SNAPSHOT);
+        Selection selection = new Selection(new ImmutableEntries(List.of(), entries), IN_SNAPSHOT);
         folder.write(Listing.snapshot(directory, endOffset), selection, random.nextInt(), false);
         promised.put(endOffset, Entries.of(entries));
     }
@@ -106,7 +106,7 @@ class TidyingTest implements Tidying.Log {
     }
 
     private void tidy() throws IOException {
-        Tidying.run(folder, this, this::claim, nowMs, DAY_MS);
+        PackedFileCleaner.run(folder, this, this::claim, nowMs, DAY_MS);
     }
 
     private void deleteSnapshot(long offset) throws IOException {
@@ -347,7 +347,7 @@ class TidyingTest implements Tidying.Log {
     private void tidyUntil(AtomicBoolean isOver) {
         try {
             while (!isOver.get()) {
-                Tidying.run(folder, this, this::claim, Entries.NOW_MS, DAY_MS);
+                PackedFileCleaner.run(folder, this, this::claim, Entries.NOW_MS, DAY_MS);
             }
         } catch (IOException e) {
             throw new AssertionError(e);

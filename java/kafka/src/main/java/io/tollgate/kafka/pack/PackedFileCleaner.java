@@ -29,7 +29,7 @@ import java.util.function.LongPredicate;
  * <p>A file whose entries have expired is emptied and not deleted, because the next startup may
  * have a longer expiration.
  */
-public final class Tidying {
+public final class PackedFileCleaner {
     /** The log as it is now. */
     public interface Log {
         long entries();
@@ -64,7 +64,7 @@ public final class Tidying {
     /** Null until a rewrite needs it. */
     private LongPredicate isPresent;
 
-    private Tidying(PackedFolder folder, View view, Log log, Space space, long nowMs, long expirationMs) {
+    private PackedFileCleaner(PackedFolder folder, View view, Log log, Space space, long nowMs, long expirationMs) {
         this.folder = folder;
         this.view = view;
         this.log = log;
@@ -83,7 +83,7 @@ public final class Tidying {
         View view = null;
         try {
             view = folder.view();
-            new Tidying(folder, view, log, space, nowMs, expirationMs).run();
+            new PackedFileCleaner(folder, view, log, space, nowMs, expirationMs).run();
         } catch (NoSuchFileException e) {
             // Kafka has renamed the directory.
         } catch (IOException | DamagedException e) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Changes to snapshots that ChangedKafkaTest cannot make with one edit of Kafka's code. */
-class PackingProofTest implements PackingProof.Kafka<PackedEntry> {
+class PackingSelfTestTest implements PackingSelfTest.Kafka<PackedEntry> {
     private final List<PackedEntry> read = new ArrayList<>();
     private int furtherBytes;
     private Set<Long> survivors = Set.of();
@@ -24,8 +24,8 @@ class PackingProofTest implements PackingProof.Kafka<PackedEntry> {
     private Path folder;
 
     private String difference() {
-        PackingProof<?> proof = new PackingProof<>(this);
-        return assertThrows(PackingProof.Difference.class, () -> proof.checkSnapshots(folder.resolve("snapshot")))
+        PackingSelfTest<?> proof = new PackingSelfTest<>(this);
+        return assertThrows(PackingSelfTest.Difference.class, () -> proof.checkSnapshots(folder.resolve("snapshot")))
                 .getMessage();
     }
 
