@@ -102,7 +102,7 @@ public final class LogEvents implements TrackedLog.Listener {
         }
         logs.opened(log, lock, isCompacted);
         oldProducers.opened(log);
-        packer.helpAfterLoad(planner.current(Phase.LOADING), log);
+        packer.assistAfterLoad(planner.current(Phase.LOADING), log);
         disks.opened(log);
         reportLoad(log);
         if (log.size().entries() > 0) {
@@ -155,8 +155,8 @@ public final class LogEvents implements TrackedLog.Listener {
         }
         usage.addEntries(entries);
         refuser.chargeEntry(log, producerId);
-        long packedBytes = packer.help(plan, log);
-        forgetter.help(log, packedBytes);
+        long packedBytes = packer.assist(plan, log);
+        forgetter.assist(log, packedBytes);
         if (log.isLoading()) {
             cleanerBuffer.hold();
         }
@@ -172,7 +172,7 @@ public final class LogEvents implements TrackedLog.Listener {
             if (plan.policy().isOn()) {
                 logs.touch(log);
                 log.count();
-                packer.help(plan, log);
+                packer.assist(plan, log);
             }
             return plan.canGrowUnpackedLimit();
         } catch (Throwable e) {
@@ -250,7 +250,7 @@ public final class LogEvents implements TrackedLog.Listener {
         if (log.isOpen() && planner.policy().isOn()) {
             countTransactions(log);
             log.observeSyncIfDue(brokers, jvm);
-            forgetter.help(log, log.addBegun());
+            forgetter.assist(log, log.addBegun());
         }
     }
 

@@ -240,7 +240,7 @@ public final class SnapshotLoads {
             TrackedLog.Packed added = log.addLoaded(blocks, part, hidden);
             clear();
             usage.addEntries(Math.max(0, added.entries()));
-            forgetter.help(log, added.bytes());
+            forgetter.assist(log, added.bytes());
             afterPart.run();
         }
 

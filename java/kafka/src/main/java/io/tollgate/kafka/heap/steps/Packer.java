@@ -65,18 +65,18 @@ public final class Packer {
      *
      * @return by how many bytes the packed entries have grown
      */
-    public long help(Plan plan, TrackedLog own) {
+    public long assist(Plan plan, TrackedLog own) {
         long entries = own.size().unpackedEntries();
         boolean waits = own.isLoading() && entries < TrackedLog.SLICE;
-        return waits ? 0 : help(plan, own, Math.max(0, entries - TrackedLog.SLICE));
+        return waits ? 0 : assist(plan, own, Math.max(0, entries - TrackedLog.SLICE));
     }
 
     /** The same for a log that has just been loaded. A start may load thousands of small ones. */
-    public void helpAfterLoad(Plan plan, TrackedLog own) {
-        help(plan, own, 0);
+    public void assistAfterLoad(Plan plan, TrackedLog own) {
+        assist(plan, own, 0);
     }
 
-    private long help(Plan plan, TrackedLog own, long keepEntries) {
+    private long assist(Plan plan, TrackedLog own, long keepEntries) {
         if (!plan.policy().allows(Capability.PACK)
                 || usage.current(Kind.UNPACKED) <= plan.unpackedLimit().assistAbove()) {
             return 0;
