@@ -185,7 +185,7 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      r"load\(Acquire\)", "load(crate::sync::Ordering::Relaxed)",
      "a_quota_set_while_its_name_is_interned_holds"),
     ("a principal that has the quota is not swapped", "engine/limits/mod.rs",
-     r"self.set_limits\(next,", r"if next.gate.quota() == limits.quota { return None } \g<0>",
+     r"self.set_limits\(next,", r"if next.quota_state.quota() == limits.quota { return None } \g<0>",
      "of_two_quotas_set_at_once_the_stored_one_holds"),
     ("an event's time is written relaxed", "rate/windowed.rs",
      r"now, Release", "now, Relaxed",

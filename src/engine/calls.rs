@@ -202,7 +202,7 @@ impl Engine {
         let now_ms = self.time.at(now_ms);
         self.copy_of(id).map(|principal| match &principal.sources {
             Some(sources) => {
-                sources.counts.heaviest(principal.gate.period_ms(self.config.window_ms()), now_ms)
+                sources.counts.heaviest(principal.quota_state.period_ms(self.config.window_ms()), now_ms)
             }
             None => Vec::new(),
         })

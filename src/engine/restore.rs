@@ -16,7 +16,7 @@ use super::registry::{Rows, SlotRef};
 use super::Engine;
 use crate::config::{Config, BYTES_PER_ENGINE};
 use crate::memory::NameMemory;
-use crate::quota::gate::Gate;
+use crate::quota::state::QuotaState;
 use crate::ring::Window;
 use crate::snapshot::{can_allocate, out_of_memory, Head, Reader, Restored, SnapshotError, Writer, VERSION};
 use crate::sync::Ordering::Relaxed;
@@ -209,16 +209,16 @@ impl Engine {
         let rows = if reader.version >= 5 && reader.flag()? { Rows::MainOrSpare } else { Rows::Main };
         let [last_call_ms, known, admitted, throttled, re_recorded, ghost_hits] = reader.numbers()?;
         let kept_ms = head.taken_ms..window.now_ms + window.window_ms;
-        let mut gate =
-            Gate::read(reader, self.config.limiter_config(), self.config.default_quota(), kept_ms)?;
-        gate.end_wait(last_call_ms);
+        let mut quota_state =
+            QuotaState::read(reader, self.config.limiter_config(), self.config.default_quota(), kept_ms)?;
+        quota_state.end_wait(last_call_ms);
         let is_idle = !window.is_live(last_call_ms) && !is_overflow;
         if is_idle {
-            gate.renew_if_full(window.now_ms);
+            quota_state.renew_if_full(window.now_ms);
         }
         let keys =
             SavedKeys::read(reader, head, window, |keys| Principal::first_keys_for(keys, &self.config))?;
-        let is_expired = is_idle && gate.is_as_new(self.config.limiter_config(), window.now_ms);
+        let is_expired = is_idle && quota_state.is_as_new(self.config.limiter_config(), window.now_ms);
         if is_expired != (progress.group == Group::Expired) {
             progress.has_skipped = true;
             return Some(None);
@@ -243,7 +243,7 @@ impl Engine {
         empty.shared.throttled.store(throttled, Relaxed);
         empty.shared.re_recorded.store(re_recorded, Relaxed);
         empty.shared.ghost_hits.store(ghost_hits, Relaxed);
-        let principal = Principal { gate, admitted, ..empty };
+        let principal = Principal { quota_state, admitted, ..empty };
         Some(Some(Saved { principal, last_call_ms, keys, parts: 0 }))
     }
 
@@ -295,7 +295,7 @@ impl Engine {
             shared.re_recorded.load(Relaxed),
             shared.ghost_hits.load(Relaxed),
         ]);
-        principal.gate.write(writer, window.now_ms);
+        principal.quota_state.write(writer, window.now_ms);
         principal.keys.write(writer, principal.first_keys, window);
     }
 }

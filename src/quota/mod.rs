@@ -3,7 +3,7 @@
 //! | file | holds |
 //! |---|---|
 //! | terms | a quota, and the kinds of limiter |
-//! | gate | a principal's quota in force with its limiter, and the rules of a change |
+//! | state | a principal's quota in force with its limiter, and the rules of a change |
 //! | bucket, windowed_limiter | the two limiters |
 //! | shared_bucket, sources | a bucket that several sources share, and how many keys each brought |
 //! | gcra | a token bucket in one atomic word, for hosts |
@@ -11,10 +11,10 @@
 //! All but `gcra` are plain values. The engine publishes them as parts of a principal.
 
 mod bucket;
-pub(crate) mod gate;
 mod gcra;
 pub(crate) mod shared_bucket;
 pub(crate) mod sources;
+pub(crate) mod state;
 mod terms;
 pub(crate) mod windowed_limiter;
 

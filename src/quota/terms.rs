@@ -19,7 +19,7 @@ pub enum Limiter {
     Windowed,
 }
 
-/// What a gate needs to make a limiter.
+/// What a quota state needs to make a limiter.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LimiterConfig {
     pub(crate) limiter: Limiter,

@@ -4,7 +4,7 @@ use crate::decision::{Refusal, Touch};
 use crate::engine::keys::Found;
 use crate::engine::principal::{Ask, Loaded, Plan, PrincipalId, Published, State};
 use crate::engine::registry::SlotRef;
-use crate::quota::gate::Refused;
+use crate::quota::state::Refused;
 use crate::ring::{HashedKey, Window};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 

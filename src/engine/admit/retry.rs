@@ -1,6 +1,6 @@
 //! Calculates when a throttled caller should try again.
 
-use crate::quota::gate::Refused;
+use crate::quota::state::Refused;
 
 /// Returns a wait that ends between the next token and the one after it. The key decides where, so
 /// that a crowd comes back one after the other.

@@ -275,7 +275,7 @@ impl Engine {
     fn apply_limits(&self, id: PrincipalId) {
         self.change(id, |next, window| {
             let limits = if next.has_name() { self.limits.of(&next.name) } else { self.limits.defaults() };
-            next.gate.end_wait(self.registry.slot(id)?.last_call_ms.load(Relaxed));
+            next.quota_state.end_wait(self.registry.slot(id)?.last_call_ms.load(Relaxed));
             self.set_limits(next, limits, window);
             Some(())
         });
@@ -288,10 +288,12 @@ impl Engine {
         }
         let config = self.config.limiter_config();
         let now_ms = window.now_ms;
-        let period_ms = next.gate.period_ms(config.window_ms);
-        next.gate = next.gate.changed(limits.quota, limits.is_own_quota, config, now_ms);
+        let period_ms = next.quota_state.period_ms(config.window_ms);
+        next.quota_state = next.quota_state.changed(limits.quota, limits.is_own_quota, config, now_ms);
         if let Some(sources) = &mut next.sources {
-            Arc::make_mut(sources).counts.stretch(next.gate.period_ms(config.window_ms) / period_ms, now_ms);
+            Arc::make_mut(sources)
+                .counts
+                .stretch(next.quota_state.period_ms(config.window_ms) / period_ms, now_ms);
         }
     }
 }

@@ -15,7 +15,7 @@ pub(crate) use view::{Loaded, Published, View};
 
 use super::keys::{table, Keys, SMALL_CAPACITY};
 use crate::config::Config;
-use crate::quota::{gate::Gate, sources::Sources, windowed_limiter::SAMPLES_BYTES, Limiter};
+use crate::quota::{sources::Sources, state::QuotaState, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::ring::Window;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
 use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
@@ -103,7 +103,7 @@ pub(crate) struct Principal {
     /// So many keys need no memory beyond its own.
     pub(crate) first_keys: u8,
     pub(crate) keys: Keys,
-    pub(crate) gate: Gate,
+    pub(crate) quota_state: QuotaState,
     /// A new key is refused while so many are live. [`NO_KEY_LIMIT`] if there is no limit.
     pub(crate) key_limit: u64,
     /// Made for the first new key whose call names a source.
@@ -151,7 +151,7 @@ impl Principal {
             id,
             first_keys,
             keys: Keys::new(),
-            gate: Gate::default(),
+            quota_state: QuotaState::default(),
             key_limit: NO_KEY_LIMIT,
             sources: None,
             admitted: 0,
@@ -167,7 +167,7 @@ impl Principal {
     /// What a source brought recently. Without memory for the counts, each has brought nothing.
     fn count_of(&self, source: u64, window: Window) -> f64 {
         let Some(sources) = &self.sources else { return 0.0 };
-        sources.counts.count(source, self.gate.period_ms(window.window_ms), window.now_ms)
+        sources.counts.count(source, self.quota_state.period_ms(window.window_ms), window.now_ms)
     }
 
     /// The places under the key limit that a source must leave to others: as many as it brings in a
@@ -179,7 +179,7 @@ impl Principal {
             return 0;
         }
         // Under a quota with a small burst, a count covers only a part of the window.
-        let periods = window.window_ms as f64 / self.gate.period_ms(window.window_ms);
+        let periods = window.window_ms as f64 / self.quota_state.period_ms(window.window_ms);
         ((brought * periods.max(1.0)) as u64).min(self.key_limit / 10)
     }
 
@@ -202,7 +202,7 @@ impl Principal {
     /// Counts one more key of a source, if the principal has memory for the counts.
     fn count_source(&mut self, source: u64, window: Window) {
         if let Some(sources) = &mut self.sources {
-            let period_ms = self.gate.period_ms(window.window_ms);
+            let period_ms = self.quota_state.period_ms(window.window_ms);
             Arc::make_mut(sources).counts.add(source, period_ms, window.now_ms);
         }
     }
@@ -224,8 +224,8 @@ impl Principal {
             ghost_hits: self.shared.ghost_hits.load(Relaxed),
             bytes: of_keys.bytes + self.shared.memory.bytes() + sources_bytes,
             rate_per_hour: self.shared.rate.per_hour(window.now_ms, window.window_ms),
-            tokens: self.gate.tokens(window.now_ms).unwrap_or(f64::NAN),
-            quota_per_hour: self.gate.quota().map_or(f64::NAN, |quota| quota.rate_per_hour()),
+            tokens: self.quota_state.tokens(window.now_ms).unwrap_or(f64::NAN),
+            quota_per_hour: self.quota_state.quota().map_or(f64::NAN, |quota| quota.rate_per_hour()),
             ..of_keys
         }
     }

@@ -5,7 +5,7 @@ use super::state::State;
 use super::Principal;
 use crate::decision::Refusal;
 use crate::engine::keys::{Destination, Found, Lookup, Overfill};
-use crate::quota::gate::{Payment, Refused};
+use crate::quota::state::{Payment, Refused};
 use crate::ring::{HashedKey, Window};
 
 /// What a call wants to do with a key that is not known.
@@ -90,14 +90,14 @@ impl Principal {
     /// `false` if each of its changes takes a swap.
     #[inline(always)]
     pub(super) fn can_use_head(&self) -> bool {
-        self.keys.table().is_some() || !(self.keys.ring.is_empty() || self.gate.is_windowed())
+        self.keys.table().is_some() || !(self.keys.ring.is_empty() || self.quota_state.is_windowed())
     }
 
     /// Makes all changes of a record in this copy, except the `write` that its head will name.
     #[inline(always)]
     pub(crate) fn apply(&mut self, record: &Record, write: Write, window: Window) {
         if let Some(payment) = record.payment {
-            self.gate.pay(payment);
+            self.quota_state.pay(payment);
             self.admitted = self.admitted.wrapping_add(1);
         }
         if let Some(source) = record.source {

@@ -4,7 +4,7 @@ use super::head::Finished;
 use super::{Principal, Shared};
 use crate::decision::Refusal;
 use crate::engine::keys::{table::Table, Found};
-use crate::quota::gate::{Gate, Payment, Refused};
+use crate::quota::state::{Payment, QuotaState, Refused};
 use crate::ring::{HashedKey, Layer, Window};
 use crate::sync::Arc;
 
@@ -31,7 +31,7 @@ impl<'a> State<'a> {
         Principal {
             name: Arc::clone(&old.name),
             keys,
-            gate: self.gate(),
+            quota_state: self.quota_state(),
             sources: old.sources.clone(),
             admitted: old.admitted.wrapping_add(self.finished.spent.tokens),
             shared: Arc::clone(&old.shared),
@@ -40,10 +40,10 @@ impl<'a> State<'a> {
     }
 
     #[inline(always)]
-    pub(crate) fn gate(&self) -> Gate {
-        let mut gate = self.principal.gate.clone();
-        gate.spend(self.finished.spent);
-        gate
+    pub(crate) fn quota_state(&self) -> QuotaState {
+        let mut quota_state = self.principal.quota_state.clone();
+        quota_state.spend(self.finished.spent);
+        quota_state
     }
 
     #[inline(always)]
@@ -87,7 +87,7 @@ impl<'a> State<'a> {
         self.principal.keys.count_recent(keys, seed, self.window)
     }
 
-    /// What a new key takes from the gate, if both the quota and the key limit let one pass. If
+    /// What a new key takes from the quota, if both the quota and the key limit let one pass. If
     /// both refuse, the one with the longer wait counts.
     #[inline(always)]
     pub(super) fn payment(&self, source: Option<u64>) -> Result<Payment, (Refusal, Refused)> {
@@ -95,7 +95,7 @@ impl<'a> State<'a> {
         const SPREAD_MS: u64 = 1000;
         let brought = source.map(|source| self.principal.count_of(source, self.window));
         let wait_ms = self.wait_for_room_ms(brought, 0);
-        match self.principal.gate.payment(brought, self.finished.spent, self.window.now_ms) {
+        match self.principal.quota_state.payment(brought, self.finished.spent, self.window.now_ms) {
             Ok(payment) if wait_ms == 0 => Ok(payment),
             Err(refused) if refused.wait_ms >= wait_ms => Err((Refusal::Quota, refused)),
             _ => Err((Refusal::KeyLimit, Refused { wait_ms, interval_ms: SPREAD_MS })),
@@ -111,7 +111,9 @@ impl<'a> State<'a> {
     /// Milliseconds until a new key would pass, after `ahead` others. 0 means at once.
     pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32) -> u64 {
         let brought = source.map(|source| self.principal.count_of(source, self.window));
-        self.gate().wait_ms(brought, ahead, self.window.now_ms).max(self.wait_for_room_ms(brought, ahead))
+        self.quota_state()
+            .wait_ms(brought, ahead, self.window.now_ms)
+            .max(self.wait_for_room_ms(brought, ahead))
     }
 
     #[inline(always)]

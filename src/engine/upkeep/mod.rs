@@ -77,7 +77,7 @@ impl Engine {
 
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
         let next_layer = |principal: Principal| {
-            let per_hour = principal.gate.quota().map(|quota| quota.rate_per_hour());
+            let per_hour = principal.quota_state.quota().map(|quota| quota.rate_per_hour());
             self.growth.next_layer(&principal.keys, per_hour, self.budget.used(), window)
         };
         let Some((start_ms, shape)) = self.copy_of(id).and_then(next_layer) else {

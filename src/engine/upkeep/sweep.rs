@@ -85,7 +85,7 @@ impl Engine {
         let slot = self.registry.slot(id).filter(|slot| id != PrincipalId::OVERFLOW && slot.is_listed(id))?;
         self.view(id, |view| {
             let is_idle = slot.is_idle(view.window);
-            if !is_idle || !view.gate().is_as_new(self.config.limiter_config(), view.window.now_ms) {
+            if !is_idle || !view.quota_state().is_as_new(self.config.limiter_config(), view.window.now_ms) {
                 return None;
             }
             self.drop_principal(view)

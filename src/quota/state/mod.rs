@@ -32,7 +32,8 @@ fn span(quota: Quota, config: LimiterConfig) -> Span {
     Span::new(quota.rate_per_hour(), quota.capacity(config.window_ms))
 }
 
-/// How many keys a new gate lets pass at once. A limiter rounds the quota's capacity, so ask one.
+/// How many keys a new quota state lets pass at once. A limiter rounds the quota's capacity, so ask
+/// one.
 pub(crate) fn initial_tokens(quota: Quota, config: LimiterConfig) -> u64 {
     Meter::full(quota, config, 0).whole_tokens(0)
 }
@@ -95,7 +96,8 @@ pub(crate) struct Refused {
     pub(crate) interval_ms: u64,
 }
 
-/// What a new key takes from a gate. It fits into registers, which a whole limiter would not.
+/// What a new key takes from a quota state. It fits into registers, which a whole limiter would
+/// not.
 #[derive(Clone, Copy)]
 #[must_use]
 pub(crate) enum Payment {
@@ -106,7 +108,7 @@ pub(crate) enum Payment {
 
 /// A principal's quota at one moment.
 #[derive(Clone, Default)]
-pub(crate) struct Gate {
+pub(crate) struct QuotaState {
     /// The quota in force, or else the last one.
     metered: Option<Quota>,
     /// Counts against that quota.
@@ -120,7 +122,7 @@ pub(crate) struct Gate {
     charged: u32,
 }
 
-impl Gate {
+impl QuotaState {
     /// The quota in force.
     #[inline]
     pub(crate) fn quota(&self) -> Option<Quota> {
@@ -151,14 +153,14 @@ impl Gate {
         payment.map_err(|wait_ms| Refused { wait_ms, interval_ms: meter.interval_ms() })
     }
 
-    /// The payment must come from this gate, or from the one that it is a copy of.
+    /// The payment must come from this quota state, or from the one that it is a copy of.
     #[inline(always)]
     pub(crate) fn pay(&mut self, payment: Payment) {
         match (payment, &mut self.meter) {
             (Payment::Free, _) => return,
             (Payment::Token(balance), Some(Meter::Bucket(bucket))) => bucket.set(balance),
             (Payment::Place { at_ms }, Some(Meter::Window(window))) => window.take(at_ms),
-            _ => unreachable!("the payment is of another gate"),
+            _ => unreachable!("the payment is of another quota state"),
         }
         self.charged = self.charged.saturating_add(1);
     }
@@ -184,7 +186,7 @@ impl Gate {
         }
     }
 
-    /// The gate with another quota. `is_own` if that was set for its name.
+    /// The quota state with another quota. `is_own` if that was set for its name.
     pub(crate) fn changed(
         &self,
         quota: Option<Quota>,
@@ -229,7 +231,7 @@ impl Gate {
         self.meter().map(|meter| meter.tokens(now_ms))
     }
 
-    /// Whether a new gate would equal this one, so that forgetting it hands out no token.
+    /// Whether a new quota state would equal this one, so that forgetting it hands out no token.
     pub(crate) fn is_as_new(&self, config: LimiterConfig, now_ms: u64) -> bool {
         self.is_full(now_ms) && self.is_set_aside_full(config, now_ms)
     }
@@ -258,17 +260,20 @@ mod tests {
     }
 
     struct Test {
-        gate: Gate,
+        quota_state: QuotaState,
         config: LimiterConfig,
     }
 
     impl Test {
         fn new(rate: f64, burst: f64, config: LimiterConfig) -> Self {
-            Self { gate: Gate::default().changed(quota(rate, burst), false, config, 0), config }
+            Self { quota_state: QuotaState::default().changed(quota(rate, burst), false, config, 0), config }
         }
 
         fn admits(&mut self, now_ms: u64) -> bool {
-            self.gate.payment(None, Spent::default(), now_ms).map(|payment| self.gate.pay(payment)).is_ok()
+            self.quota_state
+                .payment(None, Spent::default(), now_ms)
+                .map(|payment| self.quota_state.pay(payment))
+                .is_ok()
         }
 
         fn admitted(&mut self, tries: u32, now_ms: u64) -> usize {
@@ -276,11 +281,11 @@ mod tests {
         }
 
         fn set(&mut self, quota: Option<Quota>, is_own: bool, now_ms: u64) {
-            self.gate = self.gate.changed(quota, is_own, self.config, now_ms);
+            self.quota_state = self.quota_state.changed(quota, is_own, self.config, now_ms);
         }
 
         fn tokens(&self, now_ms: u64) -> f64 {
-            self.gate.tokens(now_ms).unwrap()
+            self.quota_state.tokens(now_ms).unwrap()
         }
     }
 
@@ -308,10 +313,10 @@ mod tests {
     #[test]
     fn a_names_quota_gets_the_restored_tokens_even_if_it_equals_the_default() {
         let mut writer = Writer::new(VERSION, 0);
-        Gate::default().changed(None, true, BUCKET, 0).write(&mut writer, 0);
+        QuotaState::default().changed(None, true, BUCKET, 0).write(&mut writer, 0);
         let bytes = writer.finish().unwrap();
-        let gate = Gate::read(&mut Reader::new(&bytes).unwrap(), BUCKET, None, 0..HOUR).unwrap();
-        let mut test = Test { gate, config: BUCKET };
+        let quota_state = QuotaState::read(&mut Reader::new(&bytes).unwrap(), BUCKET, None, 0..HOUR).unwrap();
+        let mut test = Test { quota_state, config: BUCKET };
         test.set(quota(10.0, 1.0), false, 0);
         test.set(quota(100.0, 1.0), false, 0);
         assert_eq!(test.tokens(0), 10.0);
@@ -359,8 +364,8 @@ mod tests {
             let mut test = Test::new(10.0, 1.0, config);
             assert_eq!(test.admitted(7, 0), 7);
             test.set(None, true, 0);
-            assert_eq!((test.admitted(1000, 0), test.gate.tokens(0)), (1000, None));
-            assert!(!test.gate.is_as_new(config, 0), "{config:?}: a new one would be full");
+            assert_eq!((test.admitted(1000, 0), test.quota_state.tokens(0)), (1000, None));
+            assert!(!test.quota_state.is_as_new(config, 0), "{config:?}: a new one would be full");
             test.set(None, false, 0);
             test.set(quota(10.0, 1.0), true, 0);
             assert!((test.tokens(0) - 3.0).abs() < 1e-6, "{config:?}");

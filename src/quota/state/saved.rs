@@ -1,13 +1,13 @@
-//! Writes a gate into a snapshot, and reads it.
+//! Writes a quota state into a snapshot, and reads it.
 //!
-//! A snapshot has the whole gate, which goes on as if nothing had happened. Another default at the
-//! restore is an ordinary change of quota.
+//! A snapshot has the whole quota state, which goes on as if nothing had happened. Another default
+//! at the restore is an ordinary change of quota.
 //!
 //! But the host keeps the quotas of names, and the default holds until it has set one again. So a
 //! restore *sets aside* the balance of such a quota, and the name's next quota goes on from it. The
 //! wait ends when the name calls more than a window after that restore.
 
-use super::{refill, span, Gate, Meter};
+use super::{refill, span, Meter, QuotaState};
 use crate::quota::shared_bucket::{Level, SharedBucket};
 use crate::quota::terms::{Limiter, LimiterConfig, Quota};
 use crate::quota::windowed_limiter::{SampleCount, WindowedLimiter};
@@ -34,15 +34,15 @@ pub(super) struct SetAside {
 }
 
 impl SavedBalance {
-    fn of(gate: &Gate, now_ms: u64) -> Self {
-        let (level, taken) = match &gate.meter {
+    fn of(quota_state: &QuotaState, now_ms: u64) -> Self {
+        let (level, taken) = match &quota_state.meter {
             Some(Meter::Bucket(bucket)) => (bucket.level(now_ms), Vec::new()),
             Some(Meter::Window(window)) => {
                 (Level { bucket: window.tokens(now_ms), reserve: 0.0 }, window.taken(now_ms).to_vec())
             }
             None => (Level { bucket: f64::NAN, reserve: f64::NAN }, Vec::new()),
         };
-        Self { since_ms: now_ms, quota: gate.metered, is_own: gate.is_own, level, taken }
+        Self { since_ms: now_ms, quota: quota_state.metered, is_own: quota_state.is_own, level, taken }
     }
 
     fn write(&self, writer: &mut Writer) {
@@ -119,7 +119,7 @@ impl Meter {
     }
 }
 
-impl Gate {
+impl QuotaState {
     pub(crate) fn write(&self, writer: &mut Writer, now_ms: u64) {
         SavedBalance::of(self, now_ms).write(writer);
         writer.byte(self.set_aside.is_some().into());
@@ -129,8 +129,8 @@ impl Gate {
         }
     }
 
-    /// A gate without a quota in force. It will get the `default`. `kept_ms` is the time from the
-    /// snapshot until a window after the restore.
+    /// A quota state without a quota in force. It will get the `default`. `kept_ms` is the time
+    /// from the snapshot until a window after the restore.
     pub(crate) fn read(
         reader: &mut Reader<'_>,
         config: LimiterConfig,
@@ -138,19 +138,20 @@ impl Gate {
         kept_ms: Range<u64>,
     ) -> Option<Self> {
         let balance = SavedBalance::read(reader, kept_ms.start)?;
-        let mut gate = Self { metered: balance.quota, meter: balance.meter(config), ..Self::default() };
+        let mut quota_state =
+            Self { metered: balance.quota, meter: balance.meter(config), ..Self::default() };
         // Under another quota, a windowed limiter may drop admissions that the next one must count.
         let may_forget =
             config.limiter == Limiter::Windowed && balance.quota.is_some() && balance.quota != default;
         if reader.version >= 7 && reader.flag()? {
             let [since_ms, until_ms, charged] = reader.numbers()?;
             let balance = SavedBalance::read(reader, since_ms.min(kept_ms.start))?;
-            gate.set_aside = Some(Arc::new(SetAside { balance, until_ms: until_ms.min(kept_ms.end) }));
-            gate.charged = charged.try_into().ok()?;
+            quota_state.set_aside = Some(Arc::new(SetAside { balance, until_ms: until_ms.min(kept_ms.end) }));
+            quota_state.charged = charged.try_into().ok()?;
         } else if balance.is_own || balance.lacks_its_quota() || may_forget {
-            gate.set_aside = Some(Arc::new(SetAside { balance, until_ms: kept_ms.end }));
+            quota_state.set_aside = Some(Arc::new(SetAside { balance, until_ms: kept_ms.end }));
         }
-        Some(gate)
+        Some(quota_state)
     }
 
     /// Gives the whole burst of the next default to an idle name that a sweep could have dropped.
@@ -166,7 +167,7 @@ impl Gate {
         self.set_aside.take_if(|aside| last_call_ms >= aside.until_ms);
     }
 
-    /// The limiter of a gate that has had none.
+    /// The limiter of a quota state that has had none.
     pub(super) fn first_meter(&self, quota: Quota, config: LimiterConfig, now_ms: u64) -> Meter {
         match self.set_aside.as_deref() {
             Some(SetAside { balance, .. }) if balance.lacks_its_quota() => {
@@ -176,7 +177,7 @@ impl Gate {
         }
     }
 
-    /// The gate for a quota of the name itself, which `running` has already.
+    /// The quota state for a quota of the name itself, which `running` has already.
     pub(super) fn resumed(&self, running: Self, config: LimiterConfig, now_ms: u64) -> Self {
         let Some(SetAside { balance, .. }) = self.set_aside.as_deref() else { return running };
         let aside = Self { metered: balance.quota, meter: balance.meter(config), ..self.clone() };
