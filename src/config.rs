@@ -128,7 +128,7 @@ impl Config {
         self.max_throttle_ms
     }
 
-    /// Returns how many principals the engine can hold. Further ones share one overflow gate.
+    /// Returns how many principals the engine can hold. Further names share the overflow principal.
     #[must_use]
     pub fn max_principals(&self) -> u32 {
         self.max_principals

@@ -66,11 +66,11 @@ pub struct Totals {
     pub stats: Stats,
     /// Principals remembered now.
     ///
-    /// The overflow gate does not count.
+    /// The overflow principal does not count.
     pub principals: u64,
     /// Times that a principal found no room.
     ///
-    /// There was no slot or no memory for the name, so `intern` returned the overflow gate.
+    /// There was no slot or no memory for the name, so `intern` returned the overflow principal.
     pub overflow_interns: u64,
     /// Layers that were forgotten early to stay within `max_memory_bytes`. Their keys count as new
     /// again.

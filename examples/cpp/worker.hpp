@@ -220,7 +220,8 @@ private:
             return false;
         }
         connection.principal = *principal;
-        // Do not keep the handle of the overflow gate: next time there may be room for the tenant.
+        // Do not keep the handle of the overflow principal: next time there may be room for the
+        // tenant.
         connection.tenant = principal->is_overflow() ? std::string_view() : tenant;
         return true;
     }

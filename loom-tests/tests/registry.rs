@@ -207,8 +207,8 @@ fn a_quota_set_before_a_name_is_found_holds() {
                 }),
             ],
         );
-        // There is one slot. A thread that loses the race for it may get the overflow gate, under
-        // the default quota.
+        // There is one slot. A thread that loses the race for it may get the overflow principal,
+        // under the default quota.
         if engine.totals(0).overflow_interns == 0 {
             assert_eq!(decisions[0], Admitted);
             assert!(matches!(decisions[1], Decision::Throttled { .. }), "{decisions:?}");

@@ -27,7 +27,7 @@ impl Config {
     pub fn memory_for_keys(&self, principals: u32, keys: u64) -> u64 {
         let slots = self.bytes_of_slots(principals);
         let principals = u64::from(principals);
-        // One more for the overflow gate.
+        // One more for the overflow principal.
         let names = (principals + 1)
             * (Principal::bytes_for("", Principal::first_keys_for(keys, self), self) + NAME_BYTES);
         let tables = principals.saturating_mul(table::most_bytes(keys, self.window()));

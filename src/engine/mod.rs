@@ -126,7 +126,7 @@ impl Engine {
     /// Returns the handle of the principal with this name. Creates the principal if it is missing.
     ///
     /// If there is no slot or no memory for it, returns [`PrincipalId::OVERFLOW`]. All names
-    /// without a principal share that gate, under the default quota. Do not keep this handle: there
+    /// without a principal share that one, under the default quota. Do not keep this handle: there
     /// may be room when the name is interned again.
     ///
     /// A name with a [key limit of its own](Self::set_key_limit) also gets a slot beyond
@@ -185,7 +185,7 @@ impl Engine {
             .map(|held| Arc::clone(held.name()))
     }
 
-    /// Calls `visit` with the handle and name of each principal, except the overflow gate.
+    /// Calls `visit` with the handle and name of each principal, except the overflow principal.
     pub fn for_each_principal(&self, mut visit: impl FnMut(PrincipalId, &str)) {
         for principal in self.principals() {
             if principal.has_name() {
@@ -234,7 +234,7 @@ impl Engine {
         self.retry(id, 0, |view| Some(view.copy()).filter(|_| view.is_consistent()))
     }
 
-    /// Copies of all listed principals, and of the overflow gate.
+    /// Copies of all listed principals, and of the overflow principal.
     fn principals(&self) -> impl Iterator<Item = Principal> + '_ {
         self.registry.handles().filter(|&id| self.registry.is_listed(id)).filter_map(|id| self.copy_of(id))
     }

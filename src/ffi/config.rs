@@ -167,7 +167,8 @@ pub unsafe extern "C" fn tollgate_config_set_max_throttle_ms(
     unsafe { set(config, |builder| builder.max_throttle_ms(max_throttle_ms)) }
 }
 
-/// Sets how many principals the engine can hold. Further ones share one gate. Default: 10,000.
+/// Sets how many principals the engine can hold. Further names share the overflow principal.
+/// Default: 10,000.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_config_set_max_principals(
     config: *mut tollgate_config,

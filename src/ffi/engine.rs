@@ -7,8 +7,8 @@ use crate::decision::{KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STAL
 use crate::{Engine, PrincipalId, Refusal};
 use std::os::raw::{c_char, c_void};
 
-/// The handle of the gate that all principals beyond max_principals share. It is never stale. Do
-/// not keep it: there may be room when the name is interned again.
+/// The handle of the overflow principal, which all names beyond max_principals share. It is never
+/// stale. Do not keep it: there may be room when the name is interned again.
 pub const TOLLGATE_PRINCIPAL_OVERFLOW: u32 = 0xffff_ffff;
 
 /// An engine. Any number of threads may use it at once.

@@ -6,7 +6,7 @@ use super::status::{attempt, tollgate_status};
 use crate::PrincipalId;
 use std::os::raw::c_char;
 
-/// Lists the handles of all principals, except the overflow gate.
+/// Lists the handles of all principals, except the overflow principal.
 ///
 /// `principals` gets at most `capacity` handles, and `count` the number of principals. If that is
 /// larger than `capacity`, call again with more room. `principals` may be NULL if `capacity` is 0.

@@ -57,10 +57,10 @@ pub struct tollgate_stats {
 pub struct tollgate_totals {
     /// Sums over all principals. The counters include dropped ones.
     pub stats: tollgate_stats,
-    /// Principals remembered now. The overflow gate does not count.
+    /// Principals remembered now. The overflow principal does not count.
     pub principals: u64,
     /// Times that a principal found no room. There was no slot or no memory for the name, so
-    /// tollgate_intern returned the overflow gate.
+    /// tollgate_intern returned the overflow principal.
     pub overflow_interns: u64,
     /// Layers that were forgotten early to stay within max_memory_bytes. Their keys count as new
     /// again.

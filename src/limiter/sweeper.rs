@@ -45,7 +45,7 @@ fn time_ns(engine: &Engine) -> u128 {
 impl Sweeper {
     pub(super) fn new(engine: &Engine) -> Self {
         let period_ns = engine.config().layer_period_ms() * NS_PER_MS;
-        // Both rows and the overflow gate: the spare row can come at any time.
+        // Both rows and the overflow principal: the spare row can come at any time.
         let most_slots = 2 * u64::from(engine.config().max_principals()) + 1;
         Self {
             visit_ns: period_ns / (most_slots + EXTRA_VISITS),

@@ -140,7 +140,7 @@ impl NameMemory {
         Self { names_part: Some(Arc::clone(&in_names_part.budget)), in_total }
     }
 
-    /// For the overflow gate, which has no name.
+    /// For the overflow principal, which has no name.
     pub(crate) fn outside_names_part(in_total: Reservation) -> Self {
         Self { names_part: None, in_total }
     }

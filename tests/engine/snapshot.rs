@@ -32,7 +32,7 @@ fn admit(engine: &Engine, id: PrincipalId, pids: std::ops::Range<u64>, now: u64)
 }
 
 /// An engine with a small principal, one that has outgrown its exact set, one with layers of
-/// several periods, and IDs in the overflow gate.
+/// several periods, and IDs in the overflow principal.
 fn lived_in() -> Engine {
     let engine = engine(limited(10_000.0));
     admit(&engine, engine.intern("small", 0), 0..40, 0);
@@ -236,7 +236,7 @@ fn two_restarts_in_a_row_hand_out_nothing() {
     }
 }
 
-/// A small snapshot that has a set, a layer and the overflow gate.
+/// A small snapshot that has a set, a layer and the overflow principal.
 fn a_small_snapshot() -> Vec<u8> {
     let engine = engine(builder().max_principals(1));
     let alice = engine.intern("a", 0);
@@ -486,8 +486,8 @@ fn a_snapshot_taken_under_calls_is_whole() {
     assert!(among_calls > 0, "no snapshot was taken under calls: the test showed nothing");
 }
 
-/// The overflow gate's layers had nearly all of the memory, and now more principals need a part of
-/// it.
+/// The overflow principal's layers had nearly all of the memory, and now more principals need a
+/// part of it.
 #[test]
 fn a_restore_with_less_room_for_layers_leaves_some_out() {
     let before = engine(builder().max_memory_bytes(4 << 20).max_principals(1));
@@ -498,7 +498,7 @@ fn a_restore_with_less_room_for_layers_leaves_some_out() {
         restore(builder().max_memory_bytes(4 << 20).max_principals(6_500), &before.snapshot(0), 0);
     assert!(kept.layers_left_out > 0 && kept.layers > 0, "{kept:?}");
     assert!(after.totals(0).memory_bytes <= 4 << 20);
-    // After two windows no layer is kept, not even one of the overflow gate.
+    // After two windows no layer is kept, not even one of the overflow principal.
     let (_, kept) = restore(builder(), &before.snapshot(0), 2 * HOUR);
     assert_eq!(kept.layers, 0, "{kept:?}");
 }

@@ -160,7 +160,7 @@ fn slots_change_hands_and_no_call_reaches_another_name() {
                 let name = one_of(3);
                 let id = *ids[name].get_or_insert_with(|| record.engine.intern(NAMES[name], record.now()));
                 if id == PrincipalId::OVERFLOW {
-                    // This handle must not be kept: its holders share one gate.
+                    // This handle must not be kept: its holders share one principal.
                     ids[name] = None;
                     let _ = record.track(NAMES.len(), id, one_of(3) as u64);
                 } else if record.track(name, id, one_of(3) as u64) == Stale {

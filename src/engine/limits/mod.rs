@@ -130,8 +130,8 @@ impl Engine {
         debug_assert!(cleared.is_ok(), "less needs no place");
     }
 
-    /// Sets the quota of the overflow gate, and of all names that have none of their own. `None`
-    /// means no limit.
+    /// Sets the quota of the overflow principal, and of all names that have none of their own.
+    /// `None` means no limit.
     ///
     /// This visits every principal. When it returns, the quota holds for all of them.
     pub fn set_default_quota(&self, quota: Option<Quota>, now_ms: u64) {
@@ -185,7 +185,7 @@ impl Engine {
         debug_assert!(cleared.is_ok(), "less needs no place");
     }
 
-    /// Sets the key limit of the overflow gate, and of all names that have none of their own.
+    /// Sets the key limit of the overflow principal, and of all names that have none of their own.
     /// `None` means no limit.
     ///
     /// This visits every principal. When it returns, the limit holds for all of them.

@@ -45,8 +45,8 @@ const _: () =
 pub struct PrincipalId(pub(crate) u32);
 
 impl PrincipalId {
-    /// The handle of the gate that all principals beyond `max_principals` share, under the default
-    /// quota. It is never stale.
+    /// The handle of the overflow principal, which all names beyond `max_principals` share, under
+    /// the default quota. It is never stale.
     pub const OVERFLOW: Self = Self(u32::MAX);
 
     /// Returns the handle as a number.
@@ -230,7 +230,7 @@ impl Principal {
         }
     }
 
-    /// `false` for the overflow gate.
+    /// `false` for the overflow principal.
     pub(crate) fn has_name(&self) -> bool {
         self.id != PrincipalId::OVERFLOW
     }

@@ -79,13 +79,13 @@ fn dropping_hands_out_no_token() {
 }
 
 #[test]
-fn principals_beyond_the_limit_share_the_overflow_gate() {
+fn principals_beyond_the_limit_share_the_overflow_principal() {
     let engine = engine(builder().max_principals(3).default_quota(quota(5.0, 1.0)));
     let ids: Vec<_> = (0..10).map(|n| engine.intern(&format!("user-{n}"), 0)).collect();
     assert_eq!(ids.iter().collect::<HashSet<_>>().len(), 4);
     assert!(ids[3..].iter().all(|&id| id == PrincipalId::OVERFLOW));
     assert_eq!(admitted(&engine, ids[0], 0..10, 0), 5);
-    // All seven share one gate.
+    // All seven share one principal.
     assert_eq!(
         (3..10).map(|n| admitted(&engine, ids[n], n as u64 * 10..n as u64 * 10 + 10, 0)).sum::<u64>(),
         5

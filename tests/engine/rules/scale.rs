@@ -42,8 +42,8 @@ fn two_windows_after_a_burst_of_a_million_memory_is_that_of_the_new_load() {
     assert_eq!(bytes_two_windows_after(MILLION), bytes_two_windows_after(0));
 }
 
-/// Each principal has one id and asks for it twice. The overflow gate's filter may call some known
-/// wrongly.
+/// Each principal has one id and asks for it twice. The overflow principal's filter may call some
+/// known wrongly.
 fn a_million_principals(config: Config) -> Engine {
     let engine = Engine::new(config);
     let limit = engine.config().max_memory_bytes();
@@ -75,7 +75,7 @@ fn a_million_principals_at_the_default_limits() {
     let totals = engine.totals(0);
     assert_eq!((totals.principals, totals.overflow_interns), (10_000, 990_000));
     // After a window the ten thousand are gone, and one period later the ghosts of the overflow
-    // gate.
+    // principal.
     engine.sweep(HOUR + PERIOD);
     let after = engine.totals(HOUR + PERIOD);
     assert_eq!((after.principals, after.stats.layers, after.stats.live_pids), (0, 0, 0));

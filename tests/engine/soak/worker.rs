@@ -133,7 +133,7 @@ impl<'a> Worker<'a> {
         let id = soak.engine.intern(&soak.names[principal], born_before);
         let born_after = soak.clock.now();
         if id == PrincipalId::OVERFLOW {
-            soak.violation(format!("principal {principal} got the overflow gate"));
+            soak.violation(format!("principal {principal} got the overflow principal"));
         }
         let new = Incarnation { principal, id, born_before, born_after, last: 0, admitted: 0 };
         self.tally.incarnations.entry(id).and_modify(|known| known.merge(&new)).or_insert(new);
