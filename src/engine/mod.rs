@@ -12,16 +12,17 @@ use crate::time::EngineTime;
 use crossbeam_utils::CachePadded;
 use keys::{table::Table, SharedGrowth};
 use limits::Limits;
+use maintenance::Shortage;
 use principal::{Loaded, Principal, View, NO_KEY_LIMIT};
 use registry::{Registry, Rows, Slot};
 use totals::LastingCounts;
-use upkeep::Shortage;
 
 mod admit;
 mod calls;
 mod capacity;
 mod keys;
 mod limits;
+mod maintenance;
 mod principal;
 mod registry;
 mod restore;
@@ -30,7 +31,6 @@ mod tenants;
 #[cfg(all(test, not(tollgate_loom)))]
 mod tests;
 mod totals;
-mod upkeep;
 
 pub(crate) use admit::Outcome;
 pub use admit::Pinned;

@@ -1,7 +1,7 @@
 //! Sizes the layers of an engine, whose principals share the memory.
 //!
 //! Nobody has said how many keys will come. So a principal starts with what its quota allows, and
-//! its first layers grow in steps of two. src/engine/upkeep/mod.rs finds the memory.
+//! its first layers grow in steps of two. src/engine/maintenance/mod.rs finds the memory.
 
 use super::{Keys, SMALL_CAPACITY};
 use crate::ring::growth::{first_shape, flood_bytes, with_margin, Demand, FullPeriod, LARGEST_LAYER_DIVISOR};

@@ -4,7 +4,7 @@
 //! spoil the copy. A call that must write to a sealed page does not wait: it makes the copy, too,
 //! and the first one counts.
 
-use super::Patience;
+use super::WaitPolicy;
 use crate::engine::keys::table::{Need, Page, Resize, Table};
 use crate::engine::principal::{PrincipalId, State, Write};
 use crate::engine::Engine;
@@ -37,7 +37,7 @@ impl Engine {
         drop(principal);
         if let Some(memory) = self.budget.reserve(large.wanted_bytes) {
             self.rebuild(id, Some(&page), large, Some(memory));
-        } else if let Some(memory) = self.reserve(small.wanted_bytes, Patience::Long) {
+        } else if let Some(memory) = self.reserve(small.wanted_bytes, WaitPolicy::Long) {
             self.rebuild(id, Some(&page), small, Some(memory));
         } else {
             return false;

@@ -23,9 +23,9 @@ use crate::sync::{pause, Arc, Ordering::Relaxed};
 use std::collections::BinaryHeap;
 
 /// They take some microseconds.
-const FEW_PAUSES: u32 = 8;
+const SHORT_WAIT_STEPS: u32 = 8;
 /// They take about a tenth of a second.
-const MANY_PAUSES: u32 = 110;
+const LONG_WAIT_STEPS: u32 = 110;
 /// An eviction also frees a sixteenth of the memory, so that the next one is not due at once.
 const EVICTION_HEADROOM_DIVISOR: u64 = 16;
 
@@ -34,9 +34,9 @@ type IsNeeded<'a> = &'a dyn Fn() -> bool;
 
 /// How long a call waits for memory.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Patience {
+pub(crate) enum WaitPolicy {
     /// The call can do without it for a while.
-    Brief,
+    Short,
     Long,
 }
 
@@ -62,7 +62,7 @@ impl Engine {
         // If each thread made a layer, they would evict for memory that nobody needs. But the
         // thread that makes it may be gone, so nobody waits for long.
         let is_another_growing = slot.growing.swap(true, Relaxed);
-        if is_another_growing && attempt.pauses < MANY_PAUSES {
+        if is_another_growing && attempt.pauses < LONG_WAIT_STEPS {
             pause(attempt.pauses);
             attempt.pauses += 1;
             attempt.overfill = Overfill::Double;
@@ -84,11 +84,11 @@ impl Engine {
             return LayerTry::NotNeeded;
         };
         // A full layer of this period will do for a while, so only the first one is waited for.
-        let patience = if shape.growth == 0 { Patience::Long } else { Patience::Brief };
+        let wait_policy = if shape.growth == 0 { WaitPolicy::Long } else { WaitPolicy::Short };
         // Another thread may add it meanwhile.
         let is_missing = |principal: Principal| principal.keys.ring.room(window) == 0;
         let is_needed = || self.copy_of(id).is_some_and(is_missing);
-        let Some(memory) = self.reserve_while(Layer::bytes_for(shape), patience, &is_needed) else {
+        let Some(memory) = self.reserve_while(Layer::bytes_for(shape), wait_policy, &is_needed) else {
             return if is_needed() { LayerTry::NoMemory } else { LayerTry::NotNeeded };
         };
         self.publish_layer(id, &Layer::reserved(start_ms, shape, memory), window)
@@ -126,16 +126,21 @@ impl Engine {
 
     pub(crate) fn reserve_for_name(&self, bytes: u64) -> Option<NameMemory> {
         let in_names_part = self.names_budget.reserve(bytes)?;
-        let in_total = self.reserve(bytes, Patience::Long)?;
+        let in_total = self.reserve(bytes, WaitPolicy::Long)?;
         Some(NameMemory::new(in_names_part, in_total))
     }
 
     /// Evicts layers if need be. Once a long wait for their readers has failed, no other follows.
-    pub(crate) fn reserve(&self, bytes: u64, patience: Patience) -> Option<Reservation> {
-        self.reserve_while(bytes, patience, &|| true)
+    pub(crate) fn reserve(&self, bytes: u64, wait_policy: WaitPolicy) -> Option<Reservation> {
+        self.reserve_while(bytes, wait_policy, &|| true)
     }
 
-    fn reserve_while(&self, bytes: u64, patience: Patience, is_needed: IsNeeded<'_>) -> Option<Reservation> {
+    fn reserve_while(
+        &self,
+        bytes: u64,
+        wait_policy: WaitPolicy,
+        is_needed: IsNeeded<'_>,
+    ) -> Option<Reservation> {
         if let Some(reserved) = self.budget.reserve(bytes) {
             return Some(reserved);
         }
@@ -146,19 +151,24 @@ impl Engine {
         let is_known_to_be_short = self.shortage.is_noted();
         let reserved = self.evict_and_wait(
             bytes,
-            if is_known_to_be_short { Patience::Brief } else { patience },
+            if is_known_to_be_short { WaitPolicy::Short } else { wait_policy },
             is_needed,
         );
-        if reserved.is_none() && patience == Patience::Long && is_needed() {
+        if reserved.is_none() && wait_policy == WaitPolicy::Long && is_needed() {
             self.shortage.note(now_ms);
         }
         reserved
     }
 
-    fn evict_and_wait(&self, bytes: u64, patience: Patience, is_needed: IsNeeded<'_>) -> Option<Reservation> {
-        let pauses = match patience {
-            Patience::Brief => FEW_PAUSES,
-            Patience::Long => MANY_PAUSES,
+    fn evict_and_wait(
+        &self,
+        bytes: u64,
+        wait_policy: WaitPolicy,
+        is_needed: IsNeeded<'_>,
+    ) -> Option<Reservation> {
+        let pauses = match wait_policy {
+            WaitPolicy::Short => SHORT_WAIT_STEPS,
+            WaitPolicy::Long => LONG_WAIT_STEPS,
         };
         for paused in 0..pauses {
             if let Some(reserved) = self.budget.reserve(bytes) {
@@ -176,7 +186,7 @@ impl Engine {
             }
             pause(paused);
         }
-        if patience == Patience::Brief {
+        if wait_policy == WaitPolicy::Short {
             return None;
         }
         // The evicted layers still have readers. Evict further layers instead of failing.
