@@ -12,7 +12,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 COPY = ROOT / "target/weakened"
-TESTS = ["filter", "orderings", "head", "registry", "index", "rates"]
+TESTS = ["filter", "orderings", "descriptor", "registry", "index", "rates"]
 
 # What is weakened, the file under src/, a pattern, its replacement, and the models that must fail.
 ROWS: list[tuple[str, str, str, str, str]] = [
@@ -62,16 +62,16 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      "racers_on_one_new_id_across_a_rotation re_record_against_rotation a_known_id_against_a_sweep "
      "a_quota_set_while_the_default_is_followed_holds racers_for_the_last_place_under_a_key_limit"),
     ("a view does not finish the last change", "engine/principal/view.rs",
-     r"finished.number < head.number\(\)", "false",
+     r"finished.number < descriptor.number\(\)", "false",
      "racers_on_one_new_id racers_on_many_new_ids racers_on_one_new_id_in_a_table racers_on_one_unfinished_key "
      "the_key_that_took_the_last_place_is_not_refused renewed_keys_against_an_end"),
     ("the quick test takes no notice of an end", "engine/keys/table/page.rs",
      r"!self.turn_mask\(\) ==", "!self.turn_mask() & !ENDED ==",
      "a_key_whose_end_was_seen_is_not_known"),
-    ("a head is read relaxed", "engine/principal/view.rs",
-     r"head.load\(Acquire\)", "head.load(Relaxed)",
+    ("a descriptor is read relaxed", "engine/principal/view.rs",
+     r"descriptor.load\(Acquire\)", "descriptor.load(Relaxed)",
      "a_reader_against_an_earlier_change"),
-    ("a head is replaced relaxed", "engine/principal/view.rs",
+    ("a descriptor is replaced relaxed", "engine/principal/view.rs",
      r"next.0, Release", "next.0, Relaxed",
      "a_reader_against_an_earlier_change"),
     ("a change is marked as finished relaxed", "engine/principal/view.rs",
@@ -83,17 +83,17 @@ ROWS: list[tuple[str, str, str, str, str]] = [
     ("a view keeps the time of its call", "engine/principal/view.rs",
      r"\.max\(time.latest_ms\(\)\)", "",
      "a_renewal_against_a_new_key_for_its_place"),
-    ("a head stays open when its value is replaced", "engine/principal/view.rs",
+    ("a descriptor stays open when its value is replaced", "engine/principal/view.rs",
      r"fetch_or\(CLOSED,", "fetch_or(0,",
      "new_keys_against_a_swap a_new_key_against_one_with_a_source a_slow_key_against_a_sweep "
      "a_renewed_key_against_a_swap"),
-    ("a call that has lost the race for a head goes on", "engine/principal/view.rs",
+    ("a call that has lost the race for a descriptor goes on", "engine/principal/view.rs",
      r"\.is_err\(\)", ".is_err() && false",
      "racers_for_the_last_place_in_a_table"),
     ("a view is checked without a fence", "engine/principal/view.rs",
      r"fence\(Acquire\);", "",
      "a_key_is_not_refused_beside_its_own_end a_renewed_key_counts_once_at_any_moment"),
-    ("a view of a closed head always passes its check", "engine/principal/view.rs",
+    ("a view of a closed descriptor always passes its check", "engine/principal/view.rs",
      r"\|\| is_current\(\)", "|| true",
      "a_key_is_not_refused_beside_its_end_in_a_later_value"),
     ("a period's count is written relaxed", "engine/keys/table/periods.rs",

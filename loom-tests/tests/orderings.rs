@@ -39,7 +39,7 @@ impl Model {
 }
 
 /// The exact set holds two IDs. So with three, new ones go to a layer. Under the windowed limiter,
-/// each takes a swap. head.rs has the other way.
+/// each takes a swap. descriptor.rs has the other way.
 fn model(tokens: u32, pids: std::ops::Range<u64>) -> Arc<Model> {
     let engine =
         Engine::new(config(1).limiter(Limiter::Windowed).default_quota(quota(tokens)).build().unwrap());

@@ -80,7 +80,8 @@ impl Scenario {
         }
     }
 
-    /// Leaves keys of any age, also expired ones, and a value with or without changes in its head.
+    /// Leaves keys of any age, also expired ones, and a value with or without changes in its
+    /// descriptor.
     pub fn before_race(&self) -> Vec<Call> {
         let mut calls: Vec<_> = self.old_keys.iter().map(|&key| Call::Plain(Step::Track(key))).collect();
         for _ in 0..one_of(&[0, 0, 1, 2, 5]) {

@@ -108,8 +108,8 @@ impl Counts {
     }
 }
 
-/// Carries out [`Plan::SetBits`]. No change of the head is needed to keep sweeps away: the call
-/// that added the layer noted its time, and the layer is live.
+/// Carries out [`Plan::SetBits`]. No change of the descriptor is needed to keep sweeps away: the
+/// call that added the layer noted its time, and the layer is live.
 #[inline(always)]
 pub(super) fn set_bits(state: &State<'_>, key: HashedKey, found: Found) {
     let layers = state.layers();

@@ -125,7 +125,7 @@ impl Engine {
     }
 
     /// Decides with one swap about the keys before the first that needs memory. Returns how many
-    /// those are, or 0 if another call was faster or the head is the better way.
+    /// those are, or 0 if another call was faster or the descriptor is the better way.
     #[inline(always)]
     fn decide_together(
         &self,

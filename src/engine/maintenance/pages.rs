@@ -85,8 +85,8 @@ impl Engine {
         let mut copy = Vec::new();
         if let Some(page) = page {
             page.seal();
-            // An empty change publishes the seal. A call that has missed it has read an older head,
-            // and can publish nothing.
+            // An empty change publishes the seal. A call that has missed it has read an older
+            // descriptor, and can publish nothing.
             self.retry(id, 0, |view| view.write(Write::Pending).then_some(()))?;
             copy = self.read_table(id, |table, window| Some(table.copy_page(page, resize, window)))?;
         }

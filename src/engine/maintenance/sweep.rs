@@ -77,7 +77,7 @@ impl Engine {
     /// Drops a principal if it had no call for a window, and a new one would equal it. Returns how
     /// many expired layers it had.
     ///
-    /// The time of the last call is read after the head, and a call notes its time before it
+    /// The time of the last call is read after the descriptor, and a call notes its time before it
     /// changes that. So if a key was admitted meanwhile, this sees the call's time, or fails to
     /// remove.
     #[cold]

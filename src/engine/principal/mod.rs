@@ -3,12 +3,12 @@
 //! A [`Principal`] is a plain value, and view.rs shares it between threads. The statistics that
 //! decide nothing stand beside it, in [`Shared`].
 
-mod head;
+mod descriptor;
 mod plan;
 mod state;
 mod view;
 
-pub(crate) use head::Write;
+pub(crate) use descriptor::Write;
 pub(crate) use plan::{Ask, Attempt, End, Missing, Plan};
 pub(crate) use state::State;
 pub(crate) use view::{Loaded, Published, View};

@@ -1,6 +1,6 @@
 //! Decides what a call does with one key. These functions write nothing that others can see.
 
-use super::head::Write;
+use super::descriptor::Write;
 use super::state::State;
 use super::Principal;
 use crate::decision::Refusal;
@@ -67,7 +67,7 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// `None` if no head can name the key.
+    /// `None` if no descriptor can name the key.
     #[inline(always)]
     pub(super) fn write(&self) -> Option<Write> {
         match self.destination {
@@ -79,7 +79,7 @@ impl Record {
 
     /// Whether nothing changes beside the key's bits or word, and a token bucket.
     #[inline(always)]
-    pub(super) fn fits_into_head(&self) -> bool {
+    pub(super) fn fits_into_descriptor(&self) -> bool {
         matches!(self.found, Found::Absent | Found::OlderInTable)
             && self.source.is_none()
             && !matches!(self.payment, Some(Payment::Place { .. }))
@@ -89,11 +89,12 @@ impl Record {
 impl Principal {
     /// `false` if each of its changes takes a swap.
     #[inline(always)]
-    pub(super) fn can_use_head(&self) -> bool {
+    pub(super) fn can_use_descriptor(&self) -> bool {
         self.keys.table().is_some() || !(self.keys.ring.is_empty() || self.quota_state.is_windowed())
     }
 
-    /// Makes all changes of a record in this copy, except the `write` that its head will name.
+    /// Makes all changes of a record in this copy, except the `write` that its descriptor will
+    /// name.
     #[inline(always)]
     pub(crate) fn apply(&mut self, record: &Record, write: Write, window: Window) {
         if let Some(payment) = record.payment {

@@ -1,6 +1,6 @@
-//! What can be read of a principal: its value together with the changes of its head.
+//! What can be read of a principal: its value together with the changes of its descriptor.
 
-use super::head::Finished;
+use super::descriptor::Finished;
 use super::{Principal, Shared};
 use crate::decision::Refusal;
 use crate::engine::keys::{table::Table, Found};

@@ -154,10 +154,10 @@ fn calls_wait_only_once_for_memory_that_a_pinned_principal_holds() {
     assert_eq!([0; 2].map(|_| engine.track(small, 99, 99_000)), [Decision::Admitted, Decision::Known]);
 }
 
-/// A single new key mostly goes through the head, and a call with two keys always takes a swap.
-/// Calls with a source then show whether the bucket's reserve is the same, too.
+/// A single new key mostly goes through the descriptor, and a call with two keys always takes a
+/// swap. Calls with a source then show whether the bucket's reserve is the same, too.
 #[test]
-fn keys_of_a_head_are_charged_and_counted_like_those_of_a_swap() {
+fn keys_of_a_descriptor_are_charged_and_counted_like_those_of_a_swap() {
     for seed in 0..60 {
         let mut random = Random::new(seed);
         let per_hour = [1e3, 1e5, 1e7][random.below(3) as usize];

@@ -121,7 +121,8 @@ impl Counts {
         }
         let count = if period == held { count } else { 0 }.saturating_add_signed(keys);
         let new = u64::from(number) << NUMBER_SHIFT | (period - self.base) << PERIOD_SHIFT | count;
-        // Whoever reads this count with an older head must find out that the head has changed.
+        // Whoever reads this count with an older descriptor must find out that the descriptor has
+        // changed.
         let _ = word.compare_exchange(old, new, Release, Relaxed);
     }
 }

@@ -1,7 +1,7 @@
 //! The two words of 128 bits through which a principal changes. view.rs has the protocol.
 //!
 //! ```text
-//! head     | closed: 1 | number: 15 | milliseconds: 31 | charged: 1 | kind: 2 | write: 78 |
+//! descriptor     | closed: 1 | number: 15 | milliseconds: 31 | charged: 1 | kind: 2 | write: 78 |
 //! finished | number: 16 | keys in the newest layer: 16 | admitted keys: 16 | spent ticks: 64 |
 //! ```
 //!
@@ -31,7 +31,7 @@ pub(crate) enum Write {
 }
 
 impl Write {
-    /// `None` for a place beyond the first 64 GiB of a layer, which the head cannot hold.
+    /// `None` for a place beyond the first 64 GiB of a layer, which the descriptor cannot hold.
     #[inline(always)]
     pub(super) fn to_layer(place: Place) -> Option<Self> {
         (place.pack() < TO_LAYER).then_some(Self::Layer(place))
@@ -40,11 +40,11 @@ impl Write {
 
 /// The last change.
 #[derive(Clone, Copy, Default, PartialEq)]
-pub(super) struct Head(pub(super) u128);
+pub(super) struct Descriptor(pub(super) u128);
 
-impl Head {
-    /// The head after one more change. `charged_ms` is the time of a change that admits a key.
-    /// `None` if this head is closed, or has run out of numbers or of time.
+impl Descriptor {
+    /// The descriptor after one more change. `charged_ms` is the time of a change that admits a
+    /// key. `None` if this descriptor is closed, or has run out of numbers or of time.
     #[inline(always)]
     pub(super) fn next(self, write: Write, charged_ms: Option<u64>) -> Option<Self> {
         if self.is_closed() || self.number() == LAST_NUMBER || charged_ms > Some(LAST_MS) {
@@ -112,18 +112,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_head_holds_its_largest_numbers_and_refuses_larger_ones() {
+    fn a_descriptor_holds_its_largest_numbers_and_refuses_larger_ones() {
         let word = Word { index: 16_383, bits: u64::MAX };
-        let next = |head: &Head| head.next(Write::Table(word), Some(LAST_MS));
-        let last = std::iter::successors(Some(Head::default()), next).last().unwrap();
+        let next = |descriptor: &Descriptor| descriptor.next(Write::Table(word), Some(LAST_MS));
+        let last = std::iter::successors(Some(Descriptor::default()), next).last().unwrap();
         assert_eq!((last.number(), last.charged_ms(), last.is_closed()), (32_767, Some(LAST_MS), false));
         assert!(matches!(last.write(), Write::Table(read) if read == word));
-        assert!(Head::default().next(Write::Pending, Some(LAST_MS + 1)).is_none());
-        assert!(Head(CLOSED).next(Write::Pending, None).is_none());
+        assert!(Descriptor::default().next(Write::Pending, Some(LAST_MS + 1)).is_none());
+        assert!(Descriptor(CLOSED).next(Write::Pending, None).is_none());
 
         let write = Write::to_layer(Place::unpack((1 << 78) - 1)).unwrap();
-        let head = Head::default().next(write, None).unwrap();
-        assert!(matches!(head.write(), Write::Layer(read) if read.pack() == (1 << 78) - 1));
-        assert!(head.charged_ms().is_none() && Write::to_layer(Place::unpack(1 << 78)).is_none());
+        let descriptor = Descriptor::default().next(write, None).unwrap();
+        assert!(matches!(descriptor.write(), Write::Layer(read) if read.pack() == (1 << 78) - 1));
+        assert!(descriptor.charged_ms().is_none() && Write::to_layer(Place::unpack(1 << 78)).is_none());
     }
 }

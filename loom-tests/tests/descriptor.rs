@@ -1,4 +1,4 @@
-//! One principal whose changes go through its head, against each other and against swaps.
+//! One principal whose changes go through its descriptor, against each other and against swaps.
 #![cfg(all(tollgate_loom, not(tollgate_shuttle)))]
 
 use loom::sync::Arc;
@@ -54,13 +54,13 @@ fn racers_on_one_unfinished_key() {
     race_for_two_keys([|model| [Known, model.track(7)], |model| [model.track(8), model.track(7)]]);
 }
 
-/// The head that a thread reads no longer names the key, so the thread must see it written.
+/// The descriptor that a thread reads no longer names the key, so the thread must see it written.
 #[test]
 fn a_reader_against_an_earlier_change() {
     race_for_two_keys([|model| [model.track(7), model.track(8)], |model| [model.track(7), Known]]);
 }
 
-/// The next value must have all keys of the head, and no key may come after it was made.
+/// The next value must have all keys of the descriptor, and no key may come after it was made.
 #[test]
 fn new_keys_against_a_swap() {
     let swap_and_track = |model: &Model| {
@@ -70,7 +70,7 @@ fn new_keys_against_a_swap() {
     race_for_two_keys([|model| [model.track(7), model.track(8)], swap_and_track]);
 }
 
-/// A key with a source takes a swap, which must not miss a key of the head.
+/// A key with a source takes a swap, which must not miss a key of the descriptor.
 #[test]
 fn a_new_key_against_one_with_a_source() {
     race_for_two_keys([
@@ -108,7 +108,7 @@ fn a_slow_key_against_a_sweep() {
     });
 }
 
-/// A logout may be stopped between the head and the word of its key.
+/// A logout may be stopped between the descriptor and the word of its key.
 #[test]
 fn a_key_whose_end_was_seen_is_not_known() {
     explore(2, || {
@@ -196,7 +196,7 @@ fn a_renewed_key_counts_once_at_any_moment() {
     });
 }
 
-/// A closed head never changes, so it cannot show that a later value has ended the key.
+/// A closed descriptor never changes, so it cannot show that a later value has ended the key.
 #[test]
 fn a_key_is_not_refused_beside_its_end_in_a_later_value() {
     explore(2, || {
