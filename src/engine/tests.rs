@@ -297,7 +297,7 @@ fn swaps_of(calls: impl FnOnce()) -> u64 {
     SWAPS.get() - before
 }
 
-/// The period has several layers, so most keys fail the quick test. A swap can fail, and its call
+/// The period has several layers, so most keys miss the fast path. A swap can fail, and its call
 /// would begin again.
 #[test]
 #[cfg(target_os = "linux")]

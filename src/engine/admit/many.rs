@@ -1,7 +1,7 @@
 //! Decides about many keys in one call.
 //!
 //! The keys go in groups. A group loads its principal once, and its cache misses overlap. Its
-//! leading known keys take the quick test. The others share one swap, unless they go to a table.
+//! leading known keys take the fast path. The others share one swap, unless they go to a table.
 
 use super::call::{set_bits, Call, Counts};
 use crate::decision::Decision;

@@ -2,7 +2,7 @@
 
 use super::Call;
 use crate::decision::Decision;
-use crate::engine::keys::table::Reach;
+use crate::engine::keys::table::ProbeDepth;
 use crate::engine::principal::{Ask, Loaded, PrincipalId};
 use crate::engine::Engine;
 use crate::sync::Ordering::Relaxed;
@@ -78,7 +78,7 @@ impl<'a> Pinned<'a> {
         };
         // A sweep moves the time by a window, so no key of a dropped principal is recent then.
         call.window.now_ms = self.engine.time.latest_ms();
-        if principal.is_recent(self.engine.hashed(key), Reach::TwoBuckets, call.window) {
+        if principal.is_recent(self.engine.hashed(key), ProbeDepth::TwoBuckets, call.window) {
             self.known += 1;
             return Decision::Known;
         }
