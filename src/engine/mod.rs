@@ -19,12 +19,12 @@ use totals::LastingCounts;
 
 mod admit;
 mod calls;
-mod capacity;
 mod keys;
 mod limits;
 mod maintenance;
 mod principal;
 mod registry;
+mod required_memory;
 mod restore;
 mod size;
 mod tenants;

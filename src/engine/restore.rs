@@ -3,8 +3,8 @@
 //! Principals are saved one by one while calls go on, and a restore builds them without a swap. It
 //! gives slots to all names first, and keeps memory free for their limits. Then it shares out what
 //! is left in rounds: the newest layer of each principal, then the next of each, and so on. Within
-//! a round, the principal that has least comes first. Last, the tables get their unused room back.
-//! So under the same memory limit, each principal has the memory that it had.
+//! a round, the principal that has least comes first. Last, the tables get their unused capacity
+//! back. So under the same memory limit, each principal has the memory that it had.
 //!
 //! Expired layers get memory only after all live ones. Expired principals, which a sweep would
 //! drop, get the slots and the memory that are left at the end.
@@ -175,13 +175,13 @@ impl Engine {
         Some(())
     }
 
-    /// All tables get their unused room, or none.
+    /// All tables get their unused capacity, or none.
     fn reserve_tables(&self, principals: &mut [Saved<'_>], window: Window) -> Option<()> {
-        let bytes_with_room = |saved: &Saved<'_>| {
+        let bytes_with_capacity = |saved: &Saved<'_>| {
             let table = saved.principal.keys.table()?;
             Some(table.bytes(window) + saved.keys.table.old_size(table, window).wanted_bytes)
         };
-        let all_fit = self.budget.has_free(principals.iter().filter_map(bytes_with_room).sum());
+        let all_fit = self.budget.has_free(principals.iter().filter_map(bytes_with_capacity).sum());
         for Saved { principal, keys, .. } in principals {
             if let Some(table) = principal.keys.table_mut() {
                 let resize =
@@ -300,8 +300,8 @@ impl Engine {
     }
 }
 
-/// Gives the principals the parts of their keys, while those fit into `room`.
-fn share_out(mut room: u64, principals: &mut [Saved<'_>]) {
+/// Gives the principals the parts of their keys, while those fit into `free_bytes`.
+fn share_out(mut free_bytes: u64, principals: &mut [Saved<'_>]) {
     // The lowest turn comes first: a live part, then the earliest round, then the fewest bytes.
     let turn = |saved: &Saved<'_>, given: u64, index: usize| {
         Reverse((saved.keys.is_expired(saved.parts), saved.keys.layers_in(saved.parts), given, index))
@@ -310,8 +310,8 @@ fn share_out(mut room: u64, principals: &mut [Saved<'_>]) {
         principals.iter().enumerate().map(|(index, saved)| turn(saved, 0, index)).collect();
     while let Some(Reverse((_, _, given, index))) = waiting.pop() {
         let saved = &mut principals[index];
-        if let Some(bytes) = saved.keys.cost_of(saved.parts).filter(|&bytes| bytes <= room) {
-            room -= bytes;
+        if let Some(bytes) = saved.keys.cost_of(saved.parts).filter(|&bytes| bytes <= free_bytes) {
+            free_bytes -= bytes;
             saved.parts += 1;
             waiting.push(turn(saved, given + bytes, index));
         }

@@ -202,11 +202,11 @@ fn nothing_is_evicted_for_a_layer_that_another_thread_has_added() {
         let engine = Arc::new(Engine::new(Config::builder().seed(7).build().unwrap()));
         let alice = engine.intern("alice", 0);
         (0..100).for_each(|key| _ = engine.track(alice, key, 0));
-        let room = engine.copy_of(alice).unwrap().keys.ring.bytes();
-        let _rest = engine.budget.reserve(engine.budget.limit - engine.budget.used() - room);
+        let layer_bytes = engine.copy_of(alice).unwrap().keys.ring.bytes();
+        let _rest = engine.budget.reserve(engine.budget.limit - engine.budget.used() - layer_bytes);
         let shared = Arc::clone(&engine);
         let others = move || {
-            if shared.budget.has_free(room) {
+            if shared.budget.has_free(layer_bytes) {
                 assert_eq!(shared.track(alice, 101, HOUR / 4), Decision::Admitted);
             }
         };

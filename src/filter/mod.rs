@@ -69,7 +69,7 @@ struct State {
 
 impl State {
     fn new(ring: Ring, losses: Losses, window: Window) -> Self {
-        Self { claims: Claims::new(ring.room(window)), ring, losses }
+        Self { claims: Claims::new(ring.free_capacity(window)), ring, losses }
     }
 
     /// The cell of a filter is never empty.
@@ -233,7 +233,7 @@ impl LayeredBloomFilter {
             // A quiet period may have had too few keys to give back what the one before it dropped.
             self.releases.finish();
         }
-        if ring.room(window) == 0 {
+        if ring.free_capacity(window) == 0 {
             let plan = self.settings.growth.next_layer(&ring, losses, window);
             losses = losses.and(ring.keep_newest(plan.kept_layers, window), window);
             ring.add(Layer::at_most(plan.start_ms, plan.shape, &self.releases));

@@ -120,7 +120,7 @@ impl Ring {
     }
 
     /// How many more keys the newest layer takes. 0 if this period has no layer.
-    pub(crate) fn room(&self, window: Window) -> u64 {
+    pub(crate) fn free_capacity(&self, window: Window) -> u64 {
         self.recent(window).map_or(0, |newest| newest.info.shape.capacity.saturating_sub(self.recorded_in(0)))
     }
 
@@ -234,7 +234,7 @@ mod tests {
 
     #[test]
     fn a_layer_takes_keys_only_during_its_period() {
-        assert_eq!([199, 200].map(|now_ms| two_periods().room(at(now_ms))), [8, 0]);
+        assert_eq!([199, 200].map(|now_ms| two_periods().free_capacity(at(now_ms))), [8, 0]);
     }
 
     #[test]

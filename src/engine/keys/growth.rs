@@ -35,7 +35,7 @@ impl SharedGrowth {
         used: u64,
         window: Window,
     ) -> Option<(u64, Shape)> {
-        if keys.ring.room(window) > 0 {
+        if keys.ring.free_capacity(window) > 0 {
             return None;
         }
         let sizing = if per_hour.is_some() { &self.sizing.under_quota() } else { &self.sizing };

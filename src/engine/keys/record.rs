@@ -42,7 +42,7 @@ impl Keys {
     }
 
     /// Whether the exact set takes a key, if no layer is live.
-    pub(crate) fn has_room_in_set(&self, key: u64, window: Window) -> bool {
+    pub(crate) fn fits_in_set(&self, key: u64, window: Window) -> bool {
         matches!(&self.exact, Exact::Set(set) if set.has_room_for(key, window))
     }
 

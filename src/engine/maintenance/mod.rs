@@ -86,7 +86,7 @@ impl Engine {
         // A full layer of this period will do for a while, so only the first one is waited for.
         let wait_policy = if shape.growth == 0 { WaitPolicy::Long } else { WaitPolicy::Short };
         // Another thread may add it meanwhile.
-        let is_missing = |principal: Principal| principal.keys.ring.room(window) == 0;
+        let is_missing = |principal: Principal| principal.keys.ring.free_capacity(window) == 0;
         let is_needed = || self.copy_of(id).is_some_and(is_missing);
         let Some(memory) = self.reserve_while(Layer::bytes_for(shape), wait_policy, &is_needed) else {
             return if is_needed() { LayerTry::NoMemory } else { LayerTry::NotNeeded };

@@ -15,7 +15,7 @@ use crate::sync::Arc;
 impl Engine {
     /// Takes one step towards a page that takes a key. `false` if there is no memory for it.
     #[cold]
-    pub(crate) fn make_room(
+    pub(crate) fn provide_page(
         &self,
         id: PrincipalId,
         key: HashedKey,

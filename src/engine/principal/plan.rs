@@ -197,7 +197,7 @@ impl State<'_> {
     fn set_or_layer(&self, key: HashedKey, overfill: Overfill) -> Option<Destination> {
         let keys = &self.principal.keys;
         let Some(newest) = keys.ring.first().filter(|newest| self.window.is_live(newest.start_ms)) else {
-            if keys.has_room_in_set(key.key, self.window) {
+            if keys.fits_in_set(key.key, self.window) {
                 return Some(Destination::Set);
             }
             return (overfill == Overfill::Any).then_some(Destination::Nowhere);

@@ -94,7 +94,7 @@ impl<'a> State<'a> {
         /// Room comes for many keys at once, so those who wait for it may come back close together.
         const SPREAD_MS: u64 = 1000;
         let brought = source.map(|source| self.principal.count_of(source, self.window));
-        let wait_ms = self.wait_for_room_ms(brought, 0);
+        let wait_ms = self.key_limit_wait_ms(brought, 0);
         match self.principal.quota_state.payment(brought, self.finished.spent, self.window.now_ms) {
             Ok(payment) if wait_ms == 0 => Ok(payment),
             Err(refused) if refused.wait_ms >= wait_ms => Err((Refusal::Quota, refused)),
@@ -113,11 +113,11 @@ impl<'a> State<'a> {
         let brought = source.map(|source| self.principal.count_of(source, self.window));
         self.quota_state()
             .wait_ms(brought, ahead, self.window.now_ms)
-            .max(self.wait_for_room_ms(brought, ahead))
+            .max(self.key_limit_wait_ms(brought, ahead))
     }
 
     #[inline(always)]
-    fn wait_for_room_ms(&self, brought: Option<f64>, ahead: u32) -> u64 {
+    fn key_limit_wait_ms(&self, brought: Option<f64>, ahead: u32) -> u64 {
         let Some(key_limit) = self.key_limit() else { return 0 };
         match key_limit
             .checked_sub(self.principal.places_to_leave(brought, self.window) + u64::from(ahead) + 1)

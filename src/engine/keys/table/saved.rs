@@ -7,9 +7,9 @@
 //! gets the period of the last moment at which it may have come. So it never expires too soon, and
 //! at most one period too late.
 
+use super::capacity::{unpaid_bytes, Capacity, Resize};
 use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS, MOST_BUCKETS};
 use super::periods::{Counts, Grid};
-use super::room::{unpaid_bytes, Resize, Room};
 use super::tree::Pages;
 use super::Table;
 use crate::config::MAX_MEMORY_BYTES;
@@ -33,7 +33,7 @@ pub(crate) struct SavedTable<'a> {
     /// Its principal pays for so many keys.
     pub(crate) first_keys: u8,
     /// `None` before version 7.
-    room: Option<Room>,
+    capacity: Option<Capacity>,
 }
 
 struct SavedPage<'a> {
@@ -59,7 +59,7 @@ impl SavedPage<'_> {
 impl Table {
     pub(crate) fn write(table: Option<&Self>, writer: &mut Writer, first_keys: u8, window: Window) {
         writer.numbers([first_keys.into()]);
-        writer.numbers(table.map_or([0, 0], |table| [table.room.keys, table.room.bytes]));
+        writer.numbers(table.map_or([0, 0], |table| [table.capacity.keys, table.capacity.bytes]));
         let Some(table) = table.filter(|table| !table.has_expired(window)) else {
             // Two empty lists.
             writer.numbers([0, 0]);
@@ -92,11 +92,11 @@ impl Table {
 impl<'a> SavedTable<'a> {
     pub(crate) fn read(reader: &mut Reader<'a>) -> Option<Self> {
         let first_keys = reader.number_since(7)?.clamp(1, SMALL_CAPACITY as u64) as u8;
-        let room = Room { keys: reader.number_since(7)?, bytes: reader.number_since(7)? };
-        if room.keys > room.bytes / size_of::<u64>() as u64 || room.bytes > MAX_MEMORY_BYTES {
+        let capacity = Capacity { keys: reader.number_since(7)?, bytes: reader.number_since(7)? };
+        if capacity.keys > capacity.bytes / size_of::<u64>() as u64 || capacity.bytes > MAX_MEMORY_BYTES {
             return None;
         }
-        let room = (reader.version >= 7).then_some(room);
+        let capacity = (reader.version >= 7).then_some(capacity);
         let starts_ms = reader.list(|reader| Some(reader.numbers::<1>()?[0]))?;
         let mut pages = reader.list(|reader| {
             let [first] = reader.numbers()?;
@@ -108,7 +108,7 @@ impl<'a> SavedTable<'a> {
         let covers_all = pages.first().map_or(starts_ms.is_empty(), |page| page.first == 0);
         let is_sorted = pages.iter().all(|page| page.first < page.end) && starts_ms.iter().rev().is_sorted();
         let fits = pages.iter().all(|page| page::tight_buckets(page.words.len() as u64) < MOST_BUCKETS);
-        (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages, first_keys, room })
+        (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages, first_keys, capacity })
     }
 
     /// Its keys, live or not. `u64::MAX` if it has several pages.
@@ -120,10 +120,13 @@ impl<'a> SavedTable<'a> {
         }
     }
 
-    /// A restored table has room only for its pages. This gives it the room that it had.
+    /// A restored table has room only for its pages. This gives it the capacity that it had.
     pub(crate) fn old_size(&self, table: &Table, window: Window) -> Resize {
-        let Some(Room { keys, bytes }) = self.room else { return table.top_up(window) };
-        table.resize(Room { keys: keys.max(table.room.keys), bytes: bytes.max(table.room.bytes) }, window)
+        let Some(Capacity { keys, bytes }) = self.capacity else { return table.top_up(window) };
+        table.resize(
+            Capacity { keys: keys.max(table.capacity.keys), bytes: bytes.max(table.capacity.bytes) },
+            window,
+        )
     }
 
     /// Whether its principal's own memory pays for all of it.
@@ -148,7 +151,7 @@ impl<'a> SavedTable<'a> {
                 *buckets += page::tight_buckets(keys);
             }
         }
-        let prepaid_bytes = Room::new(self.first_keys.into(), 1).bytes;
+        let prepaid_bytes = Capacity::new(self.first_keys.into(), 1).bytes;
         let mut bytes_before = 0;
         let cost = |buckets| {
             let bytes =
@@ -192,8 +195,8 @@ impl<'a> SavedTable<'a> {
         let keys = pages.iter().flat_map(|page| page.entries_since(0)).map(|entry| (entry.period, 1));
         let counts = Counts::new(ring, periods.chain(keys));
         let mut table = Table::new(Pages::new(&pages), grid, counts, self.first_keys.into());
-        table.room.keys = table.room.keys.max(table.live_count(window));
-        table.room.bytes = table.room.bytes.max(table.pages.bytes());
+        table.capacity.keys = table.capacity.keys.max(table.live_count(window));
+        table.capacity.bytes = table.capacity.bytes.max(table.pages.bytes());
         Some(table)
     }
 }
@@ -234,7 +237,7 @@ mod tests {
                 starts_ms,
                 pages: vec![SavedPage { first: 0, end: FINGERPRINTS, words: &words }],
                 first_keys: 64,
-                room: None,
+                capacity: None,
             };
 
             let taken_ms = saved.starts_ms[0] + idle_ms;

@@ -25,18 +25,18 @@ const SMALL_STEP_KEYS: u64 = 1024;
 
 /// What a table has paid for.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) struct Room {
+pub(super) struct Capacity {
     /// With so many live keys the table is full, and a further one needs memory.
     pub(super) keys: u64,
     /// For its pages.
     pub(super) bytes: u64,
 }
 
-/// A planned change of a table's room.
+/// A planned change of a table's capacity.
 #[derive(Clone, Copy)]
 pub(crate) struct Resize {
-    pub(super) from: Room,
-    pub(super) to: Room,
+    pub(super) from: Capacity,
+    pub(super) to: Capacity,
     pub(crate) wanted_bytes: u64,
     pub(crate) freed_bytes: u64,
 }
@@ -47,7 +47,7 @@ fn bytes_of_counts(window: Window) -> u64 {
 
 /// What a principal pays for a table with its first keys.
 pub(crate) fn first_bytes(first_keys: u64, window: Window) -> u64 {
-    Room::new(first_keys, 1).bytes + bytes_of_counts(window)
+    Capacity::new(first_keys, 1).bytes + bytes_of_counts(window)
 }
 
 /// What a table reserves itself for pages of so many bytes.
@@ -62,14 +62,14 @@ pub(super) fn unpaid_bytes(of_pages: u64, prepaid_bytes: u64, window: Window) ->
 /// The most bytes that the table of an `Engine` reserves under a limit of `keys`.
 pub(crate) fn most_bytes(keys: u64, window: Window) -> u64 {
     let of_pages = match keys {
-        ..=MOST_KEYS_OF_A_PAGE => Room::new(keys, 1).bytes,
-        // A little more than its room, for calls that race to enlarge it.
+        ..=MOST_KEYS_OF_A_PAGE => Capacity::new(keys, 1).bytes,
+        // A little more than its capacity, for calls that race to enlarge it.
         _ => keys.saturating_mul(21) / 2,
     };
-    unpaid_bytes(of_pages, Room::new(SMALL_CAPACITY as u64, 1).bytes, window)
+    unpaid_bytes(of_pages, Capacity::new(SMALL_CAPACITY as u64, 1).bytes, window)
 }
 
-impl Room {
+impl Capacity {
     pub(super) fn new(keys: u64, pages: u64) -> Self {
         let bytes = if pages == 1 && keys <= MOST_KEYS_OF_A_PAGE {
             page::bytes_for(1, page::roomy_buckets(keys))
@@ -86,18 +86,18 @@ impl Room {
 impl Table {
     /// What it reserves beyond its principal's memory.
     pub(crate) fn bytes(&self, window: Window) -> u64 {
-        unpaid_bytes(self.room.bytes, self.prepaid_bytes, window)
+        unpaid_bytes(self.capacity.bytes, self.prepaid_bytes, window)
     }
 
     pub(crate) fn has_grown(&self) -> bool {
-        self.room.bytes > self.prepaid_bytes
+        self.capacity.bytes > self.prepaid_bytes
     }
 
-    pub(super) fn resize(&self, to: Room, window: Window) -> Resize {
+    pub(super) fn resize(&self, to: Capacity, window: Window) -> Resize {
         let before = self.bytes(window);
         let after = unpaid_bytes(to.bytes, self.prepaid_bytes, window);
         Resize {
-            from: self.room,
+            from: self.capacity,
             to,
             wanted_bytes: after.saturating_sub(before),
             freed_bytes: before.saturating_sub(after),
@@ -107,35 +107,36 @@ impl Table {
     /// It gives no bytes back, because the pages may still need them.
     fn resize_to(&self, keys: u64, window: Window) -> Resize {
         self.resize(
-            Room { keys, bytes: Room::new(keys, self.pages.count).bytes.max(self.room.bytes) },
+            Capacity { keys, bytes: Capacity::new(keys, self.pages.count).bytes.max(self.capacity.bytes) },
             window,
         )
     }
 
     pub(crate) fn same_size(&self, window: Window) -> Resize {
-        self.resize(self.room, window)
+        self.resize(self.capacity, window)
     }
 
     /// Adds the spare bytes that a restore may have left out.
     pub(crate) fn top_up(&self, window: Window) -> Resize {
-        self.resize_to(self.room.keys, window)
+        self.resize_to(self.capacity.keys, window)
     }
 
     /// Makes room for the first keys of a limit that was raised, if that memory is free.
     pub(crate) fn follow_limit(&mut self, key_limit: u64, budget: &Budget, window: Window) {
         let first_keys = key_limit.min(SMALL_CAPACITY as u64);
-        if self.room.keys < first_keys {
+        if self.capacity.keys < first_keys {
             self.reserve_anew(self.resize_to(first_keys, window), budget, window);
         }
     }
 
-    /// Pays for the whole room with a reservation that no earlier value has. `None` without memory.
+    /// Pays for the whole capacity with a reservation that no earlier value has. `None` without
+    /// memory.
     pub(crate) fn reserve_anew(&mut self, resize: Resize, budget: &Budget, window: Window) -> Option<()> {
         let bytes = self.bytes(window) + resize.wanted_bytes;
         if bytes > 0 {
             self.memory = Some(Arc::new(budget.reserve(bytes)?));
         }
-        self.room = resize.to;
+        self.capacity = resize.to;
         Some(())
     }
 
@@ -153,7 +154,7 @@ impl Table {
         if top_up.wanted_bytes > 0 {
             return [top_up; 2];
         }
-        let keys = self.room.keys;
+        let keys = self.capacity.keys;
         let more = if keys < key_limit {
             (keys + keys / 3 + 1).max(LEAST_KEYS).min(key_limit) - keys
         } else {
@@ -166,19 +167,19 @@ impl Table {
     /// Begins to shrink a table that is half empty. Its pages get smaller when they are rebuilt.
     pub(crate) fn lower(&self, window: Window) -> Option<Resize> {
         let live = self.live_count(window);
-        let is_half_empty = 2 * live.max(LEAST_KEYS) <= self.room.keys;
+        let is_half_empty = 2 * live.max(LEAST_KEYS) <= self.capacity.keys;
         is_half_empty.then(|| self.resize_to((live + live / 3).max(LEAST_KEYS), window))
     }
 
     /// The page of a fingerprint, if the table is shrinking.
     pub(crate) fn page_to_shrink(&self, fingerprint: u64) -> Option<Arc<page::Page>> {
-        let is_shrinking = Room::new(self.room.keys, self.pages.count).bytes < self.room.bytes;
+        let is_shrinking = Capacity::new(self.capacity.keys, self.pages.count).bytes < self.capacity.bytes;
         is_shrinking.then(|| Arc::clone(self.pages.of(fingerprint)))
     }
 
     /// Ends the shrinking, and gives back what the pages no longer need.
     pub(crate) fn trim(&self, window: Window) -> Option<Resize> {
-        let bytes = Room::new(self.room.keys, self.pages.count).bytes.max(self.pages.bytes());
-        (bytes < self.room.bytes).then(|| self.resize(Room { bytes, ..self.room }, window))
+        let bytes = Capacity::new(self.capacity.keys, self.pages.count).bytes.max(self.pages.bytes());
+        (bytes < self.capacity.bytes).then(|| self.resize(Capacity { bytes, ..self.capacity }, window))
     }
 }
