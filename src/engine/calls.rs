@@ -7,7 +7,7 @@ use crate::quota::SourceCount;
 use crate::ring::{key_of, HashedKey};
 
 /// `wait_ms` is wait-free. So after so many tries it takes counts that were changing meanwhile.
-const MOST_TRIES_FOR_WAIT: u32 = 16;
+const MAX_WAIT_MS_TRIES: u32 = 16;
 
 impl Engine {
     /// Turns bytes into a key or a source: a session, a series, a device's name or an address.
@@ -187,7 +187,7 @@ impl Engine {
         self.retry(id, self.time.at(now_ms), |view| {
             tries += 1;
             let wait_ms = view.wait_ms(source, ahead);
-            (view.is_consistent() || tries == MOST_TRIES_FOR_WAIT).then_some(wait_ms)
+            (view.is_consistent() || tries == MAX_WAIT_MS_TRIES).then_some(wait_ms)
         })
     }
 

@@ -92,7 +92,7 @@ impl Engine {
     pub fn try_restore(config: Config, snapshot: &[u8], now_ms: u64) -> io::Result<(Self, Restored)> {
         let invalid = |error| io::Error::new(io::ErrorKind::InvalidData, error);
         let mut reader = Reader::new(snapshot).map_err(invalid)?;
-        let bytes = most_bytes_to_restore(&config, reader.clone());
+        let bytes = max_bytes_to_restore(&config, reader.clone());
         if !can_allocate(bytes) {
             return Err(out_of_memory("a restore", bytes));
         }
@@ -268,8 +268,8 @@ impl Engine {
     pub fn try_snapshot(&self, now_ms: u64) -> io::Result<Vec<u8>> {
         let (now_ms, lead_ms) = self.time.with_lead_at(now_ms);
         let window = self.window(now_ms);
-        let most_bytes = self.budget.used();
-        let mut writer = Writer::new(VERSION, most_bytes);
+        let max_bytes = self.budget.used();
+        let mut writer = Writer::new(VERSION, max_bytes);
         Head { seed: self.config.seed(), taken_ms: now_ms, lead_ms, period_ms: window.period_ms }
             .write(&mut writer);
         let principals = self.principals();
@@ -281,7 +281,7 @@ impl Engine {
             self.write_principal(writer, slot, &principal, window);
         });
         writer.numbers([self.limits.bytes_to_save(last_call_ms, window)]);
-        writer.finish().ok_or_else(|| out_of_memory("a snapshot", most_bytes))
+        writer.finish().ok_or_else(|| out_of_memory("a snapshot", max_bytes))
     }
 
     fn write_principal(&self, writer: &mut Writer, slot: SlotRef<'_>, principal: &Principal, window: Window) {
@@ -319,7 +319,7 @@ fn share_out(mut free_bytes: u64, principals: &mut [Saved<'_>]) {
 }
 
 /// The memory of the restored engine and of the lists on the way, rounded up.
-fn most_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
+fn max_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
     /// A principal with its exact set, its `Saved`, and what its layers take beside their bits.
     const BYTES_PER_PRINCIPAL: u64 = 4096;
     let length = reader.rest.len() as u64;

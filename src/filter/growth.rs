@@ -109,7 +109,7 @@ impl SoleGrowth {
     pub(crate) fn set_limit(&mut self, bytes: u64) {
         self.limit = bytes;
         let expected_blocks = self.sizing.blocks_for(self.least, 0);
-        self.sizing.most_blocks = expected_blocks.max(bytes / LARGEST_LAYER_DIVISOR / BLOCK_BYTES);
+        self.sizing.max_blocks = expected_blocks.max(bytes / LARGEST_LAYER_DIVISOR / BLOCK_BYTES);
     }
 
     pub(crate) fn limit(&self) -> u64 {

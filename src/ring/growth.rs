@@ -30,7 +30,7 @@ pub(crate) fn flood_bytes(limit: u64, used: u64) -> u64 {
 /// memory than several, whose shares of the rate are smaller.
 pub(crate) fn first_shape(sizing: &Sizing, capacity: u64, proven: u64, period_bytes: u64) -> Shape {
     let shape = sizing.shape(capacity, 0);
-    if shape.blocks < sizing.most_blocks {
+    if shape.blocks < sizing.max_blocks {
         return shape;
     }
     sizing.allowing(period_bytes / BLOCK_BYTES).shape(proven, 0)
@@ -97,7 +97,7 @@ impl FullPeriod {
     pub(crate) fn next_capacity(&self, sizing: &Sizing, flood_bytes: u64) -> u64 {
         let newest = self.shapes[0];
         let double = newest.capacity.saturating_mul(2);
-        if newest.blocks >= sizing.most_blocks / 2 {
+        if newest.blocks >= sizing.max_blocks / 2 {
             // Twice as much again would be a large part of the memory.
             return self.still_to_come.clamp(newest.capacity / VERY_LARGE_DIVISOR, double);
         }

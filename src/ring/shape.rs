@@ -32,7 +32,7 @@ const FIRST_SHARE: f64 = 0.75;
 const SPARE_TIMES: u64 = 3;
 /// The most spare blocks of a layer: 64 KiB. A large quota needs no more, because it admits far
 /// more keys than its filter lets through by mistake.
-const MOST_SPARE: u64 = 1024;
+const MAX_SPARE: u64 = 1024;
 /// Spare blocks take at most this part of the largest layer.
 const SPARE_DIVISOR: u64 = 8;
 /// Growth steps for which a load is computed. Later ones, beyond a millionfold, use the last one.
@@ -111,9 +111,9 @@ pub(crate) struct Sizing {
     /// Keys per block, by growth step.
     loads: [f64; GROWTH_STEPS],
     /// The largest layer, so that one layer cannot take all of the memory.
-    pub(crate) most_blocks: u64,
+    pub(crate) max_blocks: u64,
     /// Blocks that a layer may get beyond those that its rate needs.
-    most_spare: u64,
+    max_spare: u64,
     /// The false-positive rate of one period.
     period_rate: f64,
 }
@@ -129,17 +129,17 @@ impl Sizing {
             0.0 => load_of_rate(period * FIRST_SHARE),
             i => load_of_rate(period * ((1.0 - FIRST_SHARE) / (i * (i + 1.0)))),
         });
-        Self { loads, most_blocks: (most_bytes / BLOCK_BYTES).max(1), most_spare: 0, period_rate: period }
+        Self { loads, max_blocks: (most_bytes / BLOCK_BYTES).max(1), max_spare: 0, period_rate: period }
     }
 
     /// The same sizing, but layers may have at least so many blocks.
     pub(crate) fn allowing(&self, blocks: u64) -> Self {
-        Self { most_blocks: self.most_blocks.max(blocks), ..self.clone() }
+        Self { max_blocks: self.max_blocks.max(blocks), ..self.clone() }
     }
 
     /// The sizing for principals that have a quota.
     pub(crate) fn under_quota(&self) -> Self {
-        Self { most_spare: MOST_SPARE.min(self.most_blocks / SPARE_DIVISOR), ..self.clone() }
+        Self { max_spare: MAX_SPARE.min(self.max_blocks / SPARE_DIVISOR), ..self.clone() }
     }
 
     /// The keys that so many bytes hold at a growth step.
@@ -156,7 +156,7 @@ impl Sizing {
     /// Under a quota its spare blocks do that already.
     pub(crate) fn with_share_unused(&self, shape: Shape) -> Shape {
         // A model needs keys that collide.
-        if self.most_spare > 0 || cfg!(tollgate_loom) {
+        if self.max_spare > 0 || cfg!(tollgate_loom) {
             return shape;
         }
         Shape { blocks: 2 * shape.blocks, ..shape }
@@ -166,7 +166,7 @@ impl Sizing {
     pub(crate) fn shape_after(&self, full: &[Shape], capacity: u64) -> Shape {
         let growth = full[0].growth.saturating_add(1);
         let shape = self.shape(capacity, growth);
-        if shape.blocks >= self.most_blocks / VERY_LARGE_DIVISOR && self.has_share_of_step_one(full, growth) {
+        if shape.blocks >= self.max_blocks / VERY_LARGE_DIVISOR && self.has_share_of_step_one(full, growth) {
             return Shape { growth, ..self.shape(capacity, 1) };
         }
         shape
@@ -187,10 +187,10 @@ impl Sizing {
 
     /// A layer for at least `capacity` keys, or the largest one allowed.
     pub(crate) fn shape(&self, capacity: u64, growth: u32) -> Shape {
-        let blocks = self.blocks_for(capacity, growth).clamp(1, self.most_blocks);
+        let blocks = self.blocks_for(capacity, growth).clamp(1, self.max_blocks);
         // What the whole blocks hold. With a load below one key per block, still one.
         let holds = ((blocks as f64 * self.load(growth)) as u64).max(1);
-        let spare = blocks.saturating_mul(SPARE_TIMES).min(self.most_spare).min(self.most_blocks - blocks);
+        let spare = blocks.saturating_mul(SPARE_TIMES).min(self.max_spare).min(self.max_blocks - blocks);
         Shape { capacity: holds, blocks: blocks + spare, growth }
     }
 }

@@ -5,16 +5,16 @@ use crate::quota::state::Refused;
 /// Returns a wait that ends between the next token and the one after it. The key decides where, so
 /// that a crowd comes back one after the other.
 ///
-/// If `most_ms` is too short for that, the wait ends within half an interval before the limit. A
+/// If `max_ms` is too short for that, the wait ends within half an interval before the limit. A
 /// caller that comes too early is only told to wait again.
 #[inline(always)]
-pub(crate) fn retry_after(Refused { wait_ms, interval_ms }: Refused, spread: u16, most_ms: u32) -> u32 {
-    let most = u64::from(most_ms);
+pub(crate) fn retry_after(Refused { wait_ms, interval_ms }: Refused, spread: u16, max_ms: u32) -> u32 {
+    let most = u64::from(max_ms);
     let stretch = interval_ms.clamp(1, most);
     let latest = wait_ms.saturating_add(stretch).min(most);
     let earliest = wait_ms.min(latest - stretch.min(latest) / 2).max(1);
     let offset = (latest - earliest.min(latest)) * u64::from(spread) / u64::from(u16::MAX);
-    u32::try_from(earliest + offset).unwrap_or(u32::MAX).clamp(1, most_ms)
+    u32::try_from(earliest + offset).unwrap_or(u32::MAX).clamp(1, max_ms)
 }
 
 #[cfg(test)]
@@ -22,8 +22,8 @@ mod tests {
     use super::*;
 
     /// The earliest retry, the next one, and the latest.
-    fn retries(wait_ms: u64, interval_ms: u64, most_ms: u32) -> [u32; 3] {
-        [0, 1, u16::MAX].map(|spread| retry_after(Refused { wait_ms, interval_ms }, spread, most_ms))
+    fn retries(wait_ms: u64, interval_ms: u64, max_ms: u32) -> [u32; 3] {
+        [0, 1, u16::MAX].map(|spread| retry_after(Refused { wait_ms, interval_ms }, spread, max_ms))
     }
 
     #[test]

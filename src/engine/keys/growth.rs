@@ -86,7 +86,7 @@ impl SharedGrowth {
     /// must not push out what others have recorded. A principal that does use it grows.
     fn start_capacity(&self, per_hour: f64, window_ms: u64) -> u64 {
         let hours = window_ms as f64 / 3_600_000.0;
-        let most = self.sizing.capacity_of(self.sizing.most_blocks * BLOCK_BYTES, 0) / START_DIVISOR;
+        let most = self.sizing.capacity_of(self.sizing.max_blocks * BLOCK_BYTES, 0) / START_DIVISOR;
         ((per_hour * hours / f64::from(self.periods)).ceil() as u64).clamp(1, most.max(1))
     }
 }

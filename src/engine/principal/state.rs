@@ -122,7 +122,7 @@ impl<'a> State<'a> {
         match key_limit
             .checked_sub(self.principal.places_to_leave(brought, self.window) + u64::from(ahead) + 1)
         {
-            Some(most_live) => self.principal.keys.wait_for_at_most(most_live, self.window),
+            Some(max_live) => self.principal.keys.wait_for_at_most(max_live, self.window),
             // The others fill the limit by themselves, or it is 0.
             None => self.window.window_ms,
         }

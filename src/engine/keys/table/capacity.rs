@@ -14,12 +14,12 @@ use crate::sync::Arc;
 
 /// A page with so many live keys is split when it is rebuilt.
 #[cfg(not(tollgate_loom))]
-pub(super) const MOST_KEYS_OF_A_PAGE: u64 = 4096;
+pub(super) const MAX_PAGE_KEYS: u64 = 4096;
 /// Small under a model checker, so that calls race with a split.
 #[cfg(tollgate_loom)]
-pub(super) const MOST_KEYS_OF_A_PAGE: u64 = 12;
+pub(super) const MAX_PAGE_KEYS: u64 = 12;
 /// A table that outgrows its first keys gets room for so many, and shrinks no further.
-const LEAST_KEYS: u64 = if cfg!(tollgate_loom) { 6 } else { 128 };
+const MIN_KEYS: u64 = if cfg!(tollgate_loom) { 6 } else { 128 };
 /// When memory is short, a table grows by at most so many keys at a time.
 const SMALL_STEP_KEYS: u64 = 1024;
 
@@ -60,9 +60,9 @@ pub(super) fn unpaid_bytes(of_pages: u64, prepaid_bytes: u64, window: Window) ->
 }
 
 /// The most bytes that the table of an `Engine` reserves under a limit of `keys`.
-pub(crate) fn most_bytes(keys: u64, window: Window) -> u64 {
+pub(crate) fn max_bytes(keys: u64, window: Window) -> u64 {
     let of_pages = match keys {
-        ..=MOST_KEYS_OF_A_PAGE => Capacity::new(keys, 1).bytes,
+        ..=MAX_PAGE_KEYS => Capacity::new(keys, 1).bytes,
         // A little more than its capacity, for calls that race to enlarge it.
         _ => keys.saturating_mul(21) / 2,
     };
@@ -71,7 +71,7 @@ pub(crate) fn most_bytes(keys: u64, window: Window) -> u64 {
 
 impl Capacity {
     pub(super) fn new(keys: u64, pages: u64) -> Self {
-        let bytes = if pages == 1 && keys <= MOST_KEYS_OF_A_PAGE {
+        let bytes = if pages == 1 && keys <= MAX_PAGE_KEYS {
             page::bytes_for(1, page::roomy_buckets(keys))
         } else {
             // A key takes 10/9 words of a page. The rest lets all pages at once hold about three
@@ -156,7 +156,7 @@ impl Table {
         }
         let keys = self.capacity.keys;
         let more = if keys < key_limit {
-            (keys + keys / 3 + 1).max(LEAST_KEYS).min(key_limit) - keys
+            (keys + keys / 3 + 1).max(MIN_KEYS).min(key_limit) - keys
         } else {
             // `remember` may exceed the limit.
             keys / 16 + 1
@@ -167,8 +167,8 @@ impl Table {
     /// Begins to shrink a table that is half empty. Its pages get smaller when they are rebuilt.
     pub(crate) fn lower(&self, window: Window) -> Option<Resize> {
         let live = self.live_count(window);
-        let is_half_empty = 2 * live.max(LEAST_KEYS) <= self.capacity.keys;
-        is_half_empty.then(|| self.resize_to((live + live / 3).max(LEAST_KEYS), window))
+        let is_half_empty = 2 * live.max(MIN_KEYS) <= self.capacity.keys;
+        is_half_empty.then(|| self.resize_to((live + live / 3).max(MIN_KEYS), window))
     }
 
     /// The page of a fingerprint, if the table is shrinking.

@@ -8,7 +8,7 @@
 //! at most one period too late.
 
 use super::capacity::{unpaid_bytes, Capacity, Resize};
-use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS, MOST_BUCKETS};
+use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS, MAX_BUCKETS};
 use super::periods::{Counts, Grid};
 use super::tree::Pages;
 use super::Table;
@@ -19,7 +19,7 @@ use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
 
 /// A window has at most 64 periods, but a restore may bring those of a shorter one.
-const MOST_PERIODS: usize = 512;
+const MAX_PERIODS: usize = 512;
 
 /// The keys of a period are equally new. A restore can keep them in so many slices.
 pub(crate) const SLICES: usize = 32;
@@ -107,7 +107,7 @@ impl<'a> SavedTable<'a> {
         }
         let covers_all = pages.first().map_or(starts_ms.is_empty(), |page| page.first == 0);
         let is_sorted = pages.iter().all(|page| page.first < page.end) && starts_ms.iter().rev().is_sorted();
-        let fits = pages.iter().all(|page| page::tight_buckets(page.words.len() as u64) < MOST_BUCKETS);
+        let fits = pages.iter().all(|page| page::tight_buckets(page.words.len() as u64) < MAX_BUCKETS);
         (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages, first_keys, capacity })
     }
 
@@ -135,7 +135,7 @@ impl<'a> SavedTable<'a> {
     }
 
     pub(crate) fn live_slices(&self, window: Window) -> usize {
-        self.starts_ms.iter().take_while(|&&start_ms| window.is_live(start_ms)).take(MOST_PERIODS).count()
+        self.starts_ms.iter().take_while(|&&start_ms| window.is_live(start_ms)).take(MAX_PERIODS).count()
             * SLICES
     }
 
