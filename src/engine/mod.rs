@@ -84,10 +84,10 @@ impl Engine {
         let budget = Budget::new(config.max_memory_bytes());
         let reserve = |bytes| budget.reserve(bytes).expect("Config checks that the fixed part fits");
         let registry_bytes = config.bytes_of_slots(config.max_principals());
-        let first_keys = Principal::first_keys_for(NO_KEY_LIMIT, &config);
+        let prepaid_keys = Principal::prepaid_keys_for(NO_KEY_LIMIT, &config);
         let overflow_memory =
-            NameMemory::outside_names_part(reserve(Principal::bytes_for("", first_keys, &config)));
-        let mut overflow = Principal::new(PrincipalId::OVERFLOW, "".into(), first_keys, overflow_memory, 0);
+            NameMemory::outside_names_part(reserve(Principal::bytes_for("", prepaid_keys, &config)));
+        let mut overflow = Principal::new(PrincipalId::OVERFLOW, "".into(), prepaid_keys, overflow_memory, 0);
         let mut engine = Self {
             _fixed: reserve(BYTES_PER_ENGINE + registry_bytes),
             period_ms: config.layer_period_ms(),
@@ -153,13 +153,13 @@ impl Engine {
     fn add_principal(&self, name: &str, window: Window) -> Option<PrincipalId> {
         let changes = self.limits.changes();
         let limits = self.limits.of(name);
-        let first_keys = Principal::first_keys_for(limits.key_limit, &self.config);
+        let prepaid_keys = Principal::prepaid_keys_for(limits.key_limit, &self.config);
         let rows = if limits.is_own_key_limit { Rows::MainOrSpare } else { Rows::Main };
         let mut principal = self
             .registry
-            .create(name, rows, first_keys, &self.config, |bytes| self.reserve_for_name(bytes))?;
+            .create(name, rows, prepaid_keys, &self.config, |bytes| self.reserve_for_name(bytes))?;
         if limits.key_limit != NO_KEY_LIMIT {
-            principal.keys.set_table(Table::empty(first_keys.into(), window), window);
+            principal.keys.set_table(Table::empty(prepaid_keys.into(), window), window);
         }
         self.set_limits(&mut principal, limits, window);
         let own_id = principal.id;

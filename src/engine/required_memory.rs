@@ -29,7 +29,7 @@ impl Config {
         let principals = u64::from(principals);
         // One more for the overflow principal.
         let names = (principals + 1)
-            * (Principal::bytes_for("", Principal::first_keys_for(keys, self), self) + NAME_BYTES);
+            * (Principal::bytes_for("", Principal::prepaid_keys_for(keys, self), self) + NAME_BYTES);
         let tables = principals.saturating_mul(table::max_bytes(keys, self.window()));
         let all = tables.saturating_add(BYTES_PER_ENGINE + slots + names + BYTES_FOR_GROWTH);
         // Names may take half of the memory.

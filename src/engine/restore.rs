@@ -217,7 +217,7 @@ impl Engine {
             quota_state.renew_if_full(window.now_ms);
         }
         let keys =
-            SavedKeys::read(reader, head, window, |keys| Principal::first_keys_for(keys, &self.config))?;
+            SavedKeys::read(reader, head, window, |keys| Principal::prepaid_keys_for(keys, &self.config))?;
         let is_expired = is_idle && quota_state.is_as_new(self.config.limiter_config(), window.now_ms);
         if is_expired != (progress.group == Group::Expired) {
             progress.has_skipped = true;
@@ -229,7 +229,7 @@ impl Engine {
             self.copy_of(PrincipalId::OVERFLOW)
         } else if names.insert(name) {
             let reserve = |bytes| self.reserve_without_eviction(bytes);
-            self.registry.create(name, rows, keys.table.first_keys, &self.config, reserve)
+            self.registry.create(name, rows, keys.table.prepaid_keys, &self.config, reserve)
         } else {
             None
         };
@@ -296,7 +296,7 @@ impl Engine {
             shared.ghost_hits.load(Relaxed),
         ]);
         principal.quota_state.write(writer, window.now_ms);
-        principal.keys.write(writer, principal.first_keys, window);
+        principal.keys.write(writer, principal.prepaid_keys, window);
     }
 }
 

@@ -26,7 +26,7 @@ pub(crate) struct SavedKeys<'a> {
 }
 
 impl Keys {
-    pub(crate) fn write(&self, writer: &mut Writer, first_keys: u8, window: Window) {
+    pub(crate) fn write(&self, writer: &mut Writer, prepaid_keys: u8, window: Window) {
         // Keys move on while the bits are copied, so all counts are read first.
         let counts: Vec<_> = self.ring.counts().collect();
         writer.byte(self.ring.live(window).is_empty().into());
@@ -34,17 +34,17 @@ impl Keys {
         writer.list(counts.into_iter(), |writer, (layer, counts)| {
             layer.write(writer, counts.moved, || counts.recorded);
         });
-        Table::write(self.table(), writer, first_keys, window);
+        Table::write(self.table(), writer, prepaid_keys, window);
     }
 }
 
 impl<'a> SavedKeys<'a> {
-    /// `first_keys_for` tells what a principal with so many keys pays for, before version 7.
+    /// `prepaid_keys_for` tells what a principal with so many keys pays for, before version 7.
     pub(crate) fn read(
         reader: &mut Reader<'a>,
         head: Head,
         window: Window,
-        first_keys_for: impl Fn(u64) -> u8,
+        prepaid_keys_for: impl Fn(u64) -> u8,
     ) -> Option<Self> {
         let _has_no_live_layer = reader.flag()?;
         let mut entries: Vec<[u64; 2]> = reader.list(Reader::numbers)?;
@@ -66,7 +66,7 @@ impl<'a> SavedKeys<'a> {
         if reader.version < 7 {
             // An exact set takes the memory of a full one.
             let keys = if set.has_live_key(window) { u64::MAX } else { table.keys_of_only_page() };
-            table.first_keys = first_keys_for(keys);
+            table.prepaid_keys = prepaid_keys_for(keys);
         }
         let mut costs = if table.is_small() { Vec::new() } else { table.costs(window) };
         let live_slices = costs.len();

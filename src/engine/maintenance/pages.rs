@@ -50,7 +50,7 @@ impl Engine {
             if !next.keys.table().map_or(next.has_key_limit(), |table| table.has_expired(window)) {
                 return None;
             }
-            let mut table = Table::empty(next.first_keys.into(), window);
+            let mut table = Table::empty(next.prepaid_keys.into(), window);
             table.follow_limit(next.key_limit, &self.budget, window);
             next.keys.set_table(table, window);
             Some(())

@@ -24,7 +24,7 @@ use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
 /// next may grow, or a snapshot would not fit into the memory that held it.
 const BYTES_OF_A_PRINCIPAL: u64 = 472;
 /// An exact set, or a table of as many keys with the counts of up to eight periods.
-const BYTES_OF_FIRST_KEYS: u64 = 976;
+const PREPAID_KEYS_BYTES: u64 = 976;
 
 #[cfg(not(tollgate_loom))]
 const _: () =
@@ -101,7 +101,7 @@ pub(crate) struct Principal {
     pub(crate) name: Arc<str>,
     pub(crate) id: PrincipalId,
     /// So many keys need no memory beyond its own.
-    pub(crate) first_keys: u8,
+    pub(crate) prepaid_keys: u8,
     pub(crate) keys: Keys,
     pub(crate) quota_state: QuotaState,
     /// A new key is refused while so many are live. [`NO_KEY_LIMIT`] if there is no limit.
@@ -115,18 +115,18 @@ pub(crate) struct Principal {
 impl Principal {
     /// A principal that needs no exact set pays for no more keys than it may have. It pays at least
     /// for the configured limit, which it gets if its own is cleared.
-    pub(crate) fn first_keys_for(key_limit: u64, config: &Config) -> u8 {
+    pub(crate) fn prepaid_keys_for(key_limit: u64, config: &Config) -> u8 {
         let configured = config.default_key_limit().filter(|_| config.has_only_tables);
         key_limit.max(configured.unwrap_or(NO_KEY_LIMIT)).clamp(1, SMALL_CAPACITY as u64) as u8
     }
 
-    /// The bytes of a principal with its first keys.
-    pub(crate) fn bytes_for(name: &str, first_keys: u8, config: &Config) -> u64 {
+    /// The bytes of a principal with its prepaid keys.
+    pub(crate) fn bytes_for(name: &str, prepaid_keys: u8, config: &Config) -> u64 {
         let samples = if config.limiter() == Limiter::Windowed { SAMPLES_BYTES } else { 0 };
         let keys = if config.has_only_tables {
-            table::first_bytes(first_keys.into(), config.window())
+            table::prepaid_table_bytes(prepaid_keys.into(), config.window())
         } else {
-            BYTES_OF_FIRST_KEYS
+            PREPAID_KEYS_BYTES
         };
         BYTES_OF_A_PRINCIPAL + name.len() as u64 + samples + keys
     }
@@ -134,7 +134,7 @@ impl Principal {
     pub(crate) fn new(
         id: PrincipalId,
         name: Arc<str>,
-        first_keys: u8,
+        prepaid_keys: u8,
         memory: NameMemory,
         known_before: u64,
     ) -> Self {
@@ -149,7 +149,7 @@ impl Principal {
         Self {
             name,
             id,
-            first_keys,
+            prepaid_keys,
             keys: Keys::new(),
             quota_state: QuotaState::default(),
             key_limit: NO_KEY_LIMIT,

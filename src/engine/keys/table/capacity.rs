@@ -3,7 +3,7 @@
 //! A table pays for a number of keys as a whole, and its pages share those bytes. So a full memory
 //! works like a lower key limit: a key that ends makes room for any other, in whichever page.
 //!
-//! A principal pays for its table's first keys when it is created. So a small one needs no memory
+//! A principal pays for its table's prepaid keys when it is created. So a small one needs no memory
 //! that a large one could have taken.
 
 use super::{page, periods, Table};
@@ -18,7 +18,7 @@ pub(super) const MAX_PAGE_KEYS: u64 = 4096;
 /// Small under a model checker, so that calls race with a split.
 #[cfg(tollgate_loom)]
 pub(super) const MAX_PAGE_KEYS: u64 = 12;
-/// A table that outgrows its first keys gets room for so many, and shrinks no further.
+/// A table that outgrows its prepaid keys gets room for so many, and shrinks no further.
 const MIN_KEYS: u64 = if cfg!(tollgate_loom) { 6 } else { 128 };
 /// When memory is short, a table grows by at most so many keys at a time.
 const SMALL_STEP_KEYS: u64 = 1024;
@@ -45,9 +45,9 @@ fn bytes_of_counts(window: Window) -> u64 {
     periods::ring_length(window) * size_of::<u64>() as u64
 }
 
-/// What a principal pays for a table with its first keys.
-pub(crate) fn first_bytes(first_keys: u64, window: Window) -> u64 {
-    Capacity::new(first_keys, 1).bytes + bytes_of_counts(window)
+/// What a principal pays for a table with its prepaid keys.
+pub(crate) fn prepaid_table_bytes(prepaid_keys: u64, window: Window) -> u64 {
+    Capacity::new(prepaid_keys, 1).bytes + bytes_of_counts(window)
 }
 
 /// What a table reserves itself for pages of so many bytes.
@@ -123,9 +123,9 @@ impl Table {
 
     /// Makes room for the first keys of a limit that was raised, if that memory is free.
     pub(crate) fn follow_limit(&mut self, key_limit: u64, budget: &Budget, window: Window) {
-        let first_keys = key_limit.min(SMALL_CAPACITY as u64);
-        if self.capacity.keys < first_keys {
-            self.reserve_anew(self.resize_to(first_keys, window), budget, window);
+        let prepaid_keys = key_limit.min(SMALL_CAPACITY as u64);
+        if self.capacity.keys < prepaid_keys {
+            self.reserve_anew(self.resize_to(prepaid_keys, window), budget, window);
         }
     }
 

@@ -31,7 +31,7 @@ pub(crate) struct SavedTable<'a> {
     pub(crate) starts_ms: Vec<u64>,
     pages: Vec<SavedPage<'a>>,
     /// Its principal pays for so many keys.
-    pub(crate) first_keys: u8,
+    pub(crate) prepaid_keys: u8,
     /// `None` before version 7.
     capacity: Option<Capacity>,
 }
@@ -57,8 +57,8 @@ impl SavedPage<'_> {
 }
 
 impl Table {
-    pub(crate) fn write(table: Option<&Self>, writer: &mut Writer, first_keys: u8, window: Window) {
-        writer.numbers([first_keys.into()]);
+    pub(crate) fn write(table: Option<&Self>, writer: &mut Writer, prepaid_keys: u8, window: Window) {
+        writer.numbers([prepaid_keys.into()]);
         writer.numbers(table.map_or([0, 0], |table| [table.capacity.keys, table.capacity.bytes]));
         let Some(table) = table.filter(|table| !table.has_expired(window)) else {
             // Two empty lists.
@@ -91,7 +91,7 @@ impl Table {
 
 impl<'a> SavedTable<'a> {
     pub(crate) fn read(reader: &mut Reader<'a>) -> Option<Self> {
-        let first_keys = reader.number_since(7)?.clamp(1, SMALL_CAPACITY as u64) as u8;
+        let prepaid_keys = reader.number_since(7)?.clamp(1, SMALL_CAPACITY as u64) as u8;
         let capacity = Capacity { keys: reader.number_since(7)?, bytes: reader.number_since(7)? };
         if capacity.keys > capacity.bytes / size_of::<u64>() as u64 || capacity.bytes > MAX_MEMORY_BYTES {
             return None;
@@ -108,7 +108,7 @@ impl<'a> SavedTable<'a> {
         let covers_all = pages.first().map_or(starts_ms.is_empty(), |page| page.first == 0);
         let is_sorted = pages.iter().all(|page| page.first < page.end) && starts_ms.iter().rev().is_sorted();
         let fits = pages.iter().all(|page| page::tight_buckets(page.words.len() as u64) < MAX_BUCKETS);
-        (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages, first_keys, capacity })
+        (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages, prepaid_keys, capacity })
     }
 
     /// Its keys, live or not. `u64::MAX` if it has several pages.
@@ -131,7 +131,7 @@ impl<'a> SavedTable<'a> {
 
     /// Whether its principal's own memory pays for all of it.
     pub(crate) fn is_small(&self) -> bool {
-        self.keys_of_only_page() <= self.first_keys.into()
+        self.keys_of_only_page() <= self.prepaid_keys.into()
     }
 
     pub(crate) fn live_slices(&self, window: Window) -> usize {
@@ -151,7 +151,7 @@ impl<'a> SavedTable<'a> {
                 *buckets += page::tight_buckets(keys);
             }
         }
-        let prepaid_bytes = Capacity::new(self.first_keys.into(), 1).bytes;
+        let prepaid_bytes = Capacity::new(self.prepaid_keys.into(), 1).bytes;
         let mut bytes_before = 0;
         let cost = |buckets| {
             let bytes =
@@ -194,7 +194,7 @@ impl<'a> SavedTable<'a> {
         let periods = times_ms().map(|time_ms| (period_on(grid, time_ms), 0));
         let keys = pages.iter().flat_map(|page| page.entries_since(0)).map(|entry| (entry.period, 1));
         let counts = Counts::new(ring, periods.chain(keys));
-        let mut table = Table::new(Pages::new(&pages), grid, counts, self.first_keys.into());
+        let mut table = Table::new(Pages::new(&pages), grid, counts, self.prepaid_keys.into());
         table.capacity.keys = table.capacity.keys.max(table.live_count(window));
         table.capacity.bytes = table.capacity.bytes.max(table.pages.bytes());
         Some(table)
@@ -236,7 +236,7 @@ mod tests {
             let saved = SavedTable {
                 starts_ms,
                 pages: vec![SavedPage { first: 0, end: FINGERPRINTS, words: &words }],
-                first_keys: 64,
+                prepaid_keys: 64,
                 capacity: None,
             };
 
