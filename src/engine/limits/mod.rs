@@ -32,7 +32,7 @@ struct OwnLimits {
 
 /// The limits of one name, its own or the defaults.
 #[derive(Clone, Copy)]
-pub(super) struct InForce {
+pub(super) struct EffectiveLimits {
     pub(super) quota: Option<Quota>,
     pub(super) key_limit: u64,
     is_own_quota: bool,
@@ -81,17 +81,17 @@ impl Limits {
             + self.own.sum(|entry| entry.place.memory.bytes())
     }
 
-    pub(super) fn of(&self, name: &str) -> InForce {
+    pub(super) fn of(&self, name: &str) -> EffectiveLimits {
         self.or_defaults(self.own.get(name, |entry| entry.limits).unwrap_or_default())
     }
 
-    pub(super) fn defaults(&self) -> InForce {
+    pub(super) fn defaults(&self) -> EffectiveLimits {
         self.or_defaults(OwnLimits::default())
     }
 
-    fn or_defaults(&self, own: OwnLimits) -> InForce {
+    fn or_defaults(&self, own: OwnLimits) -> EffectiveLimits {
         let key_limit = own.key_limit.or_else(|| self.default_key_limit.load().as_deref().copied());
-        InForce {
+        EffectiveLimits {
             quota: own.quota.unwrap_or_else(|| self.default.load().as_deref().copied()),
             key_limit: key_limit.unwrap_or(NO_KEY_LIMIT),
             is_own_quota: own.quota.is_some(),
@@ -281,7 +281,7 @@ impl Engine {
         });
     }
 
-    pub(super) fn set_limits(&self, next: &mut Principal, limits: InForce, window: Window) {
+    pub(super) fn set_limits(&self, next: &mut Principal, limits: EffectiveLimits, window: Window) {
         next.key_limit = limits.key_limit;
         if let Some(table) = next.keys.table_mut() {
             table.follow_limit(limits.key_limit, &self.budget, window);

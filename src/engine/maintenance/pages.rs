@@ -5,7 +5,7 @@
 //! and the first one counts.
 
 use super::WaitPolicy;
-use crate::engine::keys::table::{Need, Page, Resize, Table};
+use crate::engine::keys::table::{Page, RebuildPlan, Resize, Table};
 use crate::engine::principal::{PrincipalId, State, Write};
 use crate::engine::Engine;
 use crate::memory::Reservation;
@@ -31,7 +31,9 @@ impl Engine {
             self.begin_table(id);
             return true;
         };
-        let Some(Need { page, large, small }) = table.need_for(key.hash, principal.key_limit, window) else {
+        let Some(RebuildPlan { page, large, small }) =
+            table.plan_rebuild(key.hash, principal.key_limit, window)
+        else {
             return true;
         };
         drop(principal);
@@ -60,7 +62,7 @@ impl Engine {
     /// Shrinks the page of a fingerprint, if the table is half empty. A pass begins with 0. Returns
     /// the first fingerprint of the next page, or `None` at the end.
     pub(super) fn shrink_page(&self, id: PrincipalId, fingerprint: u64) -> Option<u64> {
-        if let Some(resize) = self.read_table(id, Table::lower).filter(|_| fingerprint == 0) {
+        if let Some(resize) = self.read_table(id, Table::begin_shrink).filter(|_| fingerprint == 0) {
             self.rebuild(id, None, resize, None);
         }
         let (page, resize) = self.read_table(id, |table, window| {
@@ -68,7 +70,7 @@ impl Engine {
         })?;
         self.rebuild(id, Some(&page), resize, None);
         if page.next().is_none() {
-            self.rebuild(id, None, self.read_table(id, Table::trim)?, None);
+            self.rebuild(id, None, self.read_table(id, Table::finish_shrink)?, None);
         }
         page.next()
     }

@@ -165,7 +165,7 @@ impl Table {
     }
 
     /// Begins to shrink a table that is half empty. Its pages get smaller when they are rebuilt.
-    pub(crate) fn lower(&self, window: Window) -> Option<Resize> {
+    pub(crate) fn begin_shrink(&self, window: Window) -> Option<Resize> {
         let live = self.live_count(window);
         let is_half_empty = 2 * live.max(MIN_KEYS) <= self.capacity.keys;
         is_half_empty.then(|| self.resize_to((live + live / 3).max(MIN_KEYS), window))
@@ -178,7 +178,7 @@ impl Table {
     }
 
     /// Ends the shrinking, and gives back what the pages no longer need.
-    pub(crate) fn trim(&self, window: Window) -> Option<Resize> {
+    pub(crate) fn finish_shrink(&self, window: Window) -> Option<Resize> {
         let bytes = Capacity::new(self.capacity.keys, self.pages.count).bytes.max(self.pages.bytes());
         (bytes < self.capacity.bytes).then(|| self.resize(Capacity { bytes, ..self.capacity }, window))
     }
