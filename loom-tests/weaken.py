@@ -1,8 +1,6 @@
-"""Weakens each ordering in a copy of the engine, and checks that its models then fail.
+"""Weakens each ordering in a copy of the engine, and checks that its models then fail."""
 
-Arguments select the rows whose description contains one of them.
-"""
-
+import argparse
 import os
 import re
 import shutil
@@ -221,15 +219,40 @@ def fails(test: str, model: str) -> bool:
     return run.returncode != 0
 
 
-def main() -> None:
-    tests = {
+def find_models() -> dict[str, str]:
+    """Returns the name of each model, with the test file that has it."""
+    return {
         model: test
         for test in TESTS
         for model in re.findall(r"#\[test]\nfn (\w+)", (ROOT / f"loom-tests/tests/{test}.rs").read_text())
     }
-    unmatched = set(tests) ^ {model for row in ROWS for model in row[-1].split()}
-    if unmatched:
-        sys.exit(f"each model needs a row, and each row its models: {sorted(unmatched)}")
+
+
+def check_rows(tests: dict[str, str]) -> list[str]:
+    """Returns a message for each way in which the rows do not match the sources and the models."""
+    problems = []
+    for what, file, pattern, _, models in ROWS:
+        path = ROOT / "src" / file
+        if not path.is_file():
+            problems.append(f"row '{what}': src/{file} does not exist")
+        elif (places := len(re.findall(pattern, path.read_text()))) != 1:
+            problems.append(f"row '{what}': the pattern {pattern} matches {places} places in src/{file}, not one")
+        problems += [f"row '{what}': there is no model {model}" for model in models.split() if model not in tests]
+    named = {model for row in ROWS for model in row[-1].split()}
+    problems += [f"no row names the model {model} of tests/{tests[model]}.rs" for model in tests if model not in named]
+    return problems
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("words", nargs="*", help="run only the rows whose description contains one of these")
+    parser.add_argument("--check", action="store_true", help="only check that all rows still apply; builds nothing")
+    arguments = parser.parse_args()
+    tests = find_models()
+    if problems := check_rows(tests):
+        sys.exit("\n".join([*problems, "Update ROWS in loom-tests/weaken.py."]))
+    if arguments.check:
+        return
     for folder in ["src", "docs", "loom-tests", "benches", "cli", "tests/external"]:
         shutil.rmtree(COPY / folder, ignore_errors=True)
         shutil.copytree(ROOT / folder, COPY / folder, copy_function=shutil.copy)
@@ -237,14 +260,11 @@ def main() -> None:
         shutil.copy(ROOT / file, COPY)
     caught: list[bool] = []
     for what, file, pattern, replacement, models in ROWS:
-        if not any(word in what for word in sys.argv[1:] or [""]):
+        if not any(word in what for word in arguments.words or [""]):
             continue
         path = COPY / "src" / file
         code = path.read_text()
-        weakened, places = re.subn(pattern, replacement, code)
-        if places != 1:
-            sys.exit(f"{what}: the pattern matches {places} places in src/{file}, not one")
-        path.write_text(weakened)
+        path.write_text(re.sub(pattern, replacement, code))
         for model in models.split():
             caught.append(fails(tests[model], model))
             print(f"{what}: {model} {'fails' if caught[-1] else 'STILL PASSES'}", flush=True)
