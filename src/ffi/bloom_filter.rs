@@ -1,6 +1,6 @@
 //! A Bloom filter whose keys expire.
 
-use super::boundary::{ask, guard, take};
+use super::boundary::{call_or, catch_panic, drop_raw};
 use super::clock::{reader, tollgate_clock};
 use super::key::tollgate_key;
 use super::status::tollgate_status;
@@ -86,7 +86,7 @@ pub unsafe extern "C" fn tollgate_bloom_filter_new_with(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         // SAFETY: NULL, or callable while the filter lives, by the caller's promise.
         let builder = unsafe {
             builder(expected_keys, window_ms, false_positive_rate, max_memory_bytes, read_clock, context)
@@ -101,7 +101,7 @@ pub unsafe extern "C" fn tollgate_bloom_filter_new_with(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_bloom_filter_free(filter: *mut tollgate_bloom_filter) {
     // SAFETY: the caller hands over what a _new or _restore function gave.
-    guard((), || unsafe { take(filter) });
+    catch_panic((), || unsafe { drop_raw(filter) });
 }
 
 /// Adds a key, or starts its window again. Returns true if the key was new.
@@ -115,7 +115,7 @@ pub unsafe extern "C" fn tollgate_bloom_filter_insert(
 ) -> bool {
     // SAFETY: NULL, live or readable, by the caller's promise.
     unsafe {
-        ask(filter, true, |filter| match key.read() {
+        call_or(filter, true, |filter| match key.read() {
             Some(key) => filter.0.insert(key),
             None => true,
         })
@@ -130,7 +130,7 @@ pub unsafe extern "C" fn tollgate_bloom_filter_contains(
     key: tollgate_key,
 ) -> bool {
     // SAFETY: NULL, live or readable, by the caller's promise.
-    unsafe { ask(filter, false, |filter| key.read().is_some_and(|key| filter.0.contains(key))) }
+    unsafe { call_or(filter, false, |filter| key.read().is_some_and(|key| filter.0.contains(key))) }
 }
 
 /// Returns about how many different keys the filter holds now, or 0 for NULL. False positives make
@@ -138,14 +138,14 @@ pub unsafe extern "C" fn tollgate_bloom_filter_contains(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_bloom_filter_estimated_keys(filter: *const tollgate_bloom_filter) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(filter, 0, |filter| filter.0.estimated_keys()) }
+    unsafe { call_or(filter, 0, |filter| filter.0.estimated_keys()) }
 }
 
 /// Returns the bytes that the filter holds now, or 0 for NULL.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_bloom_filter_memory_bytes(filter: *const tollgate_bloom_filter) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(filter, 0, |filter| filter.0.memory_bytes()) }
+    unsafe { call_or(filter, 0, |filter| filter.0.memory_bytes()) }
 }
 
 /// Returns about how many keys were forgotten early to stay within the memory limit, or 0 for NULL.
@@ -153,5 +153,5 @@ pub unsafe extern "C" fn tollgate_bloom_filter_memory_bytes(filter: *const tollg
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_bloom_filter_lost_keys(filter: *const tollgate_bloom_filter) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(filter, 0, |filter| filter.0.lost_keys()) }
+    unsafe { call_or(filter, 0, |filter| filter.0.lost_keys()) }
 }

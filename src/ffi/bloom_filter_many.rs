@@ -1,7 +1,7 @@
 //! Gives a filter many keys in one call.
 
 use super::bloom_filter::tollgate_bloom_filter;
-use super::boundary::{fits_an_object, readable, writable};
+use super::boundary::{borrow_output_slice, borrow_slice, is_valid_length};
 use super::key::tollgate_key;
 use super::status::{attempt, tollgate_status};
 use crate::filter::many::Operation;
@@ -20,15 +20,17 @@ unsafe fn apply(
     count: usize,
     answers: *mut bool,
 ) -> tollgate_status {
-    if !fits_an_object::<tollgate_key>(count) || overlap(keys, answers, count) {
+    if !is_valid_length::<tollgate_key>(count) || overlap(keys, answers, count) {
         return tollgate_status::OutOfRange;
     }
     // SAFETY: this function's own contract.
-    let Some(places) = (unsafe { writable(answers, count) }) else { return tollgate_status::NullPointer };
+    let Some(places) = (unsafe { borrow_output_slice(answers, count) }) else {
+        return tollgate_status::NullPointer;
+    };
     places.fill(MaybeUninit::new(matches!(operation, Operation::Insert)));
     let answer_all = |filter: &tollgate_bloom_filter| {
         // SAFETY: this function's own contract.
-        let Ok(keys) = (unsafe { readable(keys, count) }) else { return tollgate_status::NullPointer };
+        let Ok(keys) = (unsafe { borrow_slice(keys, count) }) else { return tollgate_status::NullPointer };
         // SAFETY: this function's own contract.
         let keys = keys.iter().map(|key| unsafe { key.read() });
         if keys.clone().any(|key| key.is_none()) {

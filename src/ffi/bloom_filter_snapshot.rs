@@ -1,7 +1,7 @@
 //! Saves a filter to memory or a file, and restores it.
 
 use super::bloom_filter::{builder, tollgate_bloom_filter};
-use super::boundary::{ask, give, guard, readable, text};
+use super::boundary::{borrow_slice, borrow_str, call_or, catch_panic, into_raw};
 use super::clock::tollgate_clock;
 use super::saved::{give_restored, save_to};
 use super::snapshot::tollgate_snapshot;
@@ -19,10 +19,10 @@ pub unsafe extern "C" fn tollgate_bloom_filter_snapshot_new(
     filter: *const tollgate_bloom_filter,
 ) -> *mut tollgate_snapshot {
     let snapshot = |filter: &tollgate_bloom_filter| {
-        filter.0.snapshot().map_or(ptr::null_mut(), |bytes| give(tollgate_snapshot(bytes)))
+        filter.0.snapshot().map_or(ptr::null_mut(), |bytes| into_raw(tollgate_snapshot(bytes)))
     };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(filter, ptr::null_mut(), snapshot) }
+    unsafe { call_or(filter, ptr::null_mut(), snapshot) }
 }
 
 /// Takes a snapshot and writes it into a file, like tollgate_snapshot_write. Of two saves to one
@@ -64,10 +64,10 @@ pub unsafe extern "C" fn tollgate_bloom_filter_restore(
     error_capacity: usize,
 ) -> tollgate_status {
     // SAFETY: NULL, callable, readable or writable, by the caller's promise.
-    guard(tollgate_status::Fault, || unsafe {
+    catch_panic(tollgate_status::Fault, || unsafe {
         let builder =
             builder(expected_keys, window_ms, false_positive_rate, max_memory_bytes, read_clock, context);
-        match readable(snapshot, length) {
+        match borrow_slice(snapshot, length) {
             Ok(bytes) => {
                 let restore = || builder.restore(bytes).map(tollgate_bloom_filter);
                 give_restored(restore, None, filter, error, error_capacity)
@@ -97,10 +97,10 @@ pub unsafe extern "C" fn tollgate_bloom_filter_restore_file(
     error_capacity: usize,
 ) -> tollgate_status {
     // SAFETY: NULL, callable, readable or writable, by the caller's promise.
-    guard(tollgate_status::Fault, || unsafe {
+    catch_panic(tollgate_status::Fault, || unsafe {
         let builder =
             builder(expected_keys, window_ms, false_positive_rate, max_memory_bytes, read_clock, context);
-        match text(path, path_length) {
+        match borrow_str(path, path_length) {
             Ok(path) => {
                 let restore = || builder.restore_file(path).map(tollgate_bloom_filter);
                 give_restored(restore, Some(path), filter, error, error_capacity)

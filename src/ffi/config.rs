@@ -1,7 +1,7 @@
 //! The settings of an engine: an opaque object with a setter for each. They are checked together
 //! when the engine is created.
 
-use super::boundary::{exclusive, give, guard, take};
+use super::boundary::{borrow_mut, catch_panic, drop_raw, into_raw};
 use super::status::{refused, tollgate_status};
 use crate::{Config, ConfigBuilder, ConfigError, Limiter, Quota};
 use std::collections::hash_map::RandomState;
@@ -26,9 +26,9 @@ unsafe fn set(
     config: *mut tollgate_config,
     step: impl FnOnce(ConfigBuilder) -> ConfigBuilder,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         // SAFETY: this function's own contract.
-        let Some(config) = (unsafe { exclusive(config) }) else {
+        let Some(config) = (unsafe { borrow_mut(config) }) else {
             return tollgate_status::NullPointer;
         };
         config.0 = step(config.0.clone());
@@ -40,10 +40,10 @@ unsafe fn set(
 /// tollgate_config_free. Returns NULL only after an internal error.
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_config_new() -> *mut tollgate_config {
-    guard(ptr::null_mut(), || {
+    catch_panic(ptr::null_mut(), || {
         // The operating system seeds RandomState, so nobody outside can know this number.
         let secret = RandomState::new().hash_one(0_u64);
-        give(tollgate_config(Config::builder().seed(secret)))
+        into_raw(tollgate_config(Config::builder().seed(secret)))
     })
 }
 
@@ -51,7 +51,7 @@ pub extern "C" fn tollgate_config_new() -> *mut tollgate_config {
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_config_free(config: *mut tollgate_config) {
     // SAFETY: the caller hands over what tollgate_config_new gave.
-    guard((), || unsafe { take(config) });
+    catch_panic((), || unsafe { drop_raw(config) });
 }
 
 /// Sets how long an ID stays known after it last came, in milliseconds. Default: 3,600,000.
@@ -98,7 +98,7 @@ pub unsafe extern "C" fn tollgate_config_set_default_quota(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || match Quota::per_hour(per_hour, burst) {
+    catch_panic(tollgate_status::Fault, || match Quota::per_hour(per_hour, burst) {
         // SAFETY: passed on from the caller.
         Ok(quota) => unsafe { set(config, |builder| builder.default_quota(Some(quota))) },
         // SAFETY: passed on from the caller.
@@ -149,7 +149,7 @@ pub unsafe extern "C" fn tollgate_config_set_limiter(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || match self::limiter(limiter) {
+    catch_panic(tollgate_status::Fault, || match self::limiter(limiter) {
         // SAFETY: passed on from the caller.
         Ok(limiter) => unsafe { set(config, |builder| builder.limiter(limiter)) },
         // SAFETY: passed on from the caller.

@@ -1,6 +1,6 @@
 //! Estimates how many entries to read for a consumer.
 
-use super::boundary::{ask, guard, put, say, take};
+use super::boundary::{call_or, catch_panic, drop_raw, write_c_str, write_output};
 use super::status::{attempt, tollgate_status};
 use crate::DispatchEstimator;
 use std::os::raw::c_char;
@@ -18,7 +18,7 @@ pub unsafe extern "C" fn tollgate_dispatch_estimator_new(
     precise: bool,
     estimator: *mut *mut tollgate_dispatch_estimator,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         let make = || Ok(tollgate_dispatch_estimator(DispatchEstimator::new(precise)));
         // SAFETY: NULL or writable, by the caller's promise; nothing is refused.
         unsafe { tollgate_status::from_making(make, estimator, ptr::null_mut(), 0) }
@@ -37,7 +37,7 @@ pub unsafe extern "C" fn tollgate_dispatch_estimator_starting_at(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         let make =
             || DispatchEstimator::starting_at(precise, messages_per_entry).map(tollgate_dispatch_estimator);
         // SAFETY: NULL or writable, by the caller's promise.
@@ -49,7 +49,7 @@ pub unsafe extern "C" fn tollgate_dispatch_estimator_starting_at(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_dispatch_estimator_free(estimator: *mut tollgate_dispatch_estimator) {
     // SAFETY: the caller hands over what tollgate_dispatch_estimator_new or _starting_at gave.
-    guard((), || unsafe { take(estimator) });
+    catch_panic((), || unsafe { drop_raw(estimator) });
 }
 
 /// Records that `entries` with `messages` in all were sent to the consumer.
@@ -63,7 +63,7 @@ pub unsafe extern "C" fn tollgate_dispatch_estimator_record_push(
     entries: u64,
 ) {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(estimator, (), |estimator| estimator.0.record_push(messages, entries)) }
+    unsafe { call_or(estimator, (), |estimator| estimator.0.record_push(messages, entries)) }
 }
 
 /// Returns the average messages per entry, or NaN while it is unknown and for NULL.
@@ -72,7 +72,7 @@ pub unsafe extern "C" fn tollgate_dispatch_estimator_average(
     estimator: *const tollgate_dispatch_estimator,
 ) -> f64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(estimator, f64::NAN, |estimator| estimator.0.average().unwrap_or(f64::NAN)) }
+    unsafe { call_or(estimator, f64::NAN, |estimator| estimator.0.average().unwrap_or(f64::NAN)) }
 }
 
 /// Returns true if the average decides how much is read, and false for NULL.
@@ -81,7 +81,7 @@ pub unsafe extern "C" fn tollgate_dispatch_estimator_is_precise(
     estimator: *const tollgate_dispatch_estimator,
 ) -> bool {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(estimator, false, |estimator| estimator.0.is_precise()) }
+    unsafe { call_or(estimator, false, |estimator| estimator.0.is_precise()) }
 }
 
 /// Returns how many entries to read for `permits` messages, or 0 for NULL.
@@ -95,7 +95,7 @@ pub unsafe extern "C" fn tollgate_dispatch_estimator_entries_to_read(
     read_batch_size: u32,
 ) -> u32 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(estimator, 0, |estimator| estimator.0.entries_to_read(permits, read_batch_size)) }
+    unsafe { call_or(estimator, 0, |estimator| estimator.0.entries_to_read(permits, read_batch_size)) }
 }
 
 /// Writes the average as JSON into `json`, such as `{"avgMessagesPerEntry":12.5,"precise":true}`.
@@ -113,8 +113,8 @@ pub unsafe extern "C" fn tollgate_dispatch_estimator_to_json(
         let text = estimator.0.to_json();
         // SAFETY: NULL or writable, by the caller's promise. NULL leaves that output out.
         unsafe {
-            say(json, capacity, &text);
-            let _ = put(length, text.len());
+            write_c_str(json, capacity, &text);
+            let _ = write_output(length, text.len());
         }
         tollgate_status::Ok
     };

@@ -1,6 +1,6 @@
 //! The engine, and the calls that decide.
 
-use super::boundary::{ask, guard, put, readable, shared, take, text};
+use super::boundary::{borrow, borrow_slice, borrow_str, call_or, catch_panic, drop_raw, write_output};
 use super::config::tollgate_config;
 use super::status::{attempt, tollgate_status};
 use crate::decision::{KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STALE, KIND_THROTTLED};
@@ -67,13 +67,13 @@ const _: () = {
 /// Python's ctypes.
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_decision_kind(decision: u64) -> u8 {
-    guard(tollgate_kind::Fault as u8, || decision as u8)
+    catch_panic(tollgate_kind::Fault as u8, || decision as u8)
 }
 
 /// Like [`tollgate_decision_kind`].
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_decision_retry_after_ms(decision: u64) -> u32 {
-    guard(0, || (decision >> 32) as u32)
+    catch_panic(0, || (decision >> 32) as u32)
 }
 
 /// Creates an engine from settings, which may be freed or used again afterwards.
@@ -100,7 +100,7 @@ pub unsafe extern "C" fn tollgate_engine_new(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_engine_free(engine: *mut tollgate_engine) {
     // SAFETY: the caller hands over what tollgate_engine_new or _restore gave.
-    guard((), || unsafe { take(engine) });
+    catch_panic((), || unsafe { drop_raw(engine) });
 }
 
 /// Gets the handle of the principal with this name, and creates the principal if there is none.
@@ -117,12 +117,12 @@ pub unsafe extern "C" fn tollgate_intern(
 ) -> tollgate_status {
     let intern = |engine: &tollgate_engine| {
         // SAFETY: NULL or readable, by the caller's promise.
-        match unsafe { text(name, name_length) } {
+        match unsafe { borrow_str(name, name_length) } {
             _ if principal.is_null() => tollgate_status::NullPointer,
             Ok(name) => {
                 let id = engine.0.intern(name, now_ms).raw();
                 // SAFETY: not NULL, so writable by the caller's promise.
-                tollgate_status::from_written(unsafe { put(principal, id) })
+                tollgate_status::from_written(unsafe { write_output(principal, id) })
             }
             Err(problem) => problem.into(),
         }
@@ -135,7 +135,7 @@ pub unsafe extern "C" fn tollgate_intern(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_is_live(engine: *const tollgate_engine, principal: u32) -> bool {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(engine, false, |engine| engine.0.is_live(PrincipalId::from_raw(principal))) }
+    unsafe { call_or(engine, false, |engine| engine.0.is_live(PrincipalId::from_raw(principal))) }
 }
 
 /// Turns any bytes, such as a string, into a key or a source. Returns 0 for NULL, except that
@@ -151,11 +151,11 @@ pub unsafe extern "C" fn tollgate_key_of(
 ) -> u64 {
     let hash = |engine: &tollgate_engine| {
         // SAFETY: NULL or readable, by the caller's promise.
-        let bytes = unsafe { readable(bytes.cast(), length) };
+        let bytes = unsafe { borrow_slice(bytes.cast(), length) };
         bytes.map_or(0, |bytes| engine.0.key_of(bytes))
     };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(engine, 0, hash) }
+    unsafe { call_or(engine, 0, hash) }
 }
 
 /// Makes a call that answers with a packed word.
@@ -165,7 +165,7 @@ pub unsafe extern "C" fn tollgate_key_of(
 #[inline(always)]
 unsafe fn hot(engine: *const tollgate_engine, call: impl FnOnce(&Engine) -> u64) -> u64 {
     // SAFETY: this function's own contract.
-    unsafe { ask(engine, KIND_FAULT, |engine| call(&engine.0)) }
+    unsafe { call_or(engine, KIND_FAULT, |engine| call(&engine.0)) }
 }
 
 /// Decides about one ID. Returns a packed Known, Admitted, Throttled, Stale or Fault.
@@ -243,7 +243,7 @@ pub unsafe extern "C" fn tollgate_forget(
     now_ms: u64,
 ) -> bool {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(engine, false, |engine| engine.0.forget(PrincipalId::from_raw(principal), key, now_ms)) }
+    unsafe { call_or(engine, false, |engine| engine.0.forget(PrincipalId::from_raw(principal), key, now_ms)) }
 }
 
 /// Returns why tollgate_track would refuse a key. With a `source` that is not NULL, it answers for
@@ -260,7 +260,7 @@ pub unsafe extern "C" fn tollgate_refusal(
 ) -> tollgate_reason {
     let reason = |engine: &tollgate_engine| {
         // SAFETY: NULL or readable, by the caller's promise.
-        let source = unsafe { shared(source) }.copied();
+        let source = unsafe { borrow(source) }.copied();
         match engine.0.refusal(PrincipalId::from_raw(principal), source, key, now_ms) {
             None => tollgate_reason::None,
             Some(Refusal::Quota) => tollgate_reason::Quota,
@@ -270,7 +270,7 @@ pub unsafe extern "C" fn tollgate_refusal(
         }
     };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(engine, tollgate_reason::None, reason) }
+    unsafe { call_or(engine, tollgate_reason::None, reason) }
 }
 
 /// Returns true if the ID is known, and false for NULL or a stale handle. Changes nothing.
@@ -282,7 +282,9 @@ pub unsafe extern "C" fn tollgate_contains(
     now_ms: u64,
 ) -> bool {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(engine, false, |engine| engine.0.contains(PrincipalId::from_raw(principal), pid, now_ms)) }
+    unsafe {
+        call_or(engine, false, |engine| engine.0.contains(PrincipalId::from_raw(principal), pid, now_ms))
+    }
 }
 
 /// Drops expired layers, and principals that were idle for a window. Call it once per layer period.
@@ -290,5 +292,5 @@ pub unsafe extern "C" fn tollgate_contains(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_sweep(engine: *const tollgate_engine, now_ms: u64) -> u32 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(engine, 0, |engine| engine.0.sweep(now_ms).principals) }
+    unsafe { call_or(engine, 0, |engine| engine.0.sweep(now_ms).principals) }
 }

@@ -1,6 +1,6 @@
 //! Token buckets that take one token at a time and never owe.
 
-use super::boundary::{ask, guard, take};
+use super::boundary::{call_or, catch_panic, drop_raw};
 use super::status::tollgate_status;
 use super::token_bucket::wait_ms;
 use crate::rate::{Gcra, Refill};
@@ -24,7 +24,7 @@ pub unsafe extern "C" fn tollgate_gcra_new(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         let make = || Ok(tollgate_gcra(Gcra::full(Refill::per_hour(per_hour, capacity)?, now_ms)));
         // SAFETY: NULL or writable, by the caller's promise.
         unsafe { tollgate_status::from_making(make, gcra, error, error_capacity) }
@@ -35,7 +35,7 @@ pub unsafe extern "C" fn tollgate_gcra_new(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_gcra_free(gcra: *mut tollgate_gcra) {
     // SAFETY: the caller hands over what tollgate_gcra_new gave.
-    guard((), || unsafe { take(gcra) });
+    catch_panic((), || unsafe { drop_raw(gcra) });
 }
 
 /// Takes one token and returns 0. If there is none, returns the milliseconds until there is one, at
@@ -43,12 +43,12 @@ pub unsafe extern "C" fn tollgate_gcra_free(gcra: *mut tollgate_gcra) {
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_gcra_charge(gcra: *const tollgate_gcra, now_ms: u64) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(gcra, 0, |gcra| wait_ms(gcra.0.charge(now_ms))) }
+    unsafe { call_or(gcra, 0, |gcra| wait_ms(gcra.0.charge(now_ms))) }
 }
 
 /// Returns the tokens with fractions, from 0 to the capacity, or NaN for NULL.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_gcra_tokens(gcra: *const tollgate_gcra, now_ms: u64) -> f64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(gcra, f64::NAN, |gcra| gcra.0.tokens(now_ms)) }
+    unsafe { call_or(gcra, f64::NAN, |gcra| gcra.0.tokens(now_ms)) }
 }

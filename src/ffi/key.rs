@@ -1,6 +1,6 @@
 //! Keys and tenants of a Bloom filter or a limiter, as one small value.
 
-use super::boundary::{guard, readable, terminated};
+use super::boundary::{borrow_c_str, borrow_slice, catch_panic};
 use crate::Key;
 use std::os::raw::{c_char, c_void};
 use std::ptr;
@@ -34,16 +34,16 @@ impl tollgate_key {
         }
         let length = usize::try_from(self.number).ok()?;
         // SAFETY: this function's own contract.
-        unsafe { readable(self.bytes.cast(), length) }.ok().map(Key::Bytes)
+        unsafe { borrow_slice(self.bytes.cast(), length) }.ok().map(Key::Bytes)
     }
 }
 
 /// Returns the key for a terminated string, which need not be UTF-8. NULL is the empty string.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_text(text: *const c_char) -> tollgate_key {
-    guard(INVALID, || {
+    catch_panic(INVALID, || {
         // SAFETY: NULL or terminated, by the caller's promise.
-        let bytes = unsafe { terminated(text) };
+        let bytes = unsafe { borrow_c_str(text) };
         tollgate_bytes(bytes.as_ptr().cast(), bytes.len())
     })
 }
@@ -52,7 +52,7 @@ pub unsafe extern "C" fn tollgate_text(text: *const c_char) -> tollgate_key {
 /// answers like NULL.
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_bytes(bytes: *const c_void, length: usize) -> tollgate_key {
-    guard(INVALID, || match length {
+    catch_panic(INVALID, || match length {
         0 => EMPTY,
         _ if bytes.is_null() => INVALID,
         _ => tollgate_key { bytes, number: length as u64 },
@@ -62,5 +62,5 @@ pub extern "C" fn tollgate_bytes(bytes: *const c_void, length: usize) -> tollgat
 /// Returns the key for an integer.
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_integer(number: u64) -> tollgate_key {
-    guard(INVALID, || tollgate_key { bytes: ptr::null(), number })
+    catch_panic(INVALID, || tollgate_key { bytes: ptr::null(), number })
 }

@@ -1,6 +1,6 @@
 //! A limiter with one call.
 
-use super::boundary::{ask, guard, put, take};
+use super::boundary::{call_or, catch_panic, drop_raw, write_output};
 use super::key::tollgate_key;
 use super::limiter_config::tollgate_key_limiter_config;
 use super::status::{attempt, tollgate_status};
@@ -86,7 +86,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_new(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_free(limiter: *mut tollgate_key_limiter) {
     // SAFETY: the caller hands over what tollgate_key_limiter_new or _restore gave.
-    guard((), || unsafe { take(limiter) });
+    catch_panic((), || unsafe { drop_raw(limiter) });
 }
 
 /// Allows a key if it is active, or if its tenant may have another one. Then it is active. For
@@ -99,7 +99,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_check(
 ) -> tollgate_verdict {
     // SAFETY: NULL, live or readable, by the caller's promise.
     unsafe {
-        ask(limiter, FAULT, |limiter| match (tenant.read(), key.read()) {
+        call_or(limiter, FAULT, |limiter| match (tenant.read(), key.read()) {
             (Some(tenant), Some(key)) => verdict(limiter.0.check(tenant, key)),
             _ => FAULT,
         })
@@ -119,8 +119,8 @@ pub unsafe extern "C" fn tollgate_key_limiter_insert(
 ) -> tollgate_verdict {
     // SAFETY: NULL, live, readable or writable, by the caller's promise.
     unsafe {
-        let answer = ask(limiter, None, |limiter| Some(limiter.0.insert(tenant.read()?, key.read()?)));
-        let _ = put(is_new, answer.is_none_or(|answer| answer == Ok(true)));
+        let answer = call_or(limiter, None, |limiter| Some(limiter.0.insert(tenant.read()?, key.read()?)));
+        let _ = write_output(is_new, answer.is_none_or(|answer| answer == Ok(true)));
         answer.map_or(FAULT, |answer| verdict(answer.map(drop)))
     }
 }
@@ -135,7 +135,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_is_active(
 ) -> bool {
     // SAFETY: NULL, live or readable, by the caller's promise.
     unsafe {
-        ask(limiter, false, |limiter| match (tenant.read(), key.read()) {
+        call_or(limiter, false, |limiter| match (tenant.read(), key.read()) {
             (Some(tenant), Some(key)) => limiter.0.is_active(tenant, key),
             _ => false,
         })
@@ -152,7 +152,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_forget(
 ) -> bool {
     // SAFETY: NULL, live or readable, by the caller's promise.
     unsafe {
-        ask(limiter, false, |limiter| match (tenant.read(), key.read()) {
+        call_or(limiter, false, |limiter| match (tenant.read(), key.read()) {
             (Some(tenant), Some(key)) => limiter.0.forget(tenant, key),
             _ => false,
         })
@@ -166,7 +166,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_forget(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_tenants(limiter: *const tollgate_key_limiter) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(limiter, 0, |limiter| limiter.0.tenants()) }
+    unsafe { call_or(limiter, 0, |limiter| limiter.0.tenants()) }
 }
 
 /// Returns the bytes that count against max_memory_bytes now, or 0 for NULL.
@@ -175,12 +175,12 @@ pub unsafe extern "C" fn tollgate_key_limiter_tenants(limiter: *const tollgate_k
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_memory_bytes(limiter: *const tollgate_key_limiter) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(limiter, 0, |limiter| limiter.0.memory_bytes()) }
+    unsafe { call_or(limiter, 0, |limiter| limiter.0.memory_bytes()) }
 }
 
 /// Returns how many calls were refused because of max_tenants or max_memory_bytes, or 0 for NULL.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_refused_for_room(limiter: *const tollgate_key_limiter) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(limiter, 0, |limiter| limiter.0.refused_for_room()) }
+    unsafe { call_or(limiter, 0, |limiter| limiter.0.refused_for_room()) }
 }

@@ -1,6 +1,6 @@
 //! The settings of a limiter. They are checked together when the limiter is created.
 
-use super::boundary::{exclusive, give, guard, take};
+use super::boundary::{borrow_mut, catch_panic, drop_raw, into_raw};
 use super::clock::{reader, tollgate_clock};
 use super::status::tollgate_status;
 use crate::{KeyLimiter, KeyLimiterBuilder, Quota};
@@ -25,9 +25,9 @@ unsafe fn set(
     config: *mut tollgate_key_limiter_config,
     step: impl FnOnce(KeyLimiterBuilder) -> KeyLimiterBuilder,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         // SAFETY: this function's own contract.
-        let Some(config) = (unsafe { exclusive(config) }) else {
+        let Some(config) = (unsafe { borrow_mut(config) }) else {
             return tollgate_status::NullPointer;
         };
         config.0 = step(config.builder());
@@ -39,14 +39,14 @@ unsafe fn set(
 /// tollgate_key_limiter_config_free. Returns NULL only after an internal error.
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_key_limiter_config_new() -> *mut tollgate_key_limiter_config {
-    guard(ptr::null_mut(), || give(tollgate_key_limiter_config(KeyLimiter::builder())))
+    catch_panic(ptr::null_mut(), || into_raw(tollgate_key_limiter_config(KeyLimiter::builder())))
 }
 
 /// Frees settings. Limiters that were created from them stay. NULL does nothing.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_config_free(config: *mut tollgate_key_limiter_config) {
     // SAFETY: the caller hands over what tollgate_key_limiter_config_new gave.
-    guard((), || unsafe { take(config) });
+    catch_panic((), || unsafe { drop_raw(config) });
 }
 
 /// Sets how many active keys each tenant may have.
@@ -71,7 +71,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_config_set_quota(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || match Quota::per_hour(per_hour, burst) {
+    catch_panic(tollgate_status::Fault, || match Quota::per_hour(per_hour, burst) {
         // SAFETY: passed on from the caller.
         Ok(quota) => unsafe { set(config, |builder| builder.quota(quota)) },
         // SAFETY: passed on from the caller.
@@ -118,7 +118,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_config_set_clock(
     read_clock: tollgate_clock,
     context: *mut c_void,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         // SAFETY: NULL, or callable while its limiters live, by the caller's promise.
         let Some(clock) = (unsafe { reader(read_clock, context) }) else {
             return tollgate_status::NullPointer;

@@ -1,6 +1,6 @@
 //! Saves a limiter to memory or a file, and restores it.
 
-use super::boundary::{ask, give, put, readable, text};
+use super::boundary::{borrow_slice, borrow_str, call_or, into_raw, write_output};
 use super::limiter::tollgate_key_limiter;
 use super::limiter_config::tollgate_key_limiter_config;
 use super::saved::{give_restored, save_to};
@@ -19,10 +19,10 @@ pub unsafe extern "C" fn tollgate_key_limiter_snapshot_new(
     limiter: *const tollgate_key_limiter,
 ) -> *mut tollgate_snapshot {
     let snapshot = |limiter: &tollgate_key_limiter| {
-        limiter.0.snapshot().map_or(ptr::null_mut(), |bytes| give(tollgate_snapshot(bytes)))
+        limiter.0.snapshot().map_or(ptr::null_mut(), |bytes| into_raw(tollgate_snapshot(bytes)))
     };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(limiter, ptr::null_mut(), snapshot) }
+    unsafe { call_or(limiter, ptr::null_mut(), snapshot) }
 }
 
 /// Takes a snapshot and writes it into a file, like tollgate_snapshot_write. Of two saves to one
@@ -59,7 +59,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_restore(
 ) -> tollgate_status {
     // SAFETY: NULL, live, readable or writable, by the caller's promise.
     unsafe {
-        attempt(config, |config| match readable(snapshot, length) {
+        attempt(config, |config| match borrow_slice(snapshot, length) {
             Ok(bytes) => {
                 let restore = || config.builder().restore(bytes).map(tollgate_key_limiter);
                 give_restored(restore, None, limiter, error, error_capacity)
@@ -84,7 +84,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_restore_file(
 ) -> tollgate_status {
     // SAFETY: NULL, live, readable or writable, by the caller's promise.
     unsafe {
-        attempt(config, |config| match text(path, path_length) {
+        attempt(config, |config| match borrow_str(path, path_length) {
             Ok(path) => {
                 let restore = || config.builder().restore_file(path).map(tollgate_key_limiter);
                 give_restored(restore, Some(path), limiter, error, error_capacity)
@@ -103,6 +103,8 @@ pub unsafe extern "C" fn tollgate_key_limiter_read_restored(
 ) -> tollgate_status {
     // SAFETY: NULL, live or writable, by the caller's promise.
     unsafe {
-        attempt(limiter, |limiter| tollgate_status::from_written(put(restored, limiter.0.restored().into())))
+        attempt(limiter, |limiter| {
+            tollgate_status::from_written(write_output(restored, limiter.0.restored().into()))
+        })
     }
 }

@@ -1,6 +1,6 @@
 //! Decides about many keys in one call.
 
-use super::boundary::{fits_an_object, readable, writable};
+use super::boundary::{borrow_output_slice, borrow_slice, is_valid_length};
 use super::engine::tollgate_engine;
 use super::status::{attempt, tollgate_status};
 use crate::decision::KIND_FAULT;
@@ -34,7 +34,7 @@ impl Arrays {
         if self.count > 0 && (self.keys.is_null() || self.decisions.is_null()) {
             return tollgate_status::NullPointer;
         }
-        if !fits_an_object::<u64>(self.count) || self.overlap_partly() {
+        if !is_valid_length::<u64>(self.count) || self.overlap_partly() {
             return tollgate_status::OutOfRange;
         }
         let mut buffer = [Decision::Known; CHUNK];
@@ -42,7 +42,7 @@ impl Arrays {
             let length = CHUNK.min(self.count - self.decided);
             let answers = &mut buffer[..length];
             // SAFETY: within the array, by this function's contract. The borrow ends with `track`.
-            match unsafe { readable(self.keys.wrapping_add(self.decided), length) } {
+            match unsafe { borrow_slice(self.keys.wrapping_add(self.decided), length) } {
                 Ok(keys) => track(keys, answers),
                 Err(problem) => return problem.into(),
             }
@@ -62,7 +62,7 @@ impl Arrays {
     /// `decisions` is NULL or `count` writable words, and no key is borrowed.
     unsafe fn undecided(&mut self) -> &mut [MaybeUninit<u64>] {
         // SAFETY: this function's own contract.
-        let all = unsafe { writable(self.decisions, self.count) }.unwrap_or_default();
+        let all = unsafe { borrow_output_slice(self.decisions, self.count) }.unwrap_or_default();
         all.get_mut(self.decided..).unwrap_or_default()
     }
 }

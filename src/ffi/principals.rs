@@ -1,6 +1,6 @@
 //! Lists principals, their sources and their names.
 
-use super::boundary::{put, say, writable};
+use super::boundary::{borrow_output_slice, write_c_str, write_output};
 use super::engine::tollgate_engine;
 use super::status::{attempt, tollgate_status};
 use crate::PrincipalId;
@@ -23,7 +23,7 @@ pub unsafe extern "C" fn tollgate_list_principals(
         }
         // SAFETY: NULL or `capacity` writable numbers that nobody else uses now, by the caller's
         // promise.
-        let Some(places) = (unsafe { writable(principals, capacity) }) else {
+        let Some(places) = (unsafe { borrow_output_slice(principals, capacity) }) else {
             return tollgate_status::NullPointer;
         };
         let mut held = 0;
@@ -34,7 +34,7 @@ pub unsafe extern "C" fn tollgate_list_principals(
             held += 1;
         });
         // SAFETY: not NULL, so writable by the caller's promise.
-        tollgate_status::from_written(unsafe { put(count, held) })
+        tollgate_status::from_written(unsafe { write_output(count, held) })
     };
     // SAFETY: NULL or live, by the caller's promise.
     unsafe { attempt(engine, list) }
@@ -69,7 +69,7 @@ pub unsafe extern "C" fn tollgate_list_sources(
         }
         // SAFETY: NULL or `capacity` writable structs that nobody else uses now, by the caller's
         // promise.
-        let Some(places) = (unsafe { writable(sources, capacity) }) else {
+        let Some(places) = (unsafe { borrow_output_slice(sources, capacity) }) else {
             return tollgate_status::NullPointer;
         };
         let Some(held) = engine.0.sources(PrincipalId::from_raw(principal), now_ms) else {
@@ -79,7 +79,7 @@ pub unsafe extern "C" fn tollgate_list_sources(
             place.write(tollgate_source { source: held.source, new_pids: held.new_ids });
         }
         // SAFETY: not NULL, so writable by the caller's promise.
-        tollgate_status::from_written(unsafe { put(count, held.len()) })
+        tollgate_status::from_written(unsafe { write_output(count, held.len()) })
     };
     // SAFETY: NULL or live, by the caller's promise.
     unsafe { attempt(engine, list) }
@@ -101,8 +101,8 @@ pub unsafe extern "C" fn tollgate_principal_name(
         };
         // SAFETY: NULL or writable, by the caller's promise. NULL leaves that output out.
         unsafe {
-            say(name, capacity, &held);
-            let _ = put(length, held.len());
+            write_c_str(name, capacity, &held);
+            let _ = write_output(length, held.len());
         }
         tollgate_status::Ok
     };

@@ -1,6 +1,6 @@
 //! Changes quotas and key limits while the engine runs. They hold from the next call on.
 
-use super::boundary::text;
+use super::boundary::borrow_str;
 use super::engine::tollgate_engine;
 use super::status::{attempt, tollgate_status};
 use crate::{Engine, Quota};
@@ -20,7 +20,7 @@ unsafe fn change(
     step: impl FnOnce(&Engine, &str) -> tollgate_status,
 ) -> tollgate_status {
     // SAFETY: this function's own contract.
-    let named = |engine: &tollgate_engine| match unsafe { text(name, name_length) } {
+    let named = |engine: &tollgate_engine| match unsafe { borrow_str(name, name_length) } {
         Ok(name) => step(&engine.0, name),
         Err(problem) => problem.into(),
     };

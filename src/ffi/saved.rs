@@ -1,6 +1,6 @@
 //! What a filter and a limiter share when they are saved and restored.
 
-use super::boundary::{give, put, text};
+use super::boundary::{borrow_str, into_raw, write_output};
 use super::status::tollgate_status;
 use crate::ConfigError;
 use std::io;
@@ -47,7 +47,7 @@ pub(super) unsafe fn give_restored<T>(
     match restore() {
         Ok(object) => {
             // SAFETY: this function's own contract.
-            tollgate_status::from_written(unsafe { put(output, give(object)) })
+            tollgate_status::from_written(unsafe { write_output(output, into_raw(object)) })
         }
         // SAFETY: this function's own contract.
         Err(failed) => unsafe { report(&failed, path, error, capacity) },
@@ -66,7 +66,7 @@ pub(super) unsafe fn save_to(
     capacity: usize,
 ) -> tollgate_status {
     // SAFETY: this function's own contract.
-    let path = match unsafe { text(path, path_length) } {
+    let path = match unsafe { borrow_str(path, path_length) } {
         Ok(path) => path,
         Err(problem) => return problem.into(),
     };

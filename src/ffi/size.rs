@@ -1,6 +1,6 @@
 //! Calculates how much memory a filter will take.
 
-use super::boundary::put;
+use super::boundary::write_output;
 use super::config::tollgate_config;
 use super::status::{attempt, tollgate_status};
 use crate::FilterSize;
@@ -51,7 +51,9 @@ pub unsafe extern "C" fn tollgate_config_size(
 ) -> tollgate_status {
     let calculate = |config: &tollgate_config| match config.builder().build() {
         // SAFETY: NULL or writable, by the caller's promise.
-        Ok(config) => tollgate_status::from_written(unsafe { put(size, config.size_of_filter(pids).into()) }),
+        Ok(config) => {
+            tollgate_status::from_written(unsafe { write_output(size, config.size_of_filter(pids).into()) })
+        }
         // SAFETY: NULL or writable, by the caller's promise.
         Err(refused) => unsafe { tollgate_status::OutOfRange.because(refused, error, error_capacity) },
     };

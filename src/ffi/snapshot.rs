@@ -1,6 +1,6 @@
 //! Saves what an engine remembers to memory or a file, and restores it.
 
-use super::boundary::{give, guard, put, readable, shared, take, text};
+use super::boundary::{borrow, borrow_slice, borrow_str, catch_panic, drop_raw, into_raw, write_output};
 use super::config::tollgate_config;
 use super::engine::tollgate_engine;
 use super::status::{attempt, tollgate_status};
@@ -52,10 +52,10 @@ pub unsafe extern "C" fn tollgate_snapshot_new(
     engine: *const tollgate_engine,
     now_ms: u64,
 ) -> *mut tollgate_snapshot {
-    guard(ptr::null_mut(), || {
+    catch_panic(ptr::null_mut(), || {
         // SAFETY: NULL or live, by the caller's promise.
-        let bytes = unsafe { shared(engine) }.and_then(|engine| engine.0.try_snapshot(now_ms).ok());
-        bytes.map_or(ptr::null_mut(), |bytes| give(tollgate_snapshot(bytes)))
+        let bytes = unsafe { borrow(engine) }.and_then(|engine| engine.0.try_snapshot(now_ms).ok());
+        bytes.map_or(ptr::null_mut(), |bytes| into_raw(tollgate_snapshot(bytes)))
     })
 }
 
@@ -63,7 +63,7 @@ pub unsafe extern "C" fn tollgate_snapshot_new(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_snapshot_free(snapshot: *mut tollgate_snapshot) {
     // SAFETY: the caller hands over what tollgate_snapshot_new gave.
-    guard((), || unsafe { take(snapshot) });
+    catch_panic((), || unsafe { drop_raw(snapshot) });
 }
 
 /// Returns the bytes of a snapshot, which are valid until it is freed, or NULL for NULL. Their
@@ -73,11 +73,11 @@ pub unsafe extern "C" fn tollgate_snapshot_bytes(
     snapshot: *const tollgate_snapshot,
     length: *mut usize,
 ) -> *const u8 {
-    guard(ptr::null(), || {
+    catch_panic(ptr::null(), || {
         // SAFETY: NULL or live, by the caller's promise.
-        let held = unsafe { shared(snapshot) };
+        let held = unsafe { borrow(snapshot) };
         // SAFETY: NULL or writable, by the caller's promise.
-        let written = unsafe { put(length, held.map_or(0, |snapshot| snapshot.0.len())) };
+        let written = unsafe { write_output(length, held.map_or(0, |snapshot| snapshot.0.len())) };
         held.filter(|_| written).map_or(ptr::null(), |snapshot| snapshot.0.as_ptr())
     })
 }
@@ -100,7 +100,7 @@ pub unsafe extern "C" fn tollgate_snapshot_write(
 ) -> tollgate_status {
     let write = |snapshot: &tollgate_snapshot| {
         // SAFETY: NULL or readable, by the caller's promise.
-        let path = match unsafe { text(path, path_length) } {
+        let path = match unsafe { borrow_str(path, path_length) } {
             Ok(path) => path,
             Err(problem) => return problem.into(),
         };
@@ -135,7 +135,7 @@ impl Outputs {
         now_ms: u64,
     ) -> tollgate_status {
         // SAFETY: this function's own contract.
-        let Some(config) = (unsafe { shared(config) }) else {
+        let Some(config) = (unsafe { borrow(config) }) else {
             return tollgate_status::NullPointer;
         };
         if self.engine.is_null() {
@@ -149,9 +149,11 @@ impl Outputs {
         match Engine::try_restore(config, snapshot, now_ms) {
             Ok((engine, restored)) => {
                 // SAFETY: this function's own contract. NULL leaves that output out.
-                let _ = unsafe { put(self.restored, restored.into()) };
+                let _ = unsafe { write_output(self.restored, restored.into()) };
                 // SAFETY: not NULL, so writable by this function's contract.
-                tollgate_status::from_written(unsafe { put(self.engine, give(tollgate_engine(engine))) })
+                tollgate_status::from_written(unsafe {
+                    write_output(self.engine, into_raw(tollgate_engine(engine)))
+                })
             }
             Err(refused) => {
                 let is_full = refused.kind() == ErrorKind::OutOfMemory;
@@ -191,10 +193,10 @@ pub unsafe extern "C" fn tollgate_engine_restore(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         let outputs = Outputs { engine, restored, error, error_capacity };
         // SAFETY: NULL or readable, by the caller's promise.
-        match unsafe { readable(snapshot, length) } {
+        match unsafe { borrow_slice(snapshot, length) } {
             // SAFETY: NULL, live or writable, by the caller's promise.
             Ok(snapshot) => unsafe { outputs.restore(config, snapshot, now_ms) },
             Err(problem) => problem.into(),
@@ -216,10 +218,10 @@ pub unsafe extern "C" fn tollgate_engine_restore_file(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         let outputs = Outputs { engine, restored, error, error_capacity };
         // SAFETY: NULL or readable, by the caller's promise.
-        let path = match unsafe { text(path, path_length) } {
+        let path = match unsafe { borrow_str(path, path_length) } {
             Ok(path) => path,
             Err(problem) => return problem.into(),
         };

@@ -5,7 +5,7 @@
 //!
 //! scripts/generate writes the comments on their fields, from src/stats.rs.
 
-use super::boundary::put;
+use super::boundary::write_output;
 use super::engine::tollgate_engine;
 use super::quota::TOLLGATE_NO_KEY_LIMIT;
 use super::status::{attempt, tollgate_status};
@@ -118,7 +118,7 @@ unsafe fn read<T>(
 ) -> tollgate_status {
     let read = |engine: &tollgate_engine| match read(&engine.0) {
         // SAFETY: this function's own contract.
-        Some(value) => tollgate_status::from_written(unsafe { put(output, value) }),
+        Some(value) => tollgate_status::from_written(unsafe { write_output(output, value) }),
         None => tollgate_status::Stale,
     };
     // SAFETY: this function's own contract.

@@ -1,6 +1,6 @@
 //! Status codes and their texts, and the versions of the library.
 
-use super::boundary::{give, guard, put, say, shared, Unreadable};
+use super::boundary::{borrow, catch_panic, into_raw, write_c_str, write_output, InputError};
 use crate::ConfigError;
 use std::fmt::Display;
 use std::os::raw::c_char;
@@ -35,12 +35,12 @@ pub enum tollgate_status {
     Damaged = 8,
 }
 
-impl From<Unreadable> for tollgate_status {
-    fn from(problem: Unreadable) -> Self {
+impl From<InputError> for tollgate_status {
+    fn from(problem: InputError) -> Self {
         match problem {
-            Unreadable::Null => Self::NullPointer,
-            Unreadable::NotUtf8 => Self::NotUtf8,
-            Unreadable::TooLong => Self::OutOfRange,
+            InputError::Null => Self::NullPointer,
+            InputError::NotUtf8 => Self::NotUtf8,
+            InputError::TooLong => Self::OutOfRange,
         }
     }
 }
@@ -69,7 +69,7 @@ impl tollgate_status {
         }
         match make() {
             // SAFETY: this function's own contract.
-            Ok(object) => Self::from_written(unsafe { put(output, give(object)) }),
+            Ok(object) => Self::from_written(unsafe { write_output(output, into_raw(object)) }),
             // SAFETY: this function's own contract.
             Err(refused) => unsafe { Self::OutOfRange.because(refused, error, capacity) },
         }
@@ -81,7 +81,7 @@ impl tollgate_status {
     /// `error` is NULL, or valid for writing `capacity` bytes.
     pub(super) unsafe fn because(self, why: impl Display, error: *mut c_char, capacity: usize) -> Self {
         // SAFETY: this function's own contract.
-        unsafe { say(error, capacity, &why.to_string()) };
+        unsafe { write_c_str(error, capacity, &why.to_string()) };
         self
     }
 }
@@ -89,14 +89,14 @@ impl tollgate_status {
 /// One call on an object that can fail: `NullPointer` for NULL, `Fault` after a panic.
 ///
 /// # Safety
-/// As for [`shared`], for as long as the call runs.
+/// As for [`borrow`], for as long as the call runs.
 pub(super) unsafe fn attempt<T>(
     object: *const T,
     call: impl FnOnce(&T) -> tollgate_status,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         // SAFETY: this function's own contract.
-        unsafe { shared(object) }.map_or(tollgate_status::NullPointer, call)
+        unsafe { borrow(object) }.map_or(tollgate_status::NullPointer, call)
     })
 }
 
@@ -109,7 +109,7 @@ pub(super) fn refused(field: &'static str, number: u32, range: &str) -> ConfigEr
 /// NULL.
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_status_text(status: i32) -> *const c_char {
-    guard(c"unknown status".as_ptr(), || {
+    catch_panic(c"unknown status".as_ptr(), || {
         match status {
             0 => c"ok",
             1 => c"a pointer that must not be NULL is NULL",
@@ -130,7 +130,7 @@ pub extern "C" fn tollgate_status_text(status: i32) -> *const c_char {
 /// header's.
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_abi_version() -> u32 {
-    guard(0, || TOLLGATE_ABI_VERSION)
+    catch_panic(0, || TOLLGATE_ABI_VERSION)
 }
 
 /// Returns the release of the library, such as "0.1.0". The text is static, terminated and never
@@ -138,5 +138,5 @@ pub extern "C" fn tollgate_abi_version() -> u32 {
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_version() -> *const c_char {
     const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "\0");
-    guard(c"".as_ptr(), || VERSION.as_ptr().cast())
+    catch_panic(c"".as_ptr(), || VERSION.as_ptr().cast())
 }

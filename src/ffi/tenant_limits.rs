@@ -1,6 +1,6 @@
 //! A limiter's default limits, those of single tenants, and what is left of them.
 
-use super::boundary::ask;
+use super::boundary::call_or;
 use super::key::tollgate_key;
 use super::limiter::tollgate_key_limiter;
 use super::status::{attempt, tollgate_status};
@@ -186,6 +186,8 @@ pub unsafe extern "C" fn tollgate_key_limiter_remaining(
 ) -> u64 {
     // SAFETY: NULL, live or readable, by the caller's promise.
     unsafe {
-        ask(limiter, u64::MAX, |limiter| tenant.read().map_or(u64::MAX, |tenant| limiter.0.remaining(tenant)))
+        call_or(limiter, u64::MAX, |limiter| {
+            tenant.read().map_or(u64::MAX, |tenant| limiter.0.remaining(tenant))
+        })
     }
 }

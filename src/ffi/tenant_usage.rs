@@ -1,6 +1,6 @@
 //! Lists a limiter's tenants, and reads where each stands against its limits.
 
-use super::boundary::put;
+use super::boundary::write_output;
 use super::key::{tollgate_bytes, tollgate_integer, tollgate_key};
 use super::limiter::tollgate_key_limiter;
 use super::status::{attempt, tollgate_status};
@@ -66,7 +66,9 @@ pub unsafe extern "C" fn tollgate_key_limiter_read_usage(
     // SAFETY: NULL, live, readable or writable, by the caller's promise.
     unsafe {
         attempt(limiter, |limiter| match tenant.read() {
-            Some(tenant) => tollgate_status::from_written(put(usage, limiter.0.usage(tenant).into())),
+            Some(tenant) => {
+                tollgate_status::from_written(write_output(usage, limiter.0.usage(tenant).into()))
+            }
             None => tollgate_status::NullPointer,
         })
     }

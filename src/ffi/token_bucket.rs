@@ -1,6 +1,6 @@
 //! Token buckets that take amounts and may owe.
 
-use super::boundary::{ask, guard, take};
+use super::boundary::{call_or, catch_panic, drop_raw};
 use super::status::tollgate_status;
 use crate::rate::{Charge, TokenBucket};
 use std::os::raw::c_char;
@@ -31,7 +31,7 @@ pub unsafe extern "C" fn tollgate_token_bucket_new(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         let make = || TokenBucket::full(per_second, capacity, now_ms).map(tollgate_token_bucket);
         // SAFETY: NULL or writable, by the caller's promise.
         unsafe { tollgate_status::from_making(make, bucket, error, error_capacity) }
@@ -42,7 +42,7 @@ pub unsafe extern "C" fn tollgate_token_bucket_new(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_token_bucket_free(bucket: *mut tollgate_token_bucket) {
     // SAFETY: the caller hands over what tollgate_token_bucket_new gave.
-    guard((), || unsafe { take(bucket) });
+    catch_panic((), || unsafe { drop_raw(bucket) });
 }
 
 /// Takes `amount`, whatever the level. Returns the milliseconds until the level is back at zero, or
@@ -56,7 +56,7 @@ pub unsafe extern "C" fn tollgate_token_bucket_charge(
     now_ms: u64,
 ) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(bucket, 0, |bucket| bucket.0.charge(amount, now_ms)) }
+    unsafe { call_or(bucket, 0, |bucket| bucket.0.charge(amount, now_ms)) }
 }
 
 /// Takes `amount` and returns 0, even if that brings the level below zero.
@@ -70,7 +70,7 @@ pub unsafe extern "C" fn tollgate_token_bucket_charge_strict(
     now_ms: u64,
 ) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(bucket, 0, |bucket| wait_ms(bucket.0.charge_strict(amount, now_ms))) }
+    unsafe { call_or(bucket, 0, |bucket| wait_ms(bucket.0.charge_strict(amount, now_ms))) }
 }
 
 /// Returns the level in tokens, or NaN for NULL. The level is at most the capacity, and below zero
@@ -81,5 +81,5 @@ pub unsafe extern "C" fn tollgate_token_bucket_tokens(
     now_ms: u64,
 ) -> f64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(bucket, f64::NAN, |bucket| bucket.0.tokens(now_ms)) }
+    unsafe { call_or(bucket, f64::NAN, |bucket| bucket.0.tokens(now_ms)) }
 }

@@ -1,6 +1,6 @@
 //! Rates over sample windows.
 
-use super::boundary::{ask, guard, take};
+use super::boundary::{call_or, catch_panic, drop_raw};
 use super::status::{refused, tollgate_status};
 use crate::rate::{Policy, WindowedRate};
 use std::os::raw::c_char;
@@ -46,7 +46,7 @@ pub unsafe extern "C" fn tollgate_windowed_rate_new(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    guard(tollgate_status::Fault, || {
+    catch_panic(tollgate_status::Fault, || {
         let make =
             || WindowedRate::new(self::policy(policy)?, samples, sample_ms).map(tollgate_windowed_rate);
         // SAFETY: NULL or writable, by the caller's promise.
@@ -58,7 +58,7 @@ pub unsafe extern "C" fn tollgate_windowed_rate_new(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_windowed_rate_free(rate: *mut tollgate_windowed_rate) {
     // SAFETY: the caller hands over what tollgate_windowed_rate_new gave.
-    guard((), || unsafe { take(rate) });
+    catch_panic((), || unsafe { drop_raw(rate) });
 }
 
 /// Counts `amount` events, bytes or whatever is measured. A sample holds at most 2^40 - 1. NULL
@@ -70,7 +70,7 @@ pub unsafe extern "C" fn tollgate_windowed_rate_record(
     now_ms: u64,
 ) {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(rate, (), |rate| rate.0.record(amount, now_ms)) }
+    unsafe { call_or(rate, (), |rate| rate.0.record(amount, now_ms)) }
 }
 
 /// Returns the rate per second, or NaN for NULL.
@@ -80,7 +80,7 @@ pub unsafe extern "C" fn tollgate_windowed_rate_per_second(
     now_ms: u64,
 ) -> f64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(rate, f64::NAN, |rate| rate.0.per_second(now_ms)) }
+    unsafe { call_or(rate, f64::NAN, |rate| rate.0.per_second(now_ms)) }
 }
 
 /// Returns the milliseconds over which tollgate_windowed_rate_per_second measures. That is at least
@@ -91,7 +91,7 @@ pub unsafe extern "C" fn tollgate_windowed_rate_window_ms(
     now_ms: u64,
 ) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(rate, 0, |rate| rate.0.window_ms(now_ms)) }
+    unsafe { call_or(rate, 0, |rate| rate.0.window_ms(now_ms)) }
 }
 
 /// Returns Kafka's throttle time in milliseconds, rounded, or 0 for NULL.
@@ -106,5 +106,5 @@ pub unsafe extern "C" fn tollgate_windowed_rate_throttle_ms(
     now_ms: u64,
 ) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(rate, 0, |rate| rate.0.throttle_ms(per_second_limit, now_ms)) }
+    unsafe { call_or(rate, 0, |rate| rate.0.throttle_ms(per_second_limit, now_ms)) }
 }

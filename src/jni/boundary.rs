@@ -1,15 +1,16 @@
-//! Catches panics, turns handles into references and refusals into Java exceptions. The methods of
-//! this folder do none of that themselves.
+//! The helpers that every native method uses at the boundary between Java and Rust. They catch
+//! panics, turn handles into references, turn errors into Java exceptions, and convert numbers.
 //!
-//! A handle is the address of a boxed object. [`give`] makes it, [`free`] frees it once.
-//! `NativeObject.java` keeps its owner reachable during every call and frees from a Cleaner, so no
-//! call can meet a freed handle.
+//! A *handle* is the address of a boxed Rust object, which Java keeps in a `long`. [`into_handle`]
+//! creates it, and [`drop_handle`] frees the object once. `NativeObject.java` keeps the handle's
+//! owner reachable during every call and frees it from a Cleaner, so no call can see a freed
+//! handle.
 //!
-//! Java has no unsigned numbers. IDs keep their bits. Times below 0 count as 0. Settings below 0
-//! are refused with the number that was given. Results that are too large for a Java number become
-//! the largest one.
+//! Java has no unsigned numbers. IDs keep their bits. Negative times count as 0. A negative setting
+//! is rejected, and the error shows the number that Java passed. A result that is too large for its
+//! Java type saturates.
 
-use crate::ffi::boundary::{self as ffi, guard};
+use crate::ffi::boundary::{self as ffi, catch_panic};
 use crate::rate::Charge;
 use crate::ConfigError;
 use jni::errors::{Error, ErrorPolicy};
@@ -21,90 +22,94 @@ use std::ffi::c_void;
 use std::fmt;
 use std::panic::{catch_unwind, resume_unwind, AssertUnwindSafe};
 
-/// A JNI environment or class that a method is given and does not use.
-pub(super) type Untouched = *mut c_void;
+/// The type of a JNI environment or class parameter that a native method does not use.
+pub(super) type Unused = *mut c_void;
 
-/// `Tollgate.STALE`, from a method that otherwise returns 0 or more.
+/// The result for a principal ID that is no longer valid, from a method that otherwise returns 0 or
+/// more. It equals `Tollgate.STALE` in Java.
 pub(super) const STALE: jlong = -1;
-/// `NativeEngine.FAULT`, from such a method after an internal error.
+/// The result after an internal error, from a method that cannot throw and otherwise returns 0 or
+/// more. It equals `NativeEngine.FAULT` in Java.
 pub(super) const FAULT: jlong = -2;
 
-/// Why a native method has no answer.
+/// The error of a native method, which is thrown as a Java exception. Each `String` is the
+/// exception's message.
 #[derive(Debug)]
-pub(super) enum Refused {
-    /// The caller's fault: IllegalArgumentException.
-    Argument(String),
-    /// A limit of the engine: IllegalStateException.
+pub(super) enum JavaException {
+    /// The Java caller passed an invalid argument. Throws `IllegalArgumentException`.
+    IllegalArgument(String),
+    /// The engine has reached one of its limits. Throws `IllegalStateException`.
     Full(String),
-    /// An object of this class was closed a moment ago: IllegalStateException.
+    /// The object, of the named Java class, has just been closed. Throws `IllegalStateException`.
     Closed(&'static str),
-    /// The system or the heap has no room for a snapshot or a key: OutOfMemoryError.
-    Memory(String),
-    /// A file or a snapshot that cannot be used: IOException.
+    /// Native memory or the Java heap cannot hold a snapshot or a key. Throws `OutOfMemoryError`.
+    OutOfMemory(String),
+    /// A file cannot be read or written, or a snapshot is invalid. Throws `IOException`.
     Io(String),
-    /// Ours: TollgateNativeException.
-    Defect(String),
+    /// A bug in Tollgate, or a failed JNI call. Throws `TollgateNativeException`.
+    Internal(String),
 }
 
-impl fmt::Display for Refused {
+impl fmt::Display for JavaException {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Closed(class) => write!(f, "this {class} is closed"),
-            Self::Argument(text)
+            Self::IllegalArgument(text)
             | Self::Full(text)
-            | Self::Memory(text)
+            | Self::OutOfMemory(text)
             | Self::Io(text)
-            | Self::Defect(text) => f.write_str(text),
+            | Self::Internal(text) => f.write_str(text),
         }
     }
 }
 
-impl std::error::Error for Refused {}
+impl std::error::Error for JavaException {}
 
-impl From<Error> for Refused {
+impl From<Error> for JavaException {
     fn from(error: Error) -> Self {
-        Self::Defect(format!("a JNI call failed: {error}"))
+        Self::Internal(format!("a JNI call failed: {error}"))
     }
 }
 
-impl From<ConfigError> for Refused {
+impl From<ConfigError> for JavaException {
     fn from(error: ConfigError) -> Self {
-        Self::Argument(error.to_string())
+        Self::IllegalArgument(error.to_string())
     }
 }
 
-/// Turns a refusal or a panic into a Java exception, unless one is pending already.
+/// The error policy that throws a [`JavaException`] or a panic as a Java exception, unless another
+/// exception is already pending.
 struct Throw;
 
 impl Throw {
-    fn raise(env: &mut Env<'_>, refused: &Refused) {
+    fn raise(env: &mut Env<'_>, exception: &JavaException) {
         if env.exception_check() {
             return;
         }
-        let name = match refused {
-            Refused::Argument(_) => jni_str!("java/lang/IllegalArgumentException"),
-            Refused::Full(_) | Refused::Closed(_) => jni_str!("java/lang/IllegalStateException"),
-            Refused::Memory(_) => jni_str!("java/lang/OutOfMemoryError"),
-            Refused::Io(_) => jni_str!("java/io/IOException"),
-            Refused::Defect(_) => jni_str!("io/tollgate/TollgateNativeException"),
+        let name = match exception {
+            JavaException::IllegalArgument(_) => jni_str!("java/lang/IllegalArgumentException"),
+            JavaException::Full(_) | JavaException::Closed(_) => jni_str!("java/lang/IllegalStateException"),
+            JavaException::OutOfMemory(_) => jni_str!("java/lang/OutOfMemoryError"),
+            JavaException::Io(_) => jni_str!("java/io/IOException"),
+            JavaException::Internal(_) => jni_str!("io/tollgate/TollgateNativeException"),
         };
-        let text = JNIString::from(refused.to_string());
-        // Given a name, `throw_new` would ask the thread's class loader, which can have another
-        // class of that name. It reports the thrown exception as an error, so there is nothing to
-        // check.
+        let text = JNIString::from(exception.to_string());
+        // Look the class up first. Given only a name, `throw_new` would ask the thread's class
+        // loader, which can have another class of that name. The result is ignored, because
+        // `throw_new` reports the exception that it throws as an error.
         let _ = env.find_class(name).and_then(|class| env.throw_new(class, text));
     }
 }
 
-impl<T: Default> ErrorPolicy<T, Refused> for Throw {
+impl<T: Default> ErrorPolicy<T, JavaException> for Throw {
     type Captures<'frame: 'method, 'method> = ();
 
     fn on_error<'frame: 'method, 'method>(
         env: &mut Env<'frame>,
         (): &mut (),
-        refused: Refused,
+        exception: JavaException,
     ) -> jni::errors::Result<T> {
-        Self::raise(env, &refused);
+        Self::raise(env, &exception);
         Ok(T::default())
     }
 
@@ -118,114 +123,129 @@ impl<T: Default> ErrorPolicy<T, Refused> for Throw {
             (_, Some(text)) => text.clone(),
             _ => "no text".to_owned(),
         };
-        // Dropping the payload could panic again. So it leaks.
+        // Leak the payload: dropping it could panic again.
         std::mem::forget(payload);
         Self::raise(
             env,
-            &Refused::Defect(format!("internal error of the native engine ({what}): please report it")),
+            &JavaException::Internal(format!(
+                "internal error of the native engine ({what}): please report it"
+            )),
         );
         Ok(T::default())
     }
 }
 
-/// Makes a call that may throw.
-pub(super) fn cold<'frame, T: Default>(
+/// Runs `call` with a JNI [`Env`] and returns its value. If `call` fails or panics, throws a Java
+/// exception and returns `T::default()`, which Java never sees.
+pub(super) fn call_with_env<'frame, T: Default>(
     env: &mut EnvUnowned<'frame>,
-    call: impl FnOnce(&mut Env<'frame>) -> Result<T, Refused>,
+    call: impl FnOnce(&mut Env<'frame>) -> Result<T, JavaException>,
 ) -> T {
     env.with_env(call).resolve::<Throw>()
 }
 
-/// Like [`cold`], but sets up an [`Env`] only to throw. That takes longer than a look-up.
+/// Runs `call` and throws like [`call_with_env`], but sets up an [`Env`] only if there is something
+/// to throw. Frequent calls use this, because that setup takes longer than a key's lookup.
 #[inline(always)]
-pub(super) fn warm<T: Default>(
+pub(super) fn call_lazy_env<T: Default>(
     env: &mut EnvUnowned<'_>,
-    call: impl FnOnce(&EnvUnowned<'_>) -> Result<T, Refused>,
+    call: impl FnOnce(&EnvUnowned<'_>) -> Result<T, JavaException>,
 ) -> T {
     match catch_unwind(AssertUnwindSafe(|| call(env))) {
         Ok(Ok(answer)) => answer,
-        Ok(Err(refused)) => cold(env, |_| Err(refused)),
-        Err(panic) => cold(env, |_| resume_unwind(panic)),
+        Ok(Err(exception)) => call_with_env(env, |_| Err(exception)),
+        Err(panic) => call_with_env(env, |_| resume_unwind(panic)),
     }
 }
 
-/// Gives an object to Java as a handle, until [`free`].
-pub(super) fn give<T>(object: T) -> jlong {
-    ffi::give(object) as jlong
+/// Moves `object` to the heap and returns its handle. Java owns the object until it passes the
+/// handle to [`drop_handle`].
+pub(super) fn into_handle<T>(object: T) -> jlong {
+    ffi::into_raw(object) as jlong
 }
 
-/// Takes an object back and drops it; 0 does nothing.
+/// Drops the object that `handle` refers to, and catches any panic. Does nothing for 0.
 ///
 /// # Safety
-/// `handle` is 0, or came from [`give`] with this very `T`, was not freed yet, and nobody uses it
-/// any more.
-pub(super) unsafe fn free<T>(handle: jlong) {
-    guard((), || {
+/// `handle` is 0, or came from [`into_handle`] with the same `T`, was not dropped yet, and nobody
+/// uses it any more.
+pub(super) unsafe fn drop_handle<T>(handle: jlong) {
+    catch_panic((), || {
         // SAFETY: this function's own contract.
-        unsafe { ffi::take(handle as *mut T) };
+        unsafe { ffi::drop_raw(handle as *mut T) };
     });
 }
 
-/// The object behind a handle; `None` for 0.
+/// Returns the object that `handle` refers to, or `None` for 0.
 ///
 /// # Safety
-/// `handle` is 0, or came from [`give`] with this very `T` and was not freed.
+/// `handle` is 0, or came from [`into_handle`] with the same `T` and was not dropped.
 #[inline(always)]
-pub(super) unsafe fn behind<'a, T: Sync>(handle: jlong) -> Option<&'a T> {
+pub(super) unsafe fn borrow_handle<'a, T: Sync>(handle: jlong) -> Option<&'a T> {
     // SAFETY: by this function's contract a handle that is not 0 is the address of a live T, which
     // is Sync.
-    unsafe { ffi::shared(handle as *const T) }
+    unsafe { ffi::borrow(handle as *const T) }
 }
 
-/// Like [`behind`], for methods that may throw.
+/// Returns the object that `handle` refers to, or an internal error for 0. Methods that may throw
+/// use this.
 ///
 /// # Safety
-/// As for [`behind`].
-pub(super) unsafe fn behind_or_defect<'a, T: Sync>(handle: jlong) -> Result<&'a T, Refused> {
+/// `handle` meets the contract of [`borrow_handle`].
+pub(super) unsafe fn try_borrow_handle<'a, T: Sync>(handle: jlong) -> Result<&'a T, JavaException> {
     // SAFETY: this function's own contract.
-    unsafe { behind(handle) }.ok_or_else(|| Refused::Defect("a native object's handle is 0".to_owned()))
+    unsafe { borrow_handle(handle) }
+        .ok_or_else(|| JavaException::Internal("a native object's handle is 0".to_owned()))
 }
 
-/// Makes a call that must not throw. Returns `on_fault` for a null handle and after a panic.
+/// Runs `call` on the object that `handle` refers to, and returns its value. Never throws and needs
+/// no JNI environment: returns `on_fault` if the handle is 0 or `call` panics.
 ///
 /// # Safety
-/// As for [`behind`].
+/// `handle` meets the contract of [`borrow_handle`].
 #[inline(always)]
-pub(super) unsafe fn hot<T: Sync, R: Copy>(handle: jlong, on_fault: R, call: impl FnOnce(&T) -> R) -> R {
+pub(super) unsafe fn call_no_throw<T: Sync, R: Copy>(
+    handle: jlong,
+    on_fault: R,
+    call: impl FnOnce(&T) -> R,
+) -> R {
     // SAFETY: this function's own contract.
-    unsafe { ffi::ask(handle as *const T, on_fault, call) }
+    unsafe { ffi::call_or(handle as *const T, on_fault, call) }
 }
 
-/// The engine was given 0 for a negative number. This puts the number that Java gave into the
-/// error.
-pub(super) fn as_given(mut error: ConfigError, given: &[(&str, jlong)]) -> ConfigError {
+/// Returns `error` with the negative number that Java passed for the rejected setting, in place of
+/// the 0 that the engine saw. `given` lists the name and the Java value of each setting.
+pub(super) fn with_original_value(mut error: ConfigError, given: &[(&str, jlong)]) -> ConfigError {
     if let Some((_, value)) = given.iter().find(|(field, value)| *field == error.field && *value < 0) {
         error.value = value.to_string();
     }
     error
 }
 
-/// Milliseconds. A time below 0 would be read as the far future, so it counts as 0.
+/// Converts a Java time in milliseconds. A negative time becomes 0, because a plain cast would put
+/// it in the far future.
 #[inline(always)]
-pub(super) fn time(now_ms: jlong) -> u64 {
+pub(super) fn to_time_ms(now_ms: jlong) -> u64 {
     now_ms.max(0) as u64
 }
 
-/// Events, messages or entries. The Java side has refused negative ones.
+/// Converts a Java amount, such as a number of events, keys or bytes. A negative amount becomes 0.
 #[inline(always)]
-pub(super) fn amount(value: jlong) -> u64 {
+pub(super) fn to_amount(value: jlong) -> u64 {
     value.max(0) as u64
 }
 
-/// 0 if it was taken, otherwise the milliseconds to wait.
-pub(super) fn wait(charge: Charge) -> jlong {
+/// Converts the result of charging a token bucket for Java: 0 if the tokens were taken, and
+/// otherwise the milliseconds to wait.
+pub(super) fn to_wait_ms(charge: Charge) -> jlong {
     match charge {
         Charge::Taken => 0,
-        Charge::Refused { wait_ms } => count(wait_ms),
+        Charge::Refused { wait_ms } => to_jlong(wait_ms),
     }
 }
 
-pub(super) fn count(value: u64) -> jlong {
+/// Converts an unsigned result for Java, saturating at `Long.MAX_VALUE`.
+pub(super) fn to_jlong(value: u64) -> jlong {
     jlong::try_from(value).unwrap_or(jlong::MAX)
 }
 
@@ -235,11 +255,11 @@ mod tests {
 
     #[test]
     fn times_below_zero_count_as_zero() {
-        assert_eq!((time(-1), time(i64::MIN), time(5)), (0, 0, 5));
+        assert_eq!((to_time_ms(-1), to_time_ms(i64::MIN), to_time_ms(5)), (0, 0, 5));
     }
 
     #[test]
     fn counts_beyond_java_saturate() {
-        assert_eq!((count(u64::MAX), count(7)), (i64::MAX, 7));
+        assert_eq!((to_jlong(u64::MAX), to_jlong(7)), (i64::MAX, 7));
     }
 }

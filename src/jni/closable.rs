@@ -4,7 +4,7 @@
 //! from there, and `close` empties the cell. So the object's memory goes with the last call that is
 //! under way, and that call ends as usual.
 
-use super::boundary::{behind_or_defect, give, hot, Refused};
+use super::boundary::{call_no_throw, into_handle, try_borrow_handle, JavaException};
 use crate::sync::{Guard, Swap};
 use crate::Engine;
 use jni::sys::jlong;
@@ -23,15 +23,15 @@ impl<T> Deref for Open<T> {
     }
 }
 
-pub(super) fn give_engine(engine: Engine) -> jlong {
-    give(Closable::new(Some(engine)))
+pub(super) fn engine_into_handle(engine: Engine) -> jlong {
+    into_handle(Closable::new(Some(engine)))
 }
 
 /// The engine behind a handle, for methods that may throw.
 ///
 /// # Safety
-/// `handle` is 0, or came from [`give_engine`] and was not freed.
-pub(super) unsafe fn open(handle: jlong) -> Result<Open<Engine>, Refused> {
+/// `handle` is 0, or came from [`engine_into_handle`] and was not freed.
+pub(super) unsafe fn open(handle: jlong) -> Result<Open<Engine>, JavaException> {
     // SAFETY: this function's own contract.
     unsafe { open_as(handle, "Tollgate") }
 }
@@ -39,23 +39,29 @@ pub(super) unsafe fn open(handle: jlong) -> Result<Open<Engine>, Refused> {
 /// Like [`open`], for an object of the Java class `class`.
 ///
 /// # Safety
-/// `handle` is 0, or came from [`give`] with a `Closable<T>` and was not freed.
+/// `handle` is 0, or came from [`into_handle`] with a `Closable<T>` and was not freed.
 #[inline(always)]
-pub(super) unsafe fn open_as<T: Send + Sync>(handle: jlong, class: &'static str) -> Result<Open<T>, Refused> {
+pub(super) unsafe fn open_as<T: Send + Sync>(
+    handle: jlong,
+    class: &'static str,
+) -> Result<Open<T>, JavaException> {
     // SAFETY: this function's own contract.
-    let loaded = unsafe { behind_or_defect::<Closable<T>>(handle) }?.load();
+    let loaded = unsafe { try_borrow_handle::<Closable<T>>(handle) }?.load();
     if loaded.is_none() {
-        return Err(Refused::Closed(class));
+        return Err(JavaException::Closed(class));
     }
     Ok(Open(loaded))
 }
 
-/// Makes a call that must not throw. Returns `on_fault` like [`hot`], and for a closed engine.
+/// Runs `call` on the engine like [`call_no_throw`]. Also returns `on_fault` if the engine is
+/// closed.
 ///
 /// # Safety
 /// As for [`open`].
 #[inline(always)]
 pub(super) unsafe fn if_open<R: Copy>(handle: jlong, on_fault: R, call: impl FnOnce(&Engine) -> R) -> R {
     // SAFETY: this function's own contract.
-    unsafe { hot(handle, on_fault, |cell: &Closable| cell.load().as_deref().map_or(on_fault, call)) }
+    unsafe {
+        call_no_throw(handle, on_fault, |cell: &Closable| cell.load().as_deref().map_or(on_fault, call))
+    }
 }

@@ -2,7 +2,10 @@
 //!
 //! `TollgateConfig.java` creates a native config for one call, and frees it after that call.
 
-use super::boundary::{amount, as_given, behind_or_defect, cold, count, free, give, Refused, Untouched};
+use super::boundary::{
+    call_with_env, drop_handle, into_handle, to_amount, to_jlong, try_borrow_handle, with_original_value,
+    JavaException, Unused,
+};
 use super::quota::key_limit;
 use crate::{Config, Limiter, Quota};
 use jni::objects::{JClass, JLongArray};
@@ -23,11 +26,11 @@ mod given {
 }
 
 /// The constants of `io.tollgate.Limiter`, in their order.
-fn limiter(ordinal: jint) -> Result<Limiter, Refused> {
+fn limiter(ordinal: jint) -> Result<Limiter, JavaException> {
     match ordinal {
         0 => Ok(Limiter::TokenBucket),
         1 => Ok(Limiter::Windowed),
-        other => Err(Refused::Defect(format!("there is no limiter {other}"))),
+        other => Err(JavaException::Internal(format!("there is no limiter {other}"))),
     }
 }
 
@@ -48,7 +51,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_createConfig<'frame>(
     max_memory_bytes: jlong,
     seed: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         let is_given = |bit| given & bit != 0;
         let mut builder =
             Config::builder().seed(seed as u64).monotonic_clock(is_given(given::MONOTONIC_CLOCK));
@@ -86,15 +89,15 @@ extern "system" fn Java_io_tollgate_NativeEngine_createConfig<'frame>(
             ("max_principals", max_principals.into()),
             ("max_memory_bytes", max_memory_bytes),
         ];
-        let config = builder.build().map_err(|error| as_given(error, &given))?;
-        Ok(give(config))
+        let config = builder.build().map_err(|error| with_original_value(error, &given))?;
+        Ok(into_handle(config))
     })
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_freeConfig(_: Untouched, _: Untouched, config: jlong) {
+extern "system" fn Java_io_tollgate_NativeEngine_freeConfig(_: Unused, _: Unused, config: jlong) {
     // SAFETY: 0, or from `createConfig`, and its one call has ended.
-    unsafe { free::<Config>(config) };
+    unsafe { drop_handle::<Config>(config) };
 }
 
 /// Writes the whole numbers in the order of the components of `FilterSize`. Returns the
@@ -107,12 +110,12 @@ extern "system" fn Java_io_tollgate_NativeEngine_sizeOfFilter<'frame>(
     keys: jlong,
     counts: JLongArray<'frame>,
 ) -> jdouble {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see the top of this file.
-        let config: &Config = unsafe { behind_or_defect(config) }?;
-        let size = config.size_of_filter(amount(keys));
+        let config: &Config = unsafe { try_borrow_handle(config) }?;
+        let size = config.size_of_filter(to_amount(keys));
         let numbers = [size.layer_pids, size.layer_bits, size.layer_bytes, size.layers, size.bytes];
-        counts.set_region(env, 0, &numbers.map(count))?;
+        counts.set_region(env, 0, &numbers.map(to_jlong))?;
         Ok(size.false_positive_rate)
     })
 }

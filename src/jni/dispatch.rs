@@ -1,6 +1,8 @@
 //! The native methods of `io.tollgate.DispatchEstimator`.
 
-use super::boundary::{amount, behind_or_defect, cold, free, give, hot, Untouched};
+use super::boundary::{
+    call_no_throw, call_with_env, drop_handle, into_handle, to_amount, try_borrow_handle, Unused,
+};
 use crate::DispatchEstimator;
 use jni::objects::{JClass, JString};
 use jni::sys::{jboolean, jdouble, jint, jlong};
@@ -12,7 +14,7 @@ extern "system" fn Java_io_tollgate_DispatchEstimator_make<'frame>(
     _: JClass<'frame>,
     precise: jboolean,
 ) -> jlong {
-    cold(&mut env, |_| Ok(give(DispatchEstimator::new(precise))))
+    call_with_env(&mut env, |_| Ok(into_handle(DispatchEstimator::new(precise))))
 }
 
 #[unsafe(no_mangle)]
@@ -22,54 +24,54 @@ extern "system" fn Java_io_tollgate_DispatchEstimator_makeStartingAt<'frame>(
     precise: jboolean,
     messages_per_entry: jdouble,
 ) -> jlong {
-    cold(&mut env, |_| Ok(give(DispatchEstimator::starting_at(precise, messages_per_entry)?)))
+    call_with_env(&mut env, |_| Ok(into_handle(DispatchEstimator::starting_at(precise, messages_per_entry)?)))
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_DispatchEstimator_free(_: Untouched, _: Untouched, handle: jlong) {
+extern "system" fn Java_io_tollgate_DispatchEstimator_free(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0, or from `make` or `makeStartingAt`, and the Cleaner that calls this runs once,
     // when no call can be under way.
-    unsafe { free::<DispatchEstimator>(handle) };
+    unsafe { drop_handle::<DispatchEstimator>(handle) };
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_DispatchEstimator_recordPush(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     messages: jlong,
     entries: jlong,
 ) {
-    let push = |estimator: &DispatchEstimator| estimator.record_push(amount(messages), amount(entries));
+    let push = |estimator: &DispatchEstimator| estimator.record_push(to_amount(messages), to_amount(entries));
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, (), push) };
+    unsafe { call_no_throw(handle, (), push) };
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_DispatchEstimator_average(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
 ) -> jdouble {
     let average = |estimator: &DispatchEstimator| estimator.average().unwrap_or(f64::NAN);
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, f64::NAN, average) }
+    unsafe { call_no_throw(handle, f64::NAN, average) }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_DispatchEstimator_isPrecise(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
 ) -> jboolean {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, false, DispatchEstimator::is_precise) }
+    unsafe { call_no_throw(handle, false, DispatchEstimator::is_precise) }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_DispatchEstimator_entriesToRead(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     permits: jlong,
     read_batch_size: jint,
@@ -78,7 +80,7 @@ extern "system" fn Java_io_tollgate_DispatchEstimator_entriesToRead(
     // At most the read batch, which is a jint.
     let entries = |estimator: &DispatchEstimator| estimator.entries_to_read(permits, batch) as jint;
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, 0, entries) }
+    unsafe { call_no_throw(handle, 0, entries) }
 }
 
 #[unsafe(no_mangle)]
@@ -87,9 +89,9 @@ extern "system" fn Java_io_tollgate_DispatchEstimator_toJson<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> JString<'frame> {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let estimator: &DispatchEstimator = unsafe { behind_or_defect(handle) }?;
+        let estimator: &DispatchEstimator = unsafe { try_borrow_handle(handle) }?;
         Ok(JString::from_str(env, estimator.to_json())?)
     })
 }

@@ -1,7 +1,10 @@
 //! The native methods of `io.tollgate.NativeEngine` for the engine, its principals and single keys.
 
-use super::boundary::{amount, behind_or_defect, cold, count, free, hot, time, Untouched, FAULT, STALE};
-use super::closable::{give_engine, if_open, open, Closable};
+use super::boundary::{
+    call_no_throw, call_with_env, drop_handle, to_amount, to_jlong, to_time_ms, try_borrow_handle, Unused,
+    FAULT, STALE,
+};
+use super::closable::{engine_into_handle, if_open, open, Closable};
 use crate::decision::KIND_FAULT;
 use crate::{Config, Engine, PrincipalId};
 use jni::objects::{JByteArray, JClass, JObject, JObjectArray, JString};
@@ -15,7 +18,7 @@ const ABI_VERSION: jint = 6;
 // `Tollgate.OVERFLOW`.
 const _: () = assert!(PrincipalId::OVERFLOW.raw() as jint == -1);
 
-/// Makes a hot call that answers with a packed word.
+/// Makes a call that must not throw, and returns its decision packed into a word.
 ///
 /// # Safety
 /// As for [`open`].
@@ -31,7 +34,7 @@ pub(super) fn principal(raw: jint) -> PrincipalId {
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_abiVersion(_: Untouched, _: Untouched) -> jint {
+extern "system" fn Java_io_tollgate_NativeEngine_abiVersion(_: Unused, _: Unused) -> jint {
     ABI_VERSION
 }
 
@@ -41,43 +44,43 @@ extern "system" fn Java_io_tollgate_NativeEngine_create<'frame>(
     _: JClass<'frame>,
     config: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/config.rs.
-        let config: &Config = unsafe { behind_or_defect(config) }?;
-        Ok(give_engine(Engine::new(config.clone())))
+        let config: &Config = unsafe { try_borrow_handle(config) }?;
+        Ok(engine_into_handle(Engine::new(config.clone())))
     })
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_free(_: Untouched, _: Untouched, handle: jlong) {
+extern "system" fn Java_io_tollgate_NativeEngine_free(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0, or from `create` or a restore, and the Cleaner that calls this runs once, when no
     // call can be under way.
-    unsafe { free::<Closable>(handle) };
+    unsafe { drop_handle::<Closable>(handle) };
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_close(_: Untouched, _: Untouched, handle: jlong) {
+extern "system" fn Java_io_tollgate_NativeEngine_close(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, (), |cell: &Closable| cell.store(None)) };
+    unsafe { call_no_throw(handle, (), |cell: &Closable| cell.store(None)) };
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_track(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     id: jint,
     pid: jlong,
     now_ms: jlong,
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { packed(handle, |engine| engine.track(principal(id), pid as u64, time(now_ms)).pack()) }
+    unsafe { packed(handle, |engine| engine.track(principal(id), pid as u64, to_time_ms(now_ms)).pack()) }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_trackExpecting(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     id: jint,
     pid: jlong,
@@ -87,15 +90,17 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackExpecting(
     // SAFETY: 0 or live; see src/jni/boundary.rs.
     unsafe {
         packed(handle, |engine| {
-            engine.track_expecting(principal(id), pid as u64, amount(per_window), time(now_ms)).pack()
+            engine
+                .track_expecting(principal(id), pid as u64, to_amount(per_window), to_time_ms(now_ms))
+                .pack()
         })
     }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_trackFrom(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     id: jint,
     source: jlong,
@@ -105,35 +110,35 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackFrom(
     // SAFETY: 0 or live; see src/jni/boundary.rs.
     unsafe {
         packed(handle, |engine| {
-            engine.track_from(principal(id), source as u64, pid as u64, time(now_ms)).pack()
+            engine.track_from(principal(id), source as u64, pid as u64, to_time_ms(now_ms)).pack()
         })
     }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_touch(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     id: jint,
     pid: jlong,
     now_ms: jlong,
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { packed(handle, |engine| engine.touch(principal(id), pid as u64, time(now_ms)).pack()) }
+    unsafe { packed(handle, |engine| engine.touch(principal(id), pid as u64, to_time_ms(now_ms)).pack()) }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_remember(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     id: jint,
     pid: jlong,
     now_ms: jlong,
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { packed(handle, |engine| engine.remember(principal(id), pid as u64, time(now_ms)).pack()) }
+    unsafe { packed(handle, |engine| engine.remember(principal(id), pid as u64, to_time_ms(now_ms)).pack()) }
 }
 
 #[unsafe(no_mangle)]
@@ -145,10 +150,10 @@ extern "system" fn Java_io_tollgate_NativeEngine_forget<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jboolean {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        Ok(engine.forget(principal(id), key as u64, time(now_ms)))
+        Ok(engine.forget(principal(id), key as u64, to_time_ms(now_ms)))
     })
 }
 
@@ -164,56 +169,57 @@ extern "system" fn Java_io_tollgate_NativeEngine_refusal<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jint {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let source = has_source.then_some(source as u64);
-        let refusal = engine.refusal(principal(id), source, key as u64, time(now_ms));
+        let refusal = engine.refusal(principal(id), source, key as u64, to_time_ms(now_ms));
         Ok(refusal.map_or(0, |refusal| refusal as jint))
     })
 }
 
-/// Makes a hot call that answers with milliseconds, [`STALE`] or [`FAULT`].
+/// Makes a call that must not throw, and returns milliseconds, [`STALE`] or [`FAULT`].
 ///
 /// # Safety
 /// As for [`open`].
 unsafe fn wait(handle: jlong, call: impl FnOnce(&Engine) -> Option<u64>) -> jlong {
     // SAFETY: this function's own contract.
-    unsafe { if_open(handle, FAULT, |engine| call(engine).map_or(STALE, count)) }
+    unsafe { if_open(handle, FAULT, |engine| call(engine).map_or(STALE, to_jlong)) }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_waitMs(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     id: jint,
     ahead: jint,
     now_ms: jlong,
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { wait(handle, |engine| engine.wait_ms(principal(id), ahead as u32, time(now_ms))) }
+    unsafe { wait(handle, |engine| engine.wait_ms(principal(id), ahead as u32, to_time_ms(now_ms))) }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_waitMsFrom(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     id: jint,
     source: jlong,
     ahead: jint,
     now_ms: jlong,
 ) -> jlong {
-    let ask = |engine: &Engine| engine.wait_ms_from(principal(id), source as u64, ahead as u32, time(now_ms));
+    let ask =
+        |engine: &Engine| engine.wait_ms_from(principal(id), source as u64, ahead as u32, to_time_ms(now_ms));
     // SAFETY: 0 or live; see src/jni/boundary.rs.
     unsafe { wait(handle, ask) }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_contains(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     id: jint,
     pid: jlong,
@@ -221,14 +227,16 @@ extern "system" fn Java_io_tollgate_NativeEngine_contains(
 ) -> jboolean {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
     unsafe {
-        if_open(handle, false, |engine: &Engine| engine.contains(principal(id), pid as u64, time(now_ms)))
+        if_open(handle, false, |engine: &Engine| {
+            engine.contains(principal(id), pid as u64, to_time_ms(now_ms))
+        })
     }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_isLive(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     id: jint,
 ) -> jboolean {
@@ -244,11 +252,11 @@ extern "system" fn Java_io_tollgate_NativeEngine_intern<'frame>(
     name: JString<'frame>,
     now_ms: jlong,
 ) -> jint {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let name = name.try_to_string(env)?;
-        Ok(engine.intern(&name, time(now_ms)).raw() as jint)
+        Ok(engine.intern(&name, to_time_ms(now_ms)).raw() as jint)
     })
 }
 
@@ -259,7 +267,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_keyOf<'frame>(
     handle: jlong,
     bytes: JByteArray<'frame>,
 ) -> jlong {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let bytes = env.convert_byte_array(&bytes)?;
@@ -274,7 +282,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_name<'frame>(
     handle: jlong,
     id: jint,
 ) -> JString<'frame> {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         match engine.name(principal(id)) {
@@ -291,10 +299,10 @@ extern "system" fn Java_io_tollgate_NativeEngine_sweep<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) -> jint {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        Ok(jint::try_from(engine.sweep(time(now_ms)).principals).unwrap_or(jint::MAX))
+        Ok(jint::try_from(engine.sweep(to_time_ms(now_ms)).principals).unwrap_or(jint::MAX))
     })
 }
 
@@ -304,7 +312,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_principals<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> JObject<'frame> {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let mut names = Vec::new();

@@ -1,6 +1,8 @@
 //! The native methods of `io.tollgate.Gcra`.
 
-use super::boundary::{cold, free, give, hot, time, wait, Untouched};
+use super::boundary::{
+    call_no_throw, call_with_env, drop_handle, into_handle, to_time_ms, to_wait_ms, Unused,
+};
 use crate::rate::{Gcra, Refill};
 use jni::objects::JClass;
 use jni::sys::{jdouble, jlong};
@@ -14,36 +16,33 @@ extern "system" fn Java_io_tollgate_Gcra_make<'frame>(
     capacity: jdouble,
     now_ms: jlong,
 ) -> jlong {
-    cold(&mut env, |_| Ok(give(Gcra::full(Refill::per_hour(per_hour, capacity)?, time(now_ms)))))
+    call_with_env(&mut env, |_| {
+        Ok(into_handle(Gcra::full(Refill::per_hour(per_hour, capacity)?, to_time_ms(now_ms))))
+    })
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_Gcra_free(_: Untouched, _: Untouched, handle: jlong) {
+extern "system" fn Java_io_tollgate_Gcra_free(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0, or from `make`, and the Cleaner that calls this runs once, when no call can be
     // under way.
-    unsafe { free::<Gcra>(handle) };
+    unsafe { drop_handle::<Gcra>(handle) };
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_Gcra_charge(
-    _: Untouched,
-    _: Untouched,
-    handle: jlong,
-    now_ms: jlong,
-) -> jlong {
+extern "system" fn Java_io_tollgate_Gcra_charge(_: Unused, _: Unused, handle: jlong, now_ms: jlong) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, 0, |bucket: &Gcra| wait(bucket.charge(time(now_ms)))) }
+    unsafe { call_no_throw(handle, 0, |bucket: &Gcra| to_wait_ms(bucket.charge(to_time_ms(now_ms)))) }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_Gcra_tokens(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     now_ms: jlong,
 ) -> jdouble {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, f64::NAN, |bucket: &Gcra| bucket.tokens(time(now_ms))) }
+    unsafe { call_no_throw(handle, f64::NAN, |bucket: &Gcra| bucket.tokens(to_time_ms(now_ms))) }
 }
 
 #[cfg(test)]

@@ -3,11 +3,11 @@
 //! They copy keys and decisions through the stack. A critical section would save the copies, but it
 //! holds up the garbage collector, and the engine may wait for memory.
 
-use super::boundary::{cold, time, Refused};
+use super::boundary::{call_with_env, to_time_ms, JavaException};
 use super::closable::open;
 use super::engine::principal;
 use crate::decision::KIND_FAULT;
-use crate::ffi::boundary::guard;
+use crate::ffi::boundary::catch_panic;
 use crate::{Decision, Engine};
 use jni::objects::{JClass, JLongArray};
 use jni::sys::{jint, jlong};
@@ -32,7 +32,7 @@ fn decide(engine: Option<&Engine>, words: &mut [jlong], track: impl Fn(&Engine, 
         }
     };
     let is_decided = engine.is_some_and(|engine| {
-        guard(false, || {
+        catch_panic(false, || {
             replace(engine);
             true
         })
@@ -50,7 +50,7 @@ fn in_chunks(
     decisions: &JLongArray<'_>,
     range: Range<jint>,
     replace: impl Fn(&mut [jlong]),
-) -> Result<(), Refused> {
+) -> Result<(), JavaException> {
     let end = range.end;
     let mut buffer = [0; CHUNK];
     for start in range.step_by(CHUNK) {
@@ -76,9 +76,9 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackMany<'frame>(
     decisions: JLongArray<'frame>,
 ) {
     let track = |engine: &Engine, keys: &[u64], answers: &mut [Decision]| {
-        engine.track_many(principal(id), keys, time(now_ms), answers);
+        engine.track_many(principal(id), keys, to_time_ms(now_ms), answers);
     };
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = (handle != 0).then(|| unsafe { open(handle) }).transpose()?;
         in_chunks(env, &keys, &decisions, start..end, |words| decide(engine.as_deref(), words, track))
@@ -99,9 +99,9 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackManyFrom<'frame>(
     decisions: JLongArray<'frame>,
 ) {
     let track = |engine: &Engine, keys: &[u64], answers: &mut [Decision]| {
-        engine.track_many_from(principal(id), source as u64, keys, time(now_ms), answers);
+        engine.track_many_from(principal(id), source as u64, keys, to_time_ms(now_ms), answers);
     };
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = (handle != 0).then(|| unsafe { open(handle) }).transpose()?;
         in_chunks(env, &keys, &decisions, start..end, |words| decide(engine.as_deref(), words, track))

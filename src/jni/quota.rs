@@ -1,6 +1,6 @@
 //! The native methods of `io.tollgate.NativeEngine` for quotas and key limits.
 
-use super::boundary::{cold, count, time, Refused, STALE};
+use super::boundary::{call_with_env, to_jlong, to_time_ms, JavaException, STALE};
 use super::closable::open;
 use super::engine::principal;
 use crate::Quota;
@@ -11,11 +11,11 @@ use jni::EnvUnowned;
 /// `Tollgate.NO_KEY_LIMIT`.
 const NO_KEY_LIMIT: jlong = jlong::MAX;
 
-pub(super) fn key_limit(keys: jlong) -> Result<Option<u64>, Refused> {
+pub(super) fn key_limit(keys: jlong) -> Result<Option<u64>, JavaException> {
     match keys {
         NO_KEY_LIMIT => Ok(None),
         0.. => Ok(Some(keys as u64)),
-        _ => Err(Refused::Argument(format!("key_limit = {keys}: must be 0 or more"))),
+        _ => Err(JavaException::IllegalArgument(format!("key_limit = {keys}: must be 0 or more"))),
     }
 }
 
@@ -29,12 +29,14 @@ extern "system" fn Java_io_tollgate_NativeEngine_setQuota<'frame>(
     burst: jdouble,
     now_ms: jlong,
 ) {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let quota = Quota::per_hour(per_hour, burst)?;
         let name = name.try_to_string(env)?;
-        engine.set_quota(&name, Some(quota), time(now_ms)).map_err(|full| Refused::Full(full.to_string()))
+        engine
+            .set_quota(&name, Some(quota), to_time_ms(now_ms))
+            .map_err(|full| JavaException::Full(full.to_string()))
     });
 }
 
@@ -46,11 +48,13 @@ extern "system" fn Java_io_tollgate_NativeEngine_setUnlimited<'frame>(
     name: JString<'frame>,
     now_ms: jlong,
 ) {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let name = name.try_to_string(env)?;
-        engine.set_quota(&name, None, time(now_ms)).map_err(|full| Refused::Full(full.to_string()))
+        engine
+            .set_quota(&name, None, to_time_ms(now_ms))
+            .map_err(|full| JavaException::Full(full.to_string()))
     });
 }
 
@@ -62,11 +66,11 @@ extern "system" fn Java_io_tollgate_NativeEngine_clearQuota<'frame>(
     name: JString<'frame>,
     now_ms: jlong,
 ) {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let name = name.try_to_string(env)?;
-        engine.clear_quota(&name, time(now_ms));
+        engine.clear_quota(&name, to_time_ms(now_ms));
         Ok(())
     });
 }
@@ -80,10 +84,10 @@ extern "system" fn Java_io_tollgate_NativeEngine_setDefaultQuota<'frame>(
     burst: jdouble,
     now_ms: jlong,
 ) {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        engine.set_default_quota(Some(Quota::per_hour(per_hour, burst)?), time(now_ms));
+        engine.set_default_quota(Some(Quota::per_hour(per_hour, burst)?), to_time_ms(now_ms));
         Ok(())
     });
 }
@@ -95,10 +99,10 @@ extern "system" fn Java_io_tollgate_NativeEngine_clearDefaultQuota<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        engine.set_default_quota(None, time(now_ms));
+        engine.set_default_quota(None, to_time_ms(now_ms));
         Ok(())
     });
 }
@@ -112,12 +116,14 @@ extern "system" fn Java_io_tollgate_NativeEngine_setKeyLimit<'frame>(
     keys: jlong,
     now_ms: jlong,
 ) {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let limit = key_limit(keys)?;
         let name = name.try_to_string(env)?;
-        engine.set_key_limit(&name, limit, time(now_ms)).map_err(|full| Refused::Full(full.to_string()))
+        engine
+            .set_key_limit(&name, limit, to_time_ms(now_ms))
+            .map_err(|full| JavaException::Full(full.to_string()))
     });
 }
 
@@ -129,11 +135,11 @@ extern "system" fn Java_io_tollgate_NativeEngine_clearKeyLimit<'frame>(
     name: JString<'frame>,
     now_ms: jlong,
 ) {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let name = name.try_to_string(env)?;
-        engine.clear_key_limit(&name, time(now_ms));
+        engine.clear_key_limit(&name, to_time_ms(now_ms));
         Ok(())
     });
 }
@@ -146,10 +152,10 @@ extern "system" fn Java_io_tollgate_NativeEngine_setDefaultKeyLimit<'frame>(
     keys: jlong,
     now_ms: jlong,
 ) {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        engine.set_default_key_limit(key_limit(keys)?, time(now_ms));
+        engine.set_default_key_limit(key_limit(keys)?, to_time_ms(now_ms));
         Ok(())
     });
 }
@@ -161,11 +167,11 @@ extern "system" fn Java_io_tollgate_NativeEngine_keyLimit<'frame>(
     handle: jlong,
     id: jint,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         Ok(match engine.key_limit(principal(id)) {
-            Some(keys) => count(keys),
+            Some(keys) => to_jlong(keys),
             None if engine.is_live(principal(id)) => NO_KEY_LIMIT,
             None => STALE,
         })

@@ -1,7 +1,7 @@
 //! The native methods of `io.tollgate.NativeEngine` that save an engine and restore it.
 
-use super::boundary::{behind_or_defect, cold, count, time, Refused};
-use super::closable::{give_engine, open};
+use super::boundary::{call_with_env, to_jlong, to_time_ms, try_borrow_handle, JavaException};
+use super::closable::{engine_into_handle, open};
 use crate::file;
 use crate::snapshot::{out_of_memory, read_snapshot_file};
 use crate::{Config, Engine};
@@ -18,10 +18,10 @@ extern "system" fn Java_io_tollgate_NativeEngine_snapshot<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) -> JByteArray<'frame> {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        to_array(env, engine.try_snapshot(time(now_ms)), "writeSnapshot")
+        to_array(env, engine.try_snapshot(to_time_ms(now_ms)), "writeSnapshot")
     })
 }
 
@@ -30,14 +30,18 @@ pub(super) fn to_array<'frame>(
     env: &mut Env<'frame>,
     snapshot: io::Result<Vec<u8>>,
     file_method: &str,
-) -> Result<JByteArray<'frame>, Refused> {
-    let snapshot = snapshot.map_err(|failed| Refused::Memory(failed.to_string()))?;
+) -> Result<JByteArray<'frame>, JavaException> {
+    let snapshot = snapshot.map_err(|failed| JavaException::OutOfMemory(failed.to_string()))?;
     let bytes = snapshot.len();
     if jint::try_from(bytes).is_err() {
-        return Err(Refused::Full(format!("the snapshot is too large for an array: use {file_method}")));
+        return Err(JavaException::Full(format!(
+            "the snapshot is too large for an array: use {file_method}"
+        )));
     }
     env.byte_array_from_slice(&snapshot).map_err(|_| {
-        Refused::Memory(format!("the heap has no room for a snapshot of {bytes} bytes: use {file_method}"))
+        JavaException::OutOfMemory(format!(
+            "the heap has no room for a snapshot of {bytes} bytes: use {file_method}"
+        ))
     })
 }
 
@@ -49,21 +53,21 @@ extern "system" fn Java_io_tollgate_NativeEngine_writeSnapshot<'frame>(
     path: JString<'frame>,
     now_ms: jlong,
 ) {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let path = path.try_to_string(env)?;
-        let written = file::save(Path::new(&path), || engine.try_snapshot(time(now_ms)));
-        written.map_err(|failed| Refused::Io(format!("{path}: {failed}")))
+        let written = file::save(Path::new(&path), || engine.try_snapshot(to_time_ms(now_ms)));
+        written.map_err(|failed| JavaException::Io(format!("{path}: {failed}")))
     });
 }
 
 /// Like `convert_byte_array`, which ends the process if the system has no memory.
-pub(super) fn copy_of(env: &Env<'_>, array: &JByteArray<'_>) -> Result<Vec<u8>, Refused> {
+pub(super) fn copy_of(env: &Env<'_>, array: &JByteArray<'_>) -> Result<Vec<u8>, JavaException> {
     const CHUNK: usize = 4096;
     let length = array.len(env)?;
     let mut bytes = Vec::new();
-    let failed = |_| Refused::Io(out_of_memory("a copy of the snapshot", length as u64).to_string());
+    let failed = |_| JavaException::Io(out_of_memory("a copy of the snapshot", length as u64).to_string());
     bytes.try_reserve_exact(length).map_err(failed)?;
     let mut buffer = [0; CHUNK];
     for start in (0..length).step_by(CHUNK) {
@@ -81,13 +85,13 @@ fn restore(
     snapshot: &[u8],
     now_ms: jlong,
     counts: &JLongArray<'_>,
-) -> Result<jlong, Refused> {
-    let (engine, restored) = Engine::try_restore(config.clone(), snapshot, time(now_ms))
-        .map_err(|failed| Refused::Io(failed.to_string()))?;
+) -> Result<jlong, JavaException> {
+    let (engine, restored) = Engine::try_restore(config.clone(), snapshot, to_time_ms(now_ms))
+        .map_err(|failed| JavaException::Io(failed.to_string()))?;
     let numbers =
         [restored.principals, restored.layers, restored.principals_left_out, restored.layers_left_out];
-    counts.set_region(env, 0, &numbers.map(count))?;
-    Ok(give_engine(engine))
+    counts.set_region(env, 0, &numbers.map(to_jlong))?;
+    Ok(engine_into_handle(engine))
 }
 
 #[unsafe(no_mangle)]
@@ -99,9 +103,9 @@ extern "system" fn Java_io_tollgate_NativeEngine_restore<'frame>(
     now_ms: jlong,
     counts: JLongArray<'frame>,
 ) -> jlong {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/config.rs.
-        let config: &Config = unsafe { behind_or_defect(config) }?;
+        let config: &Config = unsafe { try_borrow_handle(config) }?;
         let snapshot = copy_of(env, &snapshot)?;
         restore(env, config, &snapshot, now_ms, &counts)
     })
@@ -116,12 +120,12 @@ extern "system" fn Java_io_tollgate_NativeEngine_restoreFile<'frame>(
     now_ms: jlong,
     counts: JLongArray<'frame>,
 ) -> jlong {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/config.rs.
-        let config: &Config = unsafe { behind_or_defect(config) }?;
+        let config: &Config = unsafe { try_borrow_handle(config) }?;
         let path = path.try_to_string(env)?;
         let snapshot = read_snapshot_file(Path::new(&path))
-            .map_err(|failed| Refused::Io(format!("{path}: {failed}")))?;
+            .map_err(|failed| JavaException::Io(format!("{path}: {failed}")))?;
         restore(env, config, &snapshot, now_ms, &counts)
     })
 }

@@ -1,6 +1,6 @@
 //! The native methods of `io.tollgate.NativeEngine` that read counters.
 
-use super::boundary::{cold, count, time};
+use super::boundary::{call_with_env, to_jlong, to_time_ms};
 use super::closable::open;
 use super::engine::principal;
 use crate::Stats;
@@ -22,7 +22,7 @@ fn spread(stats: &Stats) -> ([jlong; 8], [jdouble; 5]) {
     ];
     let gauges =
         [stats.fill, stats.false_positive_rate, stats.rate_per_hour, stats.tokens, stats.quota_per_hour];
-    (counts.map(count), gauges)
+    (counts.map(to_jlong), gauges)
 }
 
 #[unsafe(no_mangle)]
@@ -35,10 +35,10 @@ extern "system" fn Java_io_tollgate_NativeEngine_stats<'frame>(
     counts: JLongArray<'frame>,
     gauges: JDoubleArray<'frame>,
 ) -> jboolean {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let Some(stats) = engine.stats(principal(id), time(now_ms)) else {
+        let Some(stats) = engine.stats(principal(id), to_time_ms(now_ms)) else {
             return Ok(false);
         };
         let (c, g) = spread(&stats);
@@ -60,10 +60,10 @@ extern "system" fn Java_io_tollgate_NativeEngine_sources<'frame>(
     sources: JLongArray<'frame>,
     new_pids: JDoubleArray<'frame>,
 ) -> jint {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let Some(mut held) = engine.sources(principal(id), time(now_ms)) else {
+        let Some(mut held) = engine.sources(principal(id), to_time_ms(now_ms)) else {
             return Ok(-1);
         };
         held.truncate(sources.len(env)?);
@@ -84,10 +84,10 @@ extern "system" fn Java_io_tollgate_NativeEngine_totals<'frame>(
     counts: JLongArray<'frame>,
     gauges: JDoubleArray<'frame>,
 ) {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let totals = engine.totals(time(now_ms));
+        let totals = engine.totals(to_time_ms(now_ms));
         let (c, g) = spread(&totals.stats);
         let rest = [
             totals.principals,
@@ -97,7 +97,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_totals<'frame>(
             totals.time_jumps,
         ];
         counts.set_region(env, 0, &c)?;
-        counts.set_region(env, 8, &rest.map(count))?;
+        counts.set_region(env, 8, &rest.map(to_jlong))?;
         gauges.set_region(env, 0, &g)?;
         Ok(())
     });
@@ -109,10 +109,10 @@ extern "system" fn Java_io_tollgate_NativeEngine_ignoredSources<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        Ok(count(engine.ignored_sources()))
+        Ok(to_jlong(engine.ignored_sources()))
     })
 }
 
@@ -122,9 +122,9 @@ extern "system" fn Java_io_tollgate_NativeEngine_refusedForMemory<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        Ok(count(engine.refused_for_memory()))
+        Ok(to_jlong(engine.refused_for_memory()))
     })
 }

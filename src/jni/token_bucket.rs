@@ -1,6 +1,8 @@
 //! The native methods of `io.tollgate.TokenBucket`.
 
-use super::boundary::{cold, count, free, give, hot, time, wait, Untouched};
+use super::boundary::{
+    call_no_throw, call_with_env, drop_handle, into_handle, to_jlong, to_time_ms, to_wait_ms, Unused,
+};
 use crate::rate::TokenBucket;
 use jni::objects::JClass;
 use jni::sys::{jdouble, jlong};
@@ -14,49 +16,55 @@ extern "system" fn Java_io_tollgate_TokenBucket_make<'frame>(
     capacity: jdouble,
     now_ms: jlong,
 ) -> jlong {
-    cold(&mut env, |_| Ok(give(TokenBucket::full(per_second, capacity, time(now_ms))?)))
+    call_with_env(&mut env, |_| Ok(into_handle(TokenBucket::full(per_second, capacity, to_time_ms(now_ms))?)))
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_TokenBucket_free(_: Untouched, _: Untouched, handle: jlong) {
+extern "system" fn Java_io_tollgate_TokenBucket_free(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0, or from `make`, and the Cleaner that calls this runs once, when no call can be
     // under way.
-    unsafe { free::<TokenBucket>(handle) };
+    unsafe { drop_handle::<TokenBucket>(handle) };
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_TokenBucket_charge(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     amount: jdouble,
     now_ms: jlong,
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, 0, |bucket: &TokenBucket| count(bucket.charge(amount, time(now_ms)))) }
+    unsafe {
+        call_no_throw(handle, 0, |bucket: &TokenBucket| to_jlong(bucket.charge(amount, to_time_ms(now_ms))))
+    }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_TokenBucket_chargeStrict(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     amount: jdouble,
     now_ms: jlong,
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, 0, |bucket: &TokenBucket| wait(bucket.charge_strict(amount, time(now_ms)))) }
+    unsafe {
+        call_no_throw(handle, 0, |bucket: &TokenBucket| {
+            to_wait_ms(bucket.charge_strict(amount, to_time_ms(now_ms)))
+        })
+    }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_TokenBucket_tokens(
-    _: Untouched,
-    _: Untouched,
+    _: Unused,
+    _: Unused,
     handle: jlong,
     now_ms: jlong,
 ) -> jdouble {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, f64::NAN, |bucket: &TokenBucket| bucket.tokens(time(now_ms))) }
+    unsafe { call_no_throw(handle, f64::NAN, |bucket: &TokenBucket| bucket.tokens(to_time_ms(now_ms))) }
 }
 
 #[cfg(test)]

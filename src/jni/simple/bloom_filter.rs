@@ -2,7 +2,10 @@
 
 use super::{call_time, key::KeyBuffer, not_restored, replaced_time, window};
 use crate::file;
-use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Refused, Untouched};
+use crate::jni::boundary::{
+    call_lazy_env, call_no_throw, call_with_env, drop_handle, into_handle, to_amount, to_jlong,
+    with_original_value, JavaException, Unused,
+};
 use crate::jni::closable::{open_as, Closable};
 use crate::jni::snapshot::{copy_of, to_array};
 use crate::LayeredBloomFilter;
@@ -56,11 +59,11 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_restore<'frame>(
     path: JString<'frame>,
     now_ms: jlong,
 ) -> jlong {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         let window = window(window_seconds, window_nanos);
-        let mut builder = LayeredBloomFilter::builder(amount(expected_keys), window, false_positive_rate);
+        let mut builder = LayeredBloomFilter::builder(to_amount(expected_keys), window, false_positive_rate);
         if has_max_memory {
-            builder = builder.max_memory_bytes(amount(max_memory_bytes));
+            builder = builder.max_memory_bytes(to_amount(max_memory_bytes));
         }
         if let Some(now_ms) = replaced_time(now_ms) {
             builder = builder.clock(move || Duration::from_millis(now_ms));
@@ -78,23 +81,23 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_restore<'frame>(
             let path = path.try_to_string(env)?;
             builder.restore_file(&path).map_err(|failed| not_restored(failed, Some(&path), &numbers))?
         } else {
-            builder.build().map_err(|error| as_given(error, &numbers))?
+            builder.build().map_err(|error| with_original_value(error, &numbers))?
         };
-        Ok(give(Closable::new(Some(filter))))
+        Ok(into_handle(Closable::new(Some(filter))))
     })
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_LayeredBloomFilter_free(_: Untouched, _: Untouched, handle: jlong) {
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_free(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0, or from `restore`, and the Cleaner that calls this runs once, when no call can be
     // under way.
-    unsafe { free::<Closable<LayeredBloomFilter>>(handle) };
+    unsafe { drop_handle::<Closable<LayeredBloomFilter>>(handle) };
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_LayeredBloomFilter_close(_: Untouched, _: Untouched, handle: jlong) {
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_close(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, (), |cell: &Closable<LayeredBloomFilter>| cell.store(None)) };
+    unsafe { call_no_throw(handle, (), |cell: &Closable<LayeredBloomFilter>| cell.store(None)) };
 }
 
 #[unsafe(no_mangle)]
@@ -106,7 +109,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_insert<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jboolean {
-    warm(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let mut key_buffer = KeyBuffer::new();
@@ -124,7 +127,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_contains<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jboolean {
-    warm(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let mut key_buffer = KeyBuffer::new();
@@ -139,10 +142,10 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_memoryBytes<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
-        Ok(count(filter.memory_bytes()))
+        Ok(to_jlong(filter.memory_bytes()))
     })
 }
 
@@ -152,10 +155,10 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_lostKeys<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
-        Ok(count(filter.lost_keys()))
+        Ok(to_jlong(filter.lost_keys()))
     })
 }
 
@@ -166,7 +169,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_snapshot<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) -> JByteArray<'frame> {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let snapshot = filter.snapshot_at(call_time(now_ms, filter.clock()));
@@ -182,12 +185,12 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_save<'frame>(
     path: JString<'frame>,
     now_ms: jlong,
 ) {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let path = path.try_to_string(env)?;
         let saved = file::save(Path::new(&path), || filter.snapshot_at(call_time(now_ms, filter.clock())));
-        saved.map_err(|failed| Refused::Io(format!("{path}: {failed}")))
+        saved.map_err(|failed| JavaException::Io(format!("{path}: {failed}")))
     });
 }
 
@@ -198,9 +201,9 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_estimatedKeys<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
-        Ok(count(filter.estimated_keys_at(call_time(now_ms, filter.clock()))))
+        Ok(to_jlong(filter.estimated_keys_at(call_time(now_ms, filter.clock()))))
     })
 }

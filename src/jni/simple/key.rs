@@ -3,7 +3,7 @@
 //! The bytes are copied, because a critical section holds up the garbage collector, and the engine
 //! may wait for memory.
 
-use crate::jni::boundary::Refused;
+use crate::jni::boundary::JavaException;
 use crate::Key;
 use jni::objects::JByteArray;
 use jni::sys::{jint, jlong};
@@ -30,7 +30,7 @@ impl KeyBuffer {
         env: &EnvUnowned<'_>,
         array: &JByteArray<'_>,
         number: jlong,
-    ) -> Result<Key<'_>, Refused> {
+    ) -> Result<Key<'_>, JavaException> {
         if array.is_null() {
             return Ok(Key::Integer(number as u64));
         }
@@ -54,8 +54,9 @@ impl KeyBuffer {
     }
 
     #[cold]
-    fn on_heap(&mut self, length: usize) -> Result<&mut [u8], Refused> {
-        let failed = |_| Refused::Memory(format!("the system has no memory for a key of {length} bytes"));
+    fn on_heap(&mut self, length: usize) -> Result<&mut [u8], JavaException> {
+        let failed =
+            |_| JavaException::OutOfMemory(format!("the system has no memory for a key of {length} bytes"));
         self.heap.try_reserve_exact(length).map_err(failed)?;
         self.heap.resize(length, 0);
         Ok(&mut self.heap)

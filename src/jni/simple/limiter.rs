@@ -2,7 +2,10 @@
 
 use super::{call_time, key::KeyBuffer, not_restored, replaced_time, window};
 use crate::file;
-use crate::jni::boundary::{amount, as_given, cold, count, free, give, hot, warm, Refused, Untouched};
+use crate::jni::boundary::{
+    call_lazy_env, call_no_throw, call_with_env, drop_handle, into_handle, to_amount, to_jlong,
+    with_original_value, JavaException, Unused,
+};
 use crate::jni::closable::{open_as, Closable};
 use crate::jni::quota::key_limit;
 use crate::jni::snapshot::{copy_of, to_array};
@@ -53,7 +56,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_make<'frame>(
     path: JString<'frame>,
     now_ms: jlong,
 ) -> jlong {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         let is_given = |bit| given & bit != 0;
         let mut builder = KeyLimiter::builder();
         if is_given(given::KEY_LIMIT) {
@@ -69,7 +72,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_make<'frame>(
             builder = builder.max_tenants(u32::try_from(max_tenants).unwrap_or(0));
         }
         if is_given(given::MAX_MEMORY_BYTES) {
-            builder = builder.max_memory_bytes(amount(max_memory_bytes));
+            builder = builder.max_memory_bytes(to_amount(max_memory_bytes));
         }
         if let Some(now_ms) = replaced_time(now_ms) {
             builder = builder.clock(move || Duration::from_millis(now_ms));
@@ -88,23 +91,23 @@ extern "system" fn Java_io_tollgate_KeyLimiter_make<'frame>(
             let path = path.try_to_string(env)?;
             builder.restore_file(&path).map_err(|failed| not_restored(failed, Some(&path), &numbers))?
         } else {
-            builder.build().map_err(|error| as_given(error, &numbers))?
+            builder.build().map_err(|error| with_original_value(error, &numbers))?
         };
-        Ok(give(Closable::new(Some(limiter))))
+        Ok(into_handle(Closable::new(Some(limiter))))
     })
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_free(_: Untouched, _: Untouched, handle: jlong) {
+extern "system" fn Java_io_tollgate_KeyLimiter_free(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0, or from `make`, and the Cleaner that calls this runs once, when no call can be
     // under way.
-    unsafe { free::<Closable<KeyLimiter>>(handle) };
+    unsafe { drop_handle::<Closable<KeyLimiter>>(handle) };
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_close(_: Untouched, _: Untouched, handle: jlong) {
+extern "system" fn Java_io_tollgate_KeyLimiter_close(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { hot(handle, (), |cell: &Closable<KeyLimiter>| cell.store(None)) };
+    unsafe { call_no_throw(handle, (), |cell: &Closable<KeyLimiter>| cell.store(None)) };
 }
 
 /// Returns `KNOWN` or `NEW` if the key may pass, and otherwise the result of [`pack`].
@@ -119,7 +122,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_check<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jlong {
-    warm(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut tenant_buffer = KeyBuffer::new();
@@ -142,7 +145,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_isActive<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jboolean {
-    warm(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut tenant_buffer = KeyBuffer::new();
@@ -164,7 +167,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_forget<'frame>(
     key: jlong,
     now_ms: jlong,
 ) -> jboolean {
-    warm(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut tenant_buffer = KeyBuffer::new();
@@ -182,7 +185,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_snapshot<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) -> JByteArray<'frame> {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let snapshot = limiter.snapshot_at(call_time(now_ms, limiter.clock()));
@@ -198,12 +201,12 @@ extern "system" fn Java_io_tollgate_KeyLimiter_save<'frame>(
     path: JString<'frame>,
     now_ms: jlong,
 ) {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let path = path.try_to_string(env)?;
         let saved = file::save(Path::new(&path), || limiter.snapshot_at(call_time(now_ms, limiter.clock())));
-        saved.map_err(|failed| Refused::Io(format!("{path}: {failed}")))
+        saved.map_err(|failed| JavaException::Io(format!("{path}: {failed}")))
     });
 }
 
@@ -214,7 +217,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_advanceTime<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         limiter.engine.advance_time(call_time(now_ms, limiter.clock()));
@@ -228,10 +231,10 @@ extern "system" fn Java_io_tollgate_KeyLimiter_tenants<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        Ok(count(limiter.tenants()))
+        Ok(to_jlong(limiter.tenants()))
     })
 }
 
@@ -241,10 +244,10 @@ extern "system" fn Java_io_tollgate_KeyLimiter_tenantsLeftOut<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        Ok(count(limiter.restored().principals_left_out))
+        Ok(to_jlong(limiter.restored().principals_left_out))
     })
 }
 
@@ -254,10 +257,10 @@ extern "system" fn Java_io_tollgate_KeyLimiter_memoryBytes<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        Ok(count(limiter.memory_bytes()))
+        Ok(to_jlong(limiter.memory_bytes()))
     })
 }
 
@@ -267,9 +270,9 @@ extern "system" fn Java_io_tollgate_KeyLimiter_refusedForRoom<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    cold(&mut env, |_| {
+    call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        Ok(count(limiter.refused_for_room()))
+        Ok(to_jlong(limiter.refused_for_room()))
     })
 }

@@ -2,7 +2,7 @@
 
 use super::{bloom_filter::CLASS, replaced_time};
 use crate::filter::many::Operation;
-use crate::jni::boundary::{cold, Refused};
+use crate::jni::boundary::{call_with_env, JavaException};
 use crate::jni::closable::open_as;
 use crate::jni::snapshot::copy_of;
 use crate::{Key, LayeredBloomFilter};
@@ -27,7 +27,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_many<'frame>(
     answers: JBooleanArray<'frame>,
 ) {
     let operation = if inserts { Operation::Insert } else { Operation::Contains };
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let copy = if bytes.is_null() { None } else { Some(copy_of(env, &bytes).map_err(for_keys)?) };
@@ -56,9 +56,11 @@ fn next_key<'a>(rest: &mut Option<&'a [u8]>, number: jlong) -> Key<'a> {
 }
 
 /// `copy_of` reports a lack of memory as a restore does.
-fn for_keys(refused: Refused) -> Refused {
-    match refused {
-        Refused::Io(_) => Refused::Memory("the system has no memory for a copy of the keys".to_owned()),
+fn for_keys(exception: JavaException) -> JavaException {
+    match exception {
+        JavaException::Io(_) => {
+            JavaException::OutOfMemory("the system has no memory for a copy of the keys".to_owned())
+        }
         other => other,
     }
 }

@@ -9,7 +9,7 @@ mod many;
 mod tenant_limits;
 mod tenant_usage;
 
-use super::boundary::{as_given, Refused};
+use super::boundary::{with_original_value, JavaException};
 use crate::time::source::Clock;
 use crate::ConfigError;
 use jni::sys::{jint, jlong};
@@ -33,11 +33,11 @@ fn window(seconds: jlong, nanos: jint) -> Duration {
     u64::try_from(seconds).map_or(Duration::ZERO, |seconds| Duration::new(seconds, nanos as u32))
 }
 
-/// The exception for a restore that failed. `numbers` are those of [`as_given`].
-fn not_restored(failed: io::Error, path: Option<&str>, numbers: &[(&str, jlong)]) -> Refused {
+/// The exception for a restore that failed. `numbers` are those of [`with_original_value`].
+fn not_restored(failed: io::Error, path: Option<&str>, numbers: &[(&str, jlong)]) -> JavaException {
     match (failed.downcast::<ConfigError>(), path) {
-        (Ok(error), _) => as_given(error, numbers).into(),
-        (Err(failed), Some(path)) => Refused::Io(format!("{path}: {failed}")),
-        (Err(failed), None) => Refused::Io(failed.to_string()),
+        (Ok(error), _) => with_original_value(error, numbers).into(),
+        (Err(failed), Some(path)) => JavaException::Io(format!("{path}: {failed}")),
+        (Err(failed), None) => JavaException::Io(failed.to_string()),
     }
 }

@@ -1,7 +1,7 @@
 //! The native methods of `io.tollgate.KeyLimiter` for the default limits and for single tenants.
 
 use super::{call_time, key::KeyBuffer, limiter::CLASS};
-use crate::jni::boundary::{count, warm, Refused};
+use crate::jni::boundary::{call_lazy_env, to_jlong, JavaException};
 use crate::jni::closable::open_as;
 use crate::jni::quota::key_limit;
 use crate::limiter::limits::Change;
@@ -24,7 +24,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_change<'frame>(
     burst: jdouble,
     now_ms: jlong,
 ) {
-    warm(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut tenant_buffer = KeyBuffer::new();
@@ -36,10 +36,10 @@ extern "system" fn Java_io_tollgate_KeyLimiter_change<'frame>(
             3 => Change::SetQuota(None),
             4 => Change::ClearQuota,
             5 => Change::Reset,
-            _ => return Err(Refused::Defect(format!("unknown change of a tenant: {kind}"))),
+            _ => return Err(JavaException::Internal(format!("unknown change of a tenant: {kind}"))),
         };
         let result = limiter.change_at(tenant, change, call_time(now_ms, limiter.clock()));
-        result.map_err(|full| Refused::Full(full.to_string()))
+        result.map_err(|full| JavaException::Full(full.to_string()))
     });
 }
 
@@ -51,7 +51,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_setDefaultKeyLimit<'frame>(
     keys: jlong,
     now_ms: jlong,
 ) {
-    warm(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let keys = key_limit(keys)?;
@@ -70,7 +70,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_setDefaultQuota<'frame>(
     burst: jdouble,
     now_ms: jlong,
 ) {
-    warm(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let quota = if has_quota { Some(Quota::per_hour(per_hour, burst)?) } else { None };
@@ -88,11 +88,11 @@ extern "system" fn Java_io_tollgate_KeyLimiter_remaining<'frame>(
     tenant: jlong,
     now_ms: jlong,
 ) -> jlong {
-    warm(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut tenant_buffer = KeyBuffer::new();
         let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
-        Ok(count(limiter.usage_at(tenant, call_time(now_ms, limiter.clock())).remaining))
+        Ok(to_jlong(limiter.usage_at(tenant, call_time(now_ms, limiter.clock())).remaining))
     })
 }

@@ -3,7 +3,7 @@
 //! Both return bytes, which `TenantUsages.java` reads. So no Java code runs within a native call.
 
 use super::{call_time, key::KeyBuffer, limiter::CLASS};
-use crate::jni::boundary::{cold, count, Refused};
+use crate::jni::boundary::{call_with_env, to_jlong, JavaException};
 use crate::jni::closable::open_as;
 use crate::{Key, KeyLimiter, TenantUsage};
 use jni::objects::{JByteArray, JClass};
@@ -17,7 +17,7 @@ const HASH: u8 = 254;
 fn write_usage(bytes: &mut Vec<u8>, usage: TenantUsage) {
     let quota = usage.quota.map_or([f64::NAN; 2], |quota| [quota.rate_per_hour(), quota.burst()]);
     let counts = [usage.active_keys, usage.key_limit.unwrap_or(u64::MAX), usage.remaining, usage.refusals];
-    bytes.extend(counts.map(|number| count(number).to_be_bytes()).as_flattened());
+    bytes.extend(counts.map(|number| to_jlong(number).to_be_bytes()).as_flattened());
     bytes.extend(quota.map(f64::to_be_bytes).as_flattened());
 }
 
@@ -36,8 +36,9 @@ fn write_tenant(bytes: &mut Vec<u8>, tenant: Option<Key<'_>>) {
     }
 }
 
-fn to_array<'frame>(env: &mut Env<'frame>, bytes: &[u8]) -> Result<JByteArray<'frame>, Refused> {
-    let failed = |_| Refused::Memory(format!("the heap has no room for {} bytes of tenants", bytes.len()));
+fn to_array<'frame>(env: &mut Env<'frame>, bytes: &[u8]) -> Result<JByteArray<'frame>, JavaException> {
+    let failed =
+        |_| JavaException::OutOfMemory(format!("the heap has no room for {} bytes of tenants", bytes.len()));
     env.byte_array_from_slice(bytes).map_err(failed)
 }
 
@@ -52,7 +53,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_usage<'frame>(
 ) -> JByteArray<'frame> {
     let mut tenant_buffer = KeyBuffer::new();
     let tenant = tenant_buffer.read(&env, &tenant_bytes, tenant);
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let usage = limiter.usage_at(tenant?, call_time(now_ms, limiter.clock()));
@@ -69,7 +70,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_listTenants<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) -> JByteArray<'frame> {
-    cold(&mut env, |env| {
+    call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut bytes = Vec::new();
