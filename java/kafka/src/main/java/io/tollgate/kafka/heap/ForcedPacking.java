@@ -28,7 +28,7 @@ final class ForcedPacking {
                 plan.evictionTiers(),
                 plan.sensorLimit(),
                 plan.rateLimitedKinds(),
-                plan.poolBytes());
+                plan.pools());
     }
 
     static long shorten(long pauseMs, Policy policy) {

@@ -5,6 +5,7 @@ import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.state.Coordinators;
@@ -127,7 +128,7 @@ public final class HeapGuard {
 
     /** The gauge as a warning gives it. */
     public String describeGauge() {
-        return StepMessages.gauge(planner.latest().gauge().percent());
+        return StepMessages.gauge(Gauge.of(planner.latest()).percent());
     }
 
     long refusalsDecided() {

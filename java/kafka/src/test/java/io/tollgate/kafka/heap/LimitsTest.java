@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.policy.Limits;
-import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.Map;
 import java.util.Random;
@@ -30,7 +29,7 @@ class LimitsTest {
 
     @Test
     void the_log_cleaners_buffer_leaves_a_small_heap_less_room() {
-        assertTrue(Plan.limits(256 * MB, 0.25, 128 * MB).lastResort() + 128 * MB < 256 * MB);
+        assertTrue(Limits.of(256 * MB, 0.25, 128 * MB).lastResort() + 128 * MB < 256 * MB);
     }
 
     /** A follower that caught up had 45 MB in use beside its entries. */
@@ -48,7 +47,7 @@ class LimitsTest {
         Random random = new Random(36);
         for (int i = 0; i < 100_000; i++) {
             long heap = random.nextLong(32 * MB, 1L << 40);
-            Limits usual = Plan.limits(heap, random.nextDouble(0.001, 0.9), random.nextLong(heap));
+            Limits usual = Limits.of(heap, random.nextDouble(0.001, 0.9), random.nextLong(heap));
             assertTrue(
                     usual.budget() <= usual.refusalThreshold() && usual.refusalThreshold() < usual.lastResort(),
                     usual.toString());

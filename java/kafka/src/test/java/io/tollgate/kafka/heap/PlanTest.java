@@ -83,7 +83,8 @@ class PlanTest {
     @Test
     void no_estimate_makes_a_transactional_producer_heavy() {
         forEachSeed(drawn -> {
-            Amounts asked = Amounts.NONE.plus(Kind.TRANSACTIONS, 1 + anyPartOf(drawn.exact.poolBytes(), drawn.random));
+            Amounts asked = Amounts.NONE.plus(
+                    Kind.TRANSACTIONS, 1 + anyPartOf(drawn.exact.pools().poolBytes(), drawn.random));
             assertEquals(isHeavy(asked, drawn.exact), isHeavy(asked, drawn.plan));
         });
     }
@@ -100,7 +101,7 @@ class PlanTest {
             assertTrue(drawn.plan.unpackedLimit().bytes()
                     <= drawn.exact.unpackedLimit().bytes());
             assertTrue(drawn.plan.rateLimitedKinds().containsAll(drawn.exact.rateLimitedKinds()));
-            assertTrue(drawn.plan.poolBytes() <= drawn.exact.poolBytes());
+            assertTrue(drawn.plan.pools().poolBytes() <= drawn.exact.pools().poolBytes());
         });
     }
 
@@ -141,7 +142,7 @@ class PlanTest {
             drawn.plan
                     .rateLimitedKinds()
                     .forEach(kind -> assertTrue(snapshot.afterFailover().of(kind) >= limits.budget() / 16));
-            assertTrue(5 * drawn.plan.poolBytes() * snapshot.maxReplicas()
+            assertTrue(5 * drawn.plan.pools().poolBytes() * snapshot.maxReplicas()
                     <= limits.lastResort() - limits.refusalThreshold());
         });
     }

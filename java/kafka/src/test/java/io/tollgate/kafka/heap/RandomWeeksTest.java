@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.log.Lines;
@@ -69,7 +70,7 @@ class RandomWeeksTest {
             budget.usage.add(kind, bytes - budget.usage.current(kind));
             Plan plan = budget.planner.renew();
             budget.forecaster.tick(plan, tick * Weeks.TICK_MS);
-            alerts.evaluate(tick, plan.gauge().percent(), budget.forecaster.nextStepInSeconds());
+            alerts.evaluate(tick, Gauge.of(plan).percent(), budget.forecaster.nextStepInSeconds());
         }
         return tick;
     }

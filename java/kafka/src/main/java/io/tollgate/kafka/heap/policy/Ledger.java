@@ -116,7 +116,7 @@ public final class Ledger {
         if (amounts.of(plan.rateLimitedKinds()) > 0) {
             Account pool = poolFor(requester, amounts, plan, nowMs);
             if (pool != null) {
-                pool.add(partsOfPool(amounts, plan), plan.rateLimitedKinds(), plan::poolMs, nowMs);
+                pool.add(partsOfPool(amounts, plan), plan.rateLimitedKinds(), plan.pools()::refillMs, nowMs);
             } else {
                 takeTurn(amounts, plan, nowMs);
             }
@@ -146,16 +146,16 @@ public final class Ledger {
         Plan exact = Plan.of(plan.policy(), plan.usage().withoutEstimates());
         hasHeavyTransactionalProducer |= poolIfLittle(requester, amounts, exact, nowMs) == null;
         long spent = spent(poolOfTransactions, plan, nowMs);
-        return spent + amounts.of(plan.rateLimitedKinds()) <= plan.poolBytes() ? poolOfTransactions : null;
+        return spent + amounts.of(plan.rateLimitedKinds()) <= plan.pools().poolBytes() ? poolOfTransactions : null;
     }
 
     private Account poolIfLittle(Requester requester, Amounts amounts, Plan plan, long nowMs) {
         User user = user(requester.user());
-        if (plan.isLittle(heldWith(amounts, user.account, plan, nowMs), spent(poolOfUsers, plan, nowMs))) {
+        if (plan.pools().isLightUser(heldWith(amounts, user.account, plan, nowMs), spent(poolOfUsers, plan, nowMs))) {
             return poolOfUsers;
         }
         long ofAddress = heldWith(amounts, address(user, requester.source()), plan, nowMs);
-        return plan.isLittleForAddress(ofAddress, spent(poolOfAddresses, plan, nowMs)) ? poolOfAddresses : null;
+        return plan.pools().isLightAddress(ofAddress, spent(poolOfAddresses, plan, nowMs)) ? poolOfAddresses : null;
     }
 
     private static long heldWith(Amounts amounts, Account account, Plan plan, long nowMs) {
@@ -165,25 +165,34 @@ public final class Ledger {
 
     /** Of all kinds. One that is limited again later would otherwise find its part given away. */
     private static long spent(Account pool, Plan plan, long nowMs) {
-        return (long) (pool.held(Kind.ALL, plan::poolMs, nowMs) / WHOLE_POOL * plan.poolBytes());
+        return (long) (pool.held(Kind.ALL, plan.pools()::refillMs, nowMs)
+                / WHOLE_POOL
+                * plan.pools().poolBytes());
     }
 
     private static Amounts partsOfPool(Amounts amounts, Plan plan) {
-        return Amounts.from(kind -> (long) Math.ceil(WHOLE_POOL * amounts.of(kind) / plan.poolBytes()));
+        return Amounts.from(kind ->
+                (long) Math.ceil(WHOLE_POOL * amounts.of(kind) / plan.pools().poolBytes()));
     }
 
     private void takeTurn(Amounts amounts, Plan plan, long nowMs) {
         for (Kind kind : plan.rateLimitedKinds()) {
             if (amounts.of(kind) > 0) {
                 double fromMs = Math.max(nextTurnMs(kind, plan, nowMs), nowMs);
-                nextTurnMs[kind.ordinal()] = fromMs + plan.turnMs(kind, amounts.of(kind));
+                nextTurnMs[kind.ordinal()] = fromMs
+                        + plan.pools()
+                                .delayMs(
+                                        kind,
+                                        amounts.of(kind),
+                                        plan.rateLimitedKinds().size());
             }
         }
     }
 
     /** Within a window, all that was added in turns has gone, however much it was. */
     private double nextTurnMs(Kind kind, Plan plan, long nowMs) {
-        nextTurnMs[kind.ordinal()] = Math.min(nextTurnMs[kind.ordinal()], nowMs + plan.poolMs(kind));
+        nextTurnMs[kind.ordinal()] =
+                Math.min(nextTurnMs[kind.ordinal()], nowMs + plan.pools().refillMs(kind));
         return nextTurnMs[kind.ordinal()];
     }
 

@@ -3,20 +3,90 @@ package io.tollgate.kafka.heap.policy;
 import io.tollgate.kafka.broker.ObjectSizes;
 
 /**
- * The bytes of producer state from which each step comes. {@link Plan#limits} works them out.
+ * The three thresholds on producer state, in bytes. Each triggers a more harmful action than the
+ * one before. {@link Plan} explains the policy as a whole.
  *
- * @param budget entries are packed above it. If the packed ones exceed it, idle ones are forgotten
- * @param refusalThreshold the heap is in danger from here on, so new producers may be refused
- * @param lastResort where the last resort begins
+ * <p>The <i>available heap</i> is the heap without what Kafka needs in any case. The
+ * <i>headroom</i> is the gap between the refusal threshold and the last resort. Clients that have
+ * added little state may still use it.
+ *
+ * @param budget the size above which entries are packed. If the packed entries alone exceed it,
+ *     idle ones are evicted
+ * @param refusalThreshold the size from which new state is rate-limited
+ * @param lastResort the size above which active entries are evicted too
  */
 public record Limits(long budget, long refusalThreshold, long lastResort) {
     static final Limits NONE = new Limits(0, 0, 0);
 
+    /** The heap that one unpacked entry takes in this JVM, in bytes. */
     public static final int ENTRY_BYTES = ObjectSizes.HERE.entry();
+    /** The heap that one of Kafka's {@code VerificationStateEntry} objects takes, in bytes. */
     public static final int VERIFICATION_BYTES = ObjectSizes.HERE.verification();
 
-    /** What may still be added in danger. */
+    /**
+     * The maximum refusal threshold, as a multiple of the budget. It allows one budget for leaked
+     * entries that are not idle yet, and one for the producers that keep writing.
+     */
+    private static final double MAX_REFUSAL_FACTOR = 2;
+    /**
+     * The maximum last resort, as a multiple of the budget. The garbage collector and Kafka's
+     * producer snapshots need the rest of the heap.
+     */
+    private static final double MAX_LAST_RESORT_FACTOR = 2.5;
+    /** The fraction of the available heap above the budget that may fill before refusals begin. */
+    private static final double REFUSAL_SPARE_HEAP_RATIO = 1.0 / 2;
+    /** The fraction of the available heap above the refusal threshold that may be headroom. */
+    private static final double HEADROOM_SPARE_HEAP_RATIO = 1.0 / 4;
+    /** The minimum headroom, as a fraction of the budget, so that even a small heap has some. */
+    private static final double MIN_HEADROOM_RATIO = 1.0 / 4;
+
+    /**
+     * Returns the three thresholds for a heap.
+     *
+     * @param share the budget, as a fraction of the heap
+     * @param reservedBytes the heap that is not available for producer state: the log cleaner's
+     *     buffer and the broker's working memory
+     */
+    public static Limits of(long heapBytes, double share, long reservedBytes) {
+        long budget = scale(share, heapBytes);
+        long available = Math.max(budget, heapBytes - reservedBytes);
+        long refusalThreshold = Math.min(
+                scale(MAX_REFUSAL_FACTOR, budget), budget + scale(REFUSAL_SPARE_HEAP_RATIO, available - budget));
+        long lastResort = Math.min(
+                scale(MAX_LAST_RESORT_FACTOR, budget),
+                refusalThreshold + scale(HEADROOM_SPARE_HEAP_RATIO, available - refusalThreshold));
+        return new Limits(
+                budget, refusalThreshold, Math.max(lastResort, refusalThreshold + scale(MIN_HEADROOM_RATIO, budget)));
+    }
+
+    /**
+     * Returns the thresholds that apply to new state. They are these thresholds, unless the heap is
+     * nearly full. Then refusals begin at the budget, and the headroom is at its minimum.
+     */
+    Limits forAdmission(UsageSnapshot usage) {
+        return usage.isHeapNearlyFull() ? of(budget, 1, 0) : this;
+    }
+
+    /**
+     * The fraction of the heap that unpacked entries must leave free during startup. Log recovery
+     * creates garbage faster than G1 collects it, and Kafka may need 8 MiB in one piece meanwhile.
+     */
+    private static final double STARTUP_FREE_HEAP_RATIO = 1.0 / 4;
+
+    /**
+     * Returns the size in bytes to which unpacked entries may bring producer state during startup.
+     *
+     * @param reservedBytes the heap that is not available for producer state
+     */
+    long maxUnpackedAtStartup(long heapBytes, long reservedBytes) {
+        return Math.min(refusalThreshold, heapBytes - reservedBytes - scale(STARTUP_FREE_HEAP_RATIO, heapBytes));
+    }
+
     long headroom() {
         return lastResort - refusalThreshold;
+    }
+
+    static long scale(double factor, long bytes) {
+        return (long) (factor * bytes);
     }
 }

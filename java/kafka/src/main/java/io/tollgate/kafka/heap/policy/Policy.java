@@ -61,7 +61,7 @@ public record Policy(
     }
 
     private static Limits limitsOf(double share, Settings settings, long heapBytes, long workingBytes) {
-        return Plan.limits(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
+        return Limits.of(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
     }
 
     /**
@@ -70,7 +70,7 @@ public record Policy(
      */
     public Policy duringStartup(Settings settings, long heapBytes, long workingBytes) {
         Limits forLoads = limitsForLoads(settings, heapBytes, workingBytes);
-        long maxUnpacked = Plan.maxUnpackedAtStartup(limits, heapBytes, kafka.cleanerBytes() + workingBytes);
+        long maxUnpacked = limits.maxUnpackedAtStartup(heapBytes, kafka.cleanerBytes() + workingBytes);
         return isOn() ? new Policy(limits, forLoads, maxUnpacked, mode, allowed, minIdleMs, kafka) : this;
     }
 

@@ -56,7 +56,7 @@ public record Projection(Plan plan, Map<Kind, Growth> growths, long recentBytes)
                     (growths.get(Kind.PACKED).perMs() * plan.policy().windowMs()));
             later = planAt(ms, Math.min(packed, Math.max(later.idleLimit().bytes(), active)));
         }
-        return later.dueStep();
+        return Gauge.dueStep(later);
     }
 
     /** Step 1 spares some entries, and mode pack spares all. */

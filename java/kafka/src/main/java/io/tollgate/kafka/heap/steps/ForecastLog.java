@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.log.AgentLog;
@@ -45,7 +46,7 @@ final class ForecastLog {
         String when = forecast.inMs() < 1_000 ? "any moment now" : "in about " + StepMessages.time(forecast.inMs());
         String rate = StepMessages.megabytes((long) (forecast.bytesPerMs() * HOUR_MS));
         return "Tollgate expects " + who + harm + ": "
-                + StepMessages.gauge(plan.gauge().percent()) + ", and "
+                + StepMessages.gauge(Gauge.of(plan).percent()) + ", and "
                 + StepMessages.nameOf(forecast.kind()) + " grow by " + rate + " per hour. "
                 + (enforces ? risk : "That would begin ") + when + ". "
                 + diagnostics.origin(forecast, plan.policy()) + " " + diagnostics.fix(forecast.kind());

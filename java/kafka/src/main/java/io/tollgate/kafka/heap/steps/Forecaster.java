@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.heap.policy.Amounts;
+import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Projection;
@@ -97,7 +98,7 @@ public final class Forecaster {
     }
 
     private Projection project(Plan plan) {
-        boolean isNear = plan.gauge().percent() >= NEAR_PERCENT;
+        boolean isNear = Gauge.of(plan).percent() >= NEAR_PERCENT;
         Map<Kind, Growth> growths = new EnumMap<>(Kind.class);
         trends.forEach((kind, trend) -> {
             long expirationMs = kind == Kind.PACKED

@@ -83,7 +83,7 @@ public final class HeapDiagnostics {
 
     /** With the state of this moment, of which the latest plan may lack a little. */
     public Gauge gauge() {
-        return Plan.of(planner.policy(), usage.snapshot()).gauge();
+        return Gauge.of(Plan.of(planner.policy(), usage.snapshot()));
     }
 
     // For JMX. Each is empty if there is nothing to name.

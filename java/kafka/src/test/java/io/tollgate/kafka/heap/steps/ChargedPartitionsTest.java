@@ -4,13 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.heap.policy.Limits;
-import io.tollgate.kafka.heap.policy.Plan;
 import org.junit.jupiter.api.Test;
 
 class ChargedPartitionsTest {
     @Test
     void a_busy_producer_seldom_pays_again_while_a_flood_fills_the_table() {
-        Limits limits = Plan.limits(4 << 20, 0.25, 0);
+        Limits limits = Limits.of(4 << 20, 0.25, 0);
         ChargedPartitions paid = new ChargedPartitions(1);
         Opening busy = new Opening(0, "orders", 0);
         int payments = 0;
