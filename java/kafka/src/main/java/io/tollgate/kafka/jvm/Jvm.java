@@ -52,9 +52,7 @@ public interface Jvm {
     long wallMs();
 
     /** A number that no client can guess. */
-    default long secret() {
-        return 0;
-    }
+    long secret();
 
     /** What the directory's disk has left. A file system that tells no size has no limit. */
     default long freeBytes(Path directory) {
