@@ -33,7 +33,7 @@ import java.util.function.Predicate;
  * others. Some of them stay, so that producers that have stopped still give way. This is the
  * bimodal insertion of Qureshi and others.
  *
- * <p>A walk over the map shows the packed entries, too, and leaves them packed ({@link Walk}).
+ * <p>A walk over the map shows the packed entries, too, and leaves them packed ({@link EntryIterator}).
  *
  * @param <E> Kafka's entry
  */
@@ -377,7 +377,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     /** A copy with all unpacked entries, and so many packed ones. Needs the log's lock. */
     public Map<Long, E> copy(int mostPacked) {
         Map<Long, E> copy = new HashMap<>();
-        walk(mostPacked).forEachRemaining(entry -> copy.put(entry.getKey(), entry.getValue()));
+        newIterator(mostPacked).forEachRemaining(entry -> copy.put(entry.getKey(), entry.getValue()));
         return copy;
     }
 
@@ -385,35 +385,35 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return unpacked;
     }
 
-    private synchronized Walk<E> walk(int mostPacked) {
-        return new Walk<>(this, codec, new ArrayList<>(unpacked.entrySet()), packed, mostPacked);
+    private synchronized EntryIterator<E> newIterator(int mostPacked) {
+        return new EntryIterator<>(this, codec, new ArrayList<>(unpacked.entrySet()), packed, mostPacked);
     }
 
     /** Each use of it needs the log's lock. */
     private class View<T> extends AbstractSet<T> {
-        private final Function<Entry<Long, E>, T> shown;
+        private final Function<Entry<Long, E>, T> projection;
 
-        View(Function<Entry<Long, E>, T> shown) {
-            this.shown = shown;
+        View(Function<Entry<Long, E>, T> projection) {
+            this.projection = projection;
         }
 
         @Override
         public Iterator<T> iterator() {
-            Walk<E> walk = walk(owner.maxListed());
+            EntryIterator<E> entries = newIterator(owner.maxListed());
             return new Iterator<>() {
                 @Override
                 public boolean hasNext() {
-                    return walk.hasNext();
+                    return entries.hasNext();
                 }
 
                 @Override
                 public T next() {
-                    return shown.apply(walk.next());
+                    return projection.apply(entries.next());
                 }
 
                 @Override
                 public void remove() {
-                    walk.remove();
+                    entries.remove();
                 }
             };
         }

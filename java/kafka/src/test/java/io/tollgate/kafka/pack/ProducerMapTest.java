@@ -161,7 +161,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Test
-    void a_walk_shows_all_entries_and_copies_each_only_when_it_gets_there() {
+    void an_iterator_returns_all_entries_and_copies_each_only_when_it_gets_there() {
         putAll(Entries.plainOnes(0, 1_000));
         Map<Long, PackedEntry> all = Map.copyOf(map);
         map.pack(990);
@@ -175,16 +175,17 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Test
-    void a_walker_may_look_up_replace_and_remove_entries() {
+    void a_caller_may_look_up_replace_and_remove_entries_while_it_iterates() {
         putAll(Entries.plainOnes(0, 400));
         Map<Long, PackedEntry> model = new HashMap<>(map);
         map.pack(300);
         packedBeforeUnpacking = 2;
-        for (Map<Long, PackedEntry> walked : List.of(model, map)) {
+        for (Map<Long, PackedEntry> iterated : List.of(model, map)) {
             assertEquals(
-                    400, walked.keySet().stream().map(walked::get).distinct().count());
-            walked.values().removeIf(entry -> entry.producerId() % 3 == 0);
-            walked.replaceAll((id, entry) -> Entries.plain(id, 7));
+                    400,
+                    iterated.keySet().stream().map(iterated::get).distinct().count());
+            iterated.values().removeIf(entry -> entry.producerId() % 3 == 0);
+            iterated.replaceAll((id, entry) -> Entries.plain(id, 7));
         }
         assertEquals(List.copyOf(new TreeMap<>(model).values()), Entries.of(map.freeze()));
     }
@@ -201,7 +202,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Test
-    void a_shortened_walk_shows_the_unpacked_entries_and_the_highest_packed_ones() {
+    void a_limited_iterator_returns_the_unpacked_entries_and_the_highest_packed_ones() {
         maxListed = () -> 3;
         map.addPacked(Entries.plainOnes(10, 129));
         map.put(1L, Entries.open(1, 0));
@@ -238,7 +239,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Test
-    void the_keys_contain_an_entry_that_a_shortened_walk_leaves_out() {
+    void the_keys_contain_an_entry_that_a_limited_iterator_leaves_out() {
         maxListed = () -> 0;
         map.addPacked(Entries.plainOnes(0, 10));
         assertTrue(map.keySet().contains(3L));
@@ -247,7 +248,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Test
-    void a_walk_keeps_the_contract_of_an_iterator() {
+    void an_iterator_keeps_the_contract_of_its_interface() {
         maxListed = () -> 1;
         map.addPacked(Entries.plainOnes(0, 2));
         Iterator<Long> ids = map.keySet().iterator();

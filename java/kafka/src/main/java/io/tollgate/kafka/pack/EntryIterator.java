@@ -13,20 +13,20 @@ import java.util.NoSuchElementException;
  *
  * <p>A packed entry is shown as a copy, so a change in place does not reach the map.
  */
-final class Walk<E> implements Iterator<Map.Entry<Long, E>> {
+final class EntryIterator<E> implements Iterator<Map.Entry<Long, E>> {
     private final Map<Long, E> map;
     private final ProducerMap.Codec<E> codec;
     private final Iterator<Map.Entry<Long, E>> unpacked;
 
     // Both lists are used up from their ends.
     private final List<Block> blocks;
-    private List<PackedEntry> ofBlock = List.of();
+    private List<PackedEntry> blockEntries = List.of();
 
     private long packedLeft;
     /** Null before the first entry, and after a removal. */
-    private Long shownId;
+    private Long lastReturnedId;
 
-    Walk(
+    EntryIterator(
             Map<Long, E> map,
             ProducerMap.Codec<E> codec,
             List<Map.Entry<Long, E>> unpacked,
@@ -48,21 +48,21 @@ final class Walk<E> implements Iterator<Map.Entry<Long, E>> {
     public Map.Entry<Long, E> next() {
         if (unpacked.hasNext()) {
             Map.Entry<Long, E> entry = unpacked.next();
-            return show(entry.getKey(), entry.getValue());
+            return toMapEntry(entry.getKey(), entry.getValue());
         }
         if (packedLeft == 0) {
             throw new NoSuchElementException();
         }
-        if (ofBlock.isEmpty()) {
-            ofBlock = blocks.remove(blocks.size() - 1).entries();
+        if (blockEntries.isEmpty()) {
+            blockEntries = blocks.remove(blocks.size() - 1).entries();
         }
-        PackedEntry entry = ofBlock.remove(ofBlock.size() - 1);
+        PackedEntry entry = blockEntries.remove(blockEntries.size() - 1);
         packedLeft--;
-        return show(entry.producerId(), codec.fromPacked(entry));
+        return toMapEntry(entry.producerId(), codec.fromPacked(entry));
     }
 
-    private Map.Entry<Long, E> show(Long producerId, E entry) {
-        shownId = producerId;
+    private Map.Entry<Long, E> toMapEntry(Long producerId, E entry) {
+        lastReturnedId = producerId;
         return new AbstractMap.SimpleEntry<>(producerId, entry) {
             private static final long serialVersionUID = 1L;
 
@@ -76,10 +76,10 @@ final class Walk<E> implements Iterator<Map.Entry<Long, E>> {
 
     @Override
     public void remove() {
-        if (shownId == null) {
+        if (lastReturnedId == null) {
             throw new IllegalStateException();
         }
-        map.remove(shownId);
-        shownId = null;
+        map.remove(lastReturnedId);
+        lastReturnedId = null;
     }
 }
