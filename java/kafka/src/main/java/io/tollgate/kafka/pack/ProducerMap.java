@@ -42,7 +42,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private static final int SHRINK_DIVISOR = 4;
 
     /** So many times an active producer is unpacked before it stays. */
-    private static final int GUESTS_FOR_ONE_THAT_STAYS = 8;
+    private static final int PROBATION_EXEMPTION_INTERVAL = 8;
 
     private static final int SAMPLED = 256;
     private static final long NOTHING_MISSING = Long.MIN_VALUE;
@@ -76,9 +76,9 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private Map<Long, E> unpacked = inOrderOfUse();
 
     /** About as many as there are unpacked entries, at most. Some may have gone. */
-    private Deque<Long> guests = new ArrayDeque<>(0);
+    private Deque<Long> probationaryIds = new ArrayDeque<>(0);
 
-    private long unpackedWithoutRoom;
+    private long unpacksWithoutCapacity;
     private int largestSize;
     /** The time of the newest entry that this map lacks, and Kafka's own would still have. */
     private long newestMissingMs = NOTHING_MISSING;
@@ -112,16 +112,16 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         }
         // Before the entry is unpacked, so that the owner cannot pack what Kafka is about to
         // change.
-        boolean hasRoom = owner.willUnpack();
-        if (!hasRoom) {
-            addGuest((Long) key);
+        boolean hasCapacity = owner.willUnpack();
+        if (!hasCapacity) {
+            putOnProbation((Long) key);
         }
         return unpack((Long) key);
     }
 
-    private synchronized void addGuest(Long producerId) {
-        if (++unpackedWithoutRoom % GUESTS_FOR_ONE_THAT_STAYS != 0 && guests.size() <= unpacked.size()) {
-            guests.add(producerId);
+    private synchronized void putOnProbation(Long producerId) {
+        if (++unpacksWithoutCapacity % PROBATION_EXEMPTION_INTERVAL != 0 && probationaryIds.size() <= unpacked.size()) {
+            probationaryIds.add(producerId);
         }
     }
 
@@ -192,7 +192,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     public synchronized void clear() {
         newestMissingMs = NOTHING_MISSING;
         unpacked = inOrderOfUse();
-        guests = new ArrayDeque<>(0);
+        probationaryIds = new ArrayDeque<>(0);
         largestSize = 0;
         packed = PackedEntries.EMPTY;
     }
@@ -246,17 +246,17 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     private List<Long> nextToPack(int most) {
-        Set<Long> ofGuests = new LinkedHashSet<>();
-        while (ofGuests.size() < most && !guests.isEmpty()) {
-            Long id = guests.remove();
+        Set<Long> probationary = new LinkedHashSet<>();
+        while (probationary.size() < most && !probationaryIds.isEmpty()) {
+            Long id = probationaryIds.remove();
             if (unpacked.containsKey(id)) {
-                ofGuests.add(id);
+                probationary.add(id);
             }
         }
-        List<Long> ids = new ArrayList<>(ofGuests);
+        List<Long> ids = new ArrayList<>(probationary);
         for (Iterator<Long> oldest = unpacked.keySet().iterator(); ids.size() < most && oldest.hasNext(); ) {
             Long id = oldest.next();
-            if (!ofGuests.contains(id)) {
+            if (!probationary.contains(id)) {
                 ids.add(id);
             }
         }
@@ -268,7 +268,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
             Map<Long, E> smaller = inOrderOfUse();
             smaller.putAll(unpacked);
             unpacked = smaller;
-            guests = new ArrayDeque<>(guests);
+            probationaryIds = new ArrayDeque<>(probationaryIds);
             largestSize = smaller.size();
         }
     }

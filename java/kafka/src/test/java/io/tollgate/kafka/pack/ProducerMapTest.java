@@ -24,7 +24,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     private final ProducerMap<PackedEntry> map = new ProducerMap<>(this, this);
 
     private long copiesUntilFault = Long.MAX_VALUE;
-    private boolean hasRoom = true;
+    private boolean hasCapacity = true;
     private int packedBeforeUnpacking;
     private List<Long> forgottenBeforeUnpacking = List.of();
     private IntSupplier maxListed = () -> Integer.MAX_VALUE;
@@ -47,7 +47,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
         assertFalse(Thread.holdsLock(map));
         map.pack(packedBeforeUnpacking);
         map.removePacked(forgottenBeforeUnpacking);
-        return hasRoom;
+        return hasCapacity;
     }
 
     @Override
@@ -86,7 +86,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
         TreeMap<Long, PackedEntry> model = new TreeMap<>();
         packedBeforeUnpacking = 2;
         for (int step = 1; step <= 5_000; step++) {
-            hasRoom = step / 100 % 2 == 0;
+            hasCapacity = step / 100 % 2 == 0;
             long id = random.nextInt(4) == 0 ? Entries.anyLong(random) : random.nextInt(500);
             PackedEntry entry = id % 20 == 0 && id > 0 ? Entries.open(id, step) : Entries.extreme(id, random);
             switch (random.nextInt(8)) {
