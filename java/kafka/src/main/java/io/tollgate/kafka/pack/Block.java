@@ -106,7 +106,7 @@ public final class Block implements Summary {
         return oldestTimeMs <= nowMs - expirationMs || newestTimeMs == Long.MAX_VALUE;
     }
 
-    boolean hasWhollyExpired(long nowMs, long expirationMs) {
+    boolean hasFullyExpired(long nowMs, long expirationMs) {
         return newestTimeMs <= nowMs - expirationMs;
     }
 

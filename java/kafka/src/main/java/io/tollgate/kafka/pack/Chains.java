@@ -48,8 +48,8 @@ public final class Chains {
     }
 
     private static void add(Block block, PackedFile file, long offset, Sink sink) {
-        boolean isOwnAndWhole = file.isWhole() && file.id().offset() == offset;
-        if (isOwnAndWhole || block.transactionalCount() == 0 && !block.hasNonTransactionalFrom(offset)) {
+        boolean isOwnFullFile = file.isFull() && file.id().offset() == offset;
+        if (isOwnFullFile || block.transactionalCount() == 0 && !block.hasNonTransactionalFrom(offset)) {
             sink.add(block);
             return;
         }

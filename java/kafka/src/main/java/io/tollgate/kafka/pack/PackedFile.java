@@ -88,19 +88,19 @@ record PackedFile(
         long entries = header.getLong();
         long oldestMs = header.getLong();
         long bodyBytes = header.getLong();
-        boolean isWhole = base.equals(NO_BASE);
+        boolean isFull = base.equals(NO_BASE);
         // So no chain of bases is a circle.
-        if (!isWhole && base.offset() <= id.offset()) {
+        if (!isFull && base.offset() <= id.offset()) {
             throw new DamagedException("its base is not newer than itself");
         }
         if (bodyBytes != size - HEADER_BYTES) {
             throw new DamagedException("it has " + size + " bytes, and not " + (HEADER_BYTES + bodyBytes));
         }
-        return new PackedFile(path, VERSION, id, isWhole ? null : base, entries, oldestMs, bodyBytes, header.getInt());
+        return new PackedFile(path, VERSION, id, isFull ? null : base, entries, oldestMs, bodyBytes, header.getInt());
     }
 
     ByteBuffer header() {
-        FileId baseId = isWhole() ? NO_BASE : base;
+        FileId baseId = isFull() ? NO_BASE : base;
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES).putInt(MAGIC).putShort((short) VERSION);
         header.putLong(id.offset()).putInt(id.number());
         header.putLong(baseId.offset()).putInt(baseId.number());
@@ -114,7 +114,7 @@ record PackedFile(
         return (int) checksum.getValue();
     }
 
-    boolean isWhole() {
+    boolean isFull() {
         return base == null;
     }
 

@@ -179,7 +179,7 @@ public final class PackedFileCleaner {
                 // It was damaged, or another file has its usual name.
                 write(Listing.displaced(view.listing().directory(), id), id, null, out -> {});
                 linked.add(id);
-            } else if (!file.isWhole() || file.entries() > 0) {
+            } else if (!file.isFull() || file.entries() > 0) {
                 replace(file, null, out -> {});
             }
         }
@@ -198,25 +198,25 @@ public final class PackedFileCleaner {
     }
 
     private void shrink() throws IOException {
-        List<PackedFile> whole = new ArrayList<>();
+        List<PackedFile> fullFiles = new ArrayList<>();
         for (FileId id : linked) {
             PackedFile file = files.get(id);
             if (!file.isSorted()) {
                 emptyIfExpired(file);
-            } else if (file.isWhole() && file.entries() > 0 && folder.isSafe(id)) {
-                whole.add(file);
+            } else if (file.isFull() && file.entries() > 0 && folder.isSafe(id)) {
+                fullFiles.add(file);
             }
         }
-        if (whole.size() == 1 && !isMostlyGone(whole.get(0))) {
+        if (fullFiles.size() == 1 && !isMostlyGone(fullFiles.get(0))) {
             return;
         }
         PackedFile older = null;
-        for (PackedFile file : whole) {
+        for (PackedFile file : fullFiles) {
             if (isIntact(file)) {
                 if (older != null) {
                     // An earlier run may have ended before it synced this one.
                     FileParts.sync(file.path());
-                    replace(older, file.id(), Rewrite.difference(older, file, this::stays));
+                    replace(older, file.id(), Rewrite.delta(older, file, this::stays));
                 }
                 older = file;
             }
@@ -239,7 +239,7 @@ public final class PackedFileCleaner {
         }
         try (PackedFileReader in = new PackedFileReader(ofVersion1)) {
             for (Block block = in.takeBlock(); block != null; block = in.takeBlock()) {
-                if (!block.hasWhollyExpired(nowMs, expirationMs)) {
+                if (!block.hasFullyExpired(nowMs, expirationMs)) {
                     return;
                 }
             }

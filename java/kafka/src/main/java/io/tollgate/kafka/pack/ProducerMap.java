@@ -306,7 +306,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     public void beginExpiry(long nowMs, long expirationMs) {
         isExpiring = true;
         synchronized (this) {
-            packed = packed.withoutBlocks(block -> block.hasWhollyExpired(nowMs, expirationMs));
+            packed = packed.withoutBlocks(block -> block.hasFullyExpired(nowMs, expirationMs));
         }
         for (Range range : packed.ranges(block -> block.mayHaveExpired(nowMs, expirationMs))) {
             removePacked(range, entry -> entry.isExpired(nowMs, expirationMs));

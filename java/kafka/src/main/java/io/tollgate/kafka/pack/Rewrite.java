@@ -31,7 +31,7 @@ final class Rewrite {
      *
      * @param stays false for an entry that has expired or was forgotten
      */
-    static Body difference(PackedFile file, PackedFile base, Predicate<PackedEntry> stays) {
+    static Body delta(PackedFile file, PackedFile base, Predicate<PackedEntry> stays) {
         long offset = file.id().offset();
         return merge(file, base, (own, ofBase) -> {
             if (own != null && own.equals(ofBase)) {
@@ -51,7 +51,7 @@ final class Rewrite {
         return out -> merge(file, base, out, false, (own, ofBase) -> {
             PackedEntry entry = own != null ? own : ofBase;
             // Above a further base, each entry also hides one of that base.
-            return !base.isWhole() || entry.existedAt(offset) && stays.test(entry) ? entry : null;
+            return !base.isFull() || entry.existedAt(offset) && stays.test(entry) ? entry : null;
         });
     }
 
