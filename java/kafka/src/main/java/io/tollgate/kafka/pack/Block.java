@@ -17,8 +17,8 @@ public final class Block implements Summary {
     private final int transactionalCount;
     private final long oldestTimeMs;
     private final long newestTimeMs;
-    final long lowestPlainRank;
-    private final long highestPlainRank;
+    final long lowestNonTransactionalRank;
+    private final long highestNonTransactionalRank;
     final long lowestTransactionalRank;
 
     /** @param entries sorted by their IDs */
@@ -30,8 +30,8 @@ public final class Block implements Summary {
         int transactional = 0;
         long oldestMs = Long.MAX_VALUE;
         long newestMs = Long.MIN_VALUE;
-        long lowestPlain = Long.MAX_VALUE;
-        long highestPlain = Long.MIN_VALUE;
+        long lowestNonTransactional = Long.MAX_VALUE;
+        long highestNonTransactional = Long.MIN_VALUE;
         long lowestTransactional = Long.MAX_VALUE;
         for (PackedEntry entry : entries) {
             oldestMs = Math.min(oldestMs, forExpiry(entry.lastTimeMs()));
@@ -40,8 +40,8 @@ public final class Block implements Summary {
                 transactional++;
                 lowestTransactional = Math.min(lowestTransactional, entry.rank());
             } else {
-                lowestPlain = Math.min(lowestPlain, entry.rank());
-                highestPlain = Math.max(highestPlain, entry.rank());
+                lowestNonTransactional = Math.min(lowestNonTransactional, entry.rank());
+                highestNonTransactional = Math.max(highestNonTransactional, entry.rank());
             }
         }
         this.bytes = bytes;
@@ -51,12 +51,12 @@ public final class Block implements Summary {
         transactionalCount = transactional;
         oldestTimeMs = oldestMs;
         newestTimeMs = newestMs;
-        lowestPlainRank = lowestPlain;
-        highestPlainRank = highestPlain;
+        lowestNonTransactionalRank = lowestNonTransactional;
+        highestNonTransactionalRank = highestNonTransactional;
         lowestTransactionalRank = lowestTransactional;
     }
 
-    Block(PlainRows rows) {
+    Block(NonTransactionalRows rows) {
         long oldestMs = Long.MAX_VALUE;
         long newestMs = Long.MIN_VALUE;
         long lowestOffset = Long.MAX_VALUE;
@@ -76,8 +76,8 @@ public final class Block implements Summary {
         transactionalCount = 0;
         oldestTimeMs = oldestMs;
         newestTimeMs = newestMs;
-        lowestPlainRank = lowestOffset;
-        highestPlainRank = highestOffset;
+        lowestNonTransactionalRank = lowestOffset;
+        highestNonTransactionalRank = highestOffset;
         lowestTransactionalRank = Long.MAX_VALUE;
     }
 
@@ -131,7 +131,7 @@ public final class Block implements Summary {
 
     @Override
     public boolean hasNonTransactionalUpTo(long rank) {
-        return transactionalCount < count && lowestPlainRank <= rank;
+        return transactionalCount < count && lowestNonTransactionalRank <= rank;
     }
 
     @Override
@@ -139,12 +139,12 @@ public final class Block implements Summary {
         return transactionalCount > 0 && lowestTransactionalRank <= rank;
     }
 
-    long highestPlainRank() {
-        return highestPlainRank;
+    long highestNonTransactionalRank() {
+        return highestNonTransactionalRank;
     }
 
     boolean hasNonTransactionalFrom(long rank) {
-        return transactionalCount < count && highestPlainRank >= rank;
+        return transactionalCount < count && highestNonTransactionalRank >= rank;
     }
 
     byte[] bytes() {

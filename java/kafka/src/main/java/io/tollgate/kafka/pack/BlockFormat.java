@@ -76,14 +76,14 @@ final class BlockFormat {
     }
 
     /** The same bytes as for these entries in a list. */
-    static byte[] encode(PlainRows rows) {
+    static byte[] encode(NonTransactionalRows rows) {
         Writer out = new Writer(rows.count());
         out.unsigned(rows.count());
         for (int row = 0; row < rows.count(); row++) {
             out.unsigned(rows.producerId(row) - (row == 0 ? 0 : rows.producerId(row - 1)));
         }
         for (int row = 0; row < rows.count(); row++) {
-            out.plainEntry(rows, row);
+            out.row(rows, row);
         }
         return Arrays.copyOf(out.bytes, out.length);
     }
@@ -155,7 +155,7 @@ final class BlockFormat {
             }
         }
 
-        void plainEntry(PlainRows rows, int row) {
+        void row(NonTransactionalRows rows, int row) {
             short epoch = rows.epoch(row);
             long delta = rows.offsetDelta(row);
             long sequenceGap = rows.lastSequence(row) - delta;

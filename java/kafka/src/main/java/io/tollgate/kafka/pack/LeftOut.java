@@ -26,7 +26,7 @@ public final class LeftOut {
      */
     private record Group(long rank, long count, Block block) {}
 
-    private final List<Group> plain = new ArrayList<>();
+    private final List<Group> nonTransactional = new ArrayList<>();
     private final List<Group> transactional = new ArrayList<>();
     private final PackedEntries packed;
 
@@ -36,7 +36,7 @@ public final class LeftOut {
 
     /** @param count how many unpacked entries it stands for. It was used last of them */
     void add(PackedEntry sample, long count) {
-        (sample.isTransactional() ? transactional : plain).add(new Group(sample.rank(), count, null));
+        (sample.isTransactional() ? transactional : nonTransactional).add(new Group(sample.rank(), count, null));
     }
 
     /**
@@ -48,12 +48,13 @@ public final class LeftOut {
     public List<PackedEntry> youngest(long room) {
         for (Block block : packed.blocks()) {
             transactional.add(new Group(block.newestTimeMs(), block.transactionalCount(), block));
-            plain.add(new Group(block.highestPlainRank(), block.count() - block.transactionalCount(), block));
+            nonTransactional.add(
+                    new Group(block.highestNonTransactionalRank(), block.count() - block.transactionalCount(), block));
         }
         long sure = room / SURE_DIVISOR;
         Group ofTransactional = firstBeyond(transactional, true, sure);
-        Group ofPlain = firstBeyond(
-                plain,
+        Group ofNonTransactional = firstBeyond(
+                nonTransactional,
                 false,
                 Math.max(
                         0, sure - transactional.stream().mapToLong(Group::count).sum()));
@@ -61,8 +62,8 @@ public final class LeftOut {
         if (ofTransactional != null) {
             youngest.add(new PackedEntry(0, (short) 0, 0, ofTransactional.rank, NONE, new long[0]));
         }
-        if (ofPlain != null) {
-            youngest.add(new PackedEntry(0, (short) 0, NONE, 0, NONE, new long[] {0, ofPlain.rank, 0, 0}));
+        if (ofNonTransactional != null) {
+            youngest.add(new PackedEntry(0, (short) 0, NONE, 0, NONE, new long[] {0, ofNonTransactional.rank, 0, 0}));
         }
         return youngest;
     }

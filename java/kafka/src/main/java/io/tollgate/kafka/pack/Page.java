@@ -13,7 +13,7 @@ record Page(
         long heapBytes,
         long oldestTimeMs,
         long newestTimeMs,
-        long lowestPlainRank,
+        long lowestNonTransactionalRank,
         long lowestTransactionalRank)
         implements Summary {
     static final int MOST_BLOCKS = 128;
@@ -26,14 +26,14 @@ record Page(
         long heapBytes = OVERHEAD_BYTES;
         long oldestTimeMs = Long.MAX_VALUE;
         long newestTimeMs = Long.MIN_VALUE;
-        long plainRank = Long.MAX_VALUE;
+        long nonTransactionalRank = Long.MAX_VALUE;
         long transactionalRank = Long.MAX_VALUE;
         for (Block block : blocks) {
             count += block.count();
             heapBytes += block.heapBytes();
             oldestTimeMs = Math.min(oldestTimeMs, block.oldestTimeMs());
             newestTimeMs = Math.max(newestTimeMs, block.newestTimeMs());
-            plainRank = Math.min(plainRank, block.lowestPlainRank);
+            nonTransactionalRank = Math.min(nonTransactionalRank, block.lowestNonTransactionalRank);
             transactionalRank = Math.min(transactionalRank, block.lowestTransactionalRank);
         }
         return new Page(
@@ -43,7 +43,7 @@ record Page(
                 heapBytes,
                 oldestTimeMs,
                 newestTimeMs,
-                plainRank,
+                nonTransactionalRank,
                 transactionalRank);
     }
 
@@ -62,7 +62,7 @@ record Page(
 
     @Override
     public boolean hasNonTransactionalUpTo(long rank) {
-        return lowestPlainRank <= rank;
+        return lowestNonTransactionalRank <= rank;
     }
 
     @Override

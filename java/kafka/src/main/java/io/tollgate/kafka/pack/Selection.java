@@ -63,13 +63,13 @@ public final class Selection {
         long transactionalCount =
                 blocks.stream().mapToLong(Block::transactionalCount).sum()
                         + packable.stream().filter(PackedEntry::isTransactional).count();
-        long plainCount = entries.count() - chosen.size() - transactionalCount;
+        long nonTransactionalCount = entries.count() - chosen.size() - transactionalCount;
 
         long room = Math.max(0, most - chosen.size());
         Ranks ranks = Ranks.of(blocks, packable, entry -> true);
         Newest transactional = new Newest(room, transactionalCount, ranks.transactional(), ranks.stride());
         Newest nonTransactional =
-                new Newest(room - transactional.left, plainCount, ranks.nonTransactional(), ranks.stride());
+                new Newest(room - transactional.left, nonTransactionalCount, ranks.nonTransactional(), ranks.stride());
 
         for (int i = packable.size() - 1; i >= 0; i--) {
             PackedEntry entry = packable.get(i);
@@ -82,9 +82,10 @@ public final class Selection {
     }
 
     private void choose(Block block, Newest nonTransactional, Newest transactional) {
-        boolean mayHavePlain = nonTransactional.left > 0 && block.hasNonTransactionalFrom(nonTransactional.fromRank);
+        boolean mayHaveNonTransactional =
+                nonTransactional.left > 0 && block.hasNonTransactionalFrom(nonTransactional.fromRank);
         boolean mayHaveTransactional = transactional.left > 0 && block.transactionalCount() > 0;
-        if (mayHavePlain || mayHaveTransactional) {
+        if (mayHaveNonTransactional || mayHaveTransactional) {
             for (PackedEntry entry : block.entries()) {
                 if ((entry.isTransactional() ? transactional : nonTransactional).tryTake(entry)) {
                     chosen.add(entry);

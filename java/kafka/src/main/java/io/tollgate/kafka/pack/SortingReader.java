@@ -23,14 +23,14 @@ final class SortingReader {
     private static final int DIGIT_BITS = 13;
     private static final int ROWS_FETCHED = BlockFormat.MOST_ENTRIES;
     /** A fetched row is padded to whole words. */
-    private static final int FETCHED_BYTES = PlainRows.WORDS * Long.BYTES;
+    private static final int FETCHED_BYTES = NonTransactionalRows.WORDS * Long.BYTES;
 
     private final KafkaSnapshot snapshot;
     private final Consumer<Block> blocks;
     private final Consumer<PackedEntry> entries;
     private final byte[] rows;
     private final byte[] fetched = new byte[ROWS_FETCHED * FETCHED_BYTES];
-    private final long[] fetchedWords = new long[ROWS_FETCHED * PlainRows.WORDS];
+    private final long[] fetchedWords = new long[ROWS_FETCHED * NonTransactionalRows.WORDS];
     /** The producer ID of each row, and then its key for the sort. */
     private long[] keys;
     /** Each pass of the sort moves the keys here, and then the arrays change places. */
@@ -118,9 +118,10 @@ final class SortingReader {
         }
         ByteBuffer buffer = ByteBuffer.wrap(fetched);
         buffer.asLongBuffer().get(fetchedWords);
-        PlainRows plain = to - from == ROWS_FETCHED ? PlainRows.of(fetchedWords, ROWS_FETCHED) : null;
-        if (plain != null) {
-            blocks.accept(new Block(plain));
+        NonTransactionalRows nonTransactional =
+                to - from == ROWS_FETCHED ? NonTransactionalRows.of(fetchedWords, ROWS_FETCHED) : null;
+        if (nonTransactional != null) {
+            blocks.accept(new Block(nonTransactional));
             return;
         }
         for (int i = from; i < to; i++) {

@@ -9,11 +9,11 @@ import static io.tollgate.kafka.pack.PackedEntry.NONE;
  *
  * @param words {@value #WORDS} for each entry: its bytes in their order, and two of padding
  */
-record PlainRows(long[] words, int count) {
+record NonTransactionalRows(long[] words, int count) {
     static final int WORDS = 6;
 
     /** @return null if one of them has a part in a transaction, or if their IDs do not rise */
-    static PlainRows of(long[] words, int count) {
+    static NonTransactionalRows of(long[] words, int count) {
         for (int at = 0; at < count * WORDS; at += WORDS) {
             boolean hasBatch = (short) words[at + 1] >= 0;
             int coordinatorEpoch = (int) (words[at + 4] >>> 16);
@@ -22,7 +22,7 @@ record PlainRows(long[] words, int count) {
                 return null;
             }
         }
-        return new PlainRows(words, count);
+        return new NonTransactionalRows(words, count);
     }
 
     long producerId(int row) {
