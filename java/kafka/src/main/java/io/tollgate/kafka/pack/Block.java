@@ -2,7 +2,7 @@ package io.tollgate.kafka.pack;
 
 import java.util.List;
 
-/** Up to {@value BlockFormat#MOST_ENTRIES} entries with neighbouring IDs. It never changes. */
+/** Up to {@value BlockFormat#MAX_ENTRIES} entries with neighbouring IDs. It never changes. */
 public final class Block implements Summary {
     /** This object, its array's header and its place in a page, without compressed pointers. */
     private static final int OVERHEAD_BYTES = 88 + 16 + 8;

@@ -43,9 +43,9 @@ import java.util.List;
  * </pre>
  */
 final class BlockFormat {
-    static final int MOST_ENTRIES = 128;
+    static final int MAX_ENTRIES = 128;
 
-    private static final int MOST_NUMBER_BYTES = 10;
+    private static final int MAX_NUMBER_BYTES = 10;
 
     // The first byte of an entry: its number of batches, and which unusual fields follow.
     private static final int BATCH_COUNT = 0x07;
@@ -221,7 +221,7 @@ final class BlockFormat {
         }
 
         private byte[] withRoom() {
-            if (length + MOST_NUMBER_BYTES > bytes.length) {
+            if (length + MAX_NUMBER_BYTES > bytes.length) {
                 bytes = Arrays.copyOf(bytes, 2 * bytes.length);
             }
             return bytes;
@@ -240,7 +240,7 @@ final class BlockFormat {
         }
 
         int count() {
-            return (int) within(unsigned(), 1, MOST_ENTRIES, "number of entries");
+            return (int) within(unsigned(), 1, MAX_ENTRIES, "number of entries");
         }
 
         PackedEntry entry(long producerId) {
@@ -273,9 +273,9 @@ final class BlockFormat {
             return (int) within(value, Integer.MIN_VALUE, Integer.MAX_VALUE, name);
         }
 
-        private static long within(long value, long least, long most, String name) {
-            if (value < least || value > most) {
-                throw new DamagedException("a block's " + name + " is " + value + ", and not " + least + " to " + most);
+        private static long within(long value, long min, long max, String name) {
+            if (value < min || value > max) {
+                throw new DamagedException("a block's " + name + " is " + value + ", and not " + min + " to " + max);
             }
             return value;
         }

@@ -31,12 +31,12 @@ final class EntryIterator<E> implements Iterator<Map.Entry<Long, E>> {
             ProducerMap.Codec<E> codec,
             List<Map.Entry<Long, E>> unpacked,
             PackedEntries packed,
-            int mostPacked) {
+            int maxPacked) {
         this.map = map;
         this.codec = codec;
         this.unpacked = unpacked.iterator();
         this.blocks = packed.blocks();
-        this.packedLeft = Math.min(packed.count(), mostPacked);
+        this.packedLeft = Math.min(packed.count(), maxPacked);
     }
 
     @Override

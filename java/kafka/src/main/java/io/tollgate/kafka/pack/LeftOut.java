@@ -17,7 +17,7 @@ public final class LeftOut {
     private static final int SURE_DIVISOR = 2;
 
     /** So many blocks of each kind are decoded, where the room ends within them. */
-    private static final int MOST_DECODED = 8;
+    private static final int MAX_DECODED_BLOCKS = 8;
 
     /**
      * So many entries of one kind have at most this {@linkplain PackedEntry#rank rank}.
@@ -79,7 +79,7 @@ public final class LeftOut {
             Group group = newestFirst.remove();
             if (group.count <= left) {
                 left -= group.count;
-            } else if (group.block != null && decoded++ < MOST_DECODED) {
+            } else if (group.block != null && decoded++ < MAX_DECODED_BLOCKS) {
                 group.block.entries().stream()
                         .filter(entry -> entry.isTransactional() == areTransactional)
                         .forEach(entry -> newestFirst.add(new Group(entry.rank(), 1, null)));

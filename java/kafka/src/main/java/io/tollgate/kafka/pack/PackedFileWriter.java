@@ -53,7 +53,7 @@ final class PackedFileWriter implements Closeable {
 
     void add(PackedEntry entry) throws IOException {
         waiting.add(entry);
-        if (waiting.size() == BlockFormat.MOST_ENTRIES) {
+        if (waiting.size() == BlockFormat.MAX_ENTRIES) {
             closeBlock();
         }
     }

@@ -64,18 +64,18 @@ public final class PackingSelfTest<E> {
     public PackingSelfTest(Kafka<E> kafka) {
         this.kafka = kafka;
         long expiredMs = NOW_MS - EXPIRATION_MS;
-        int most = kafka.batchesKept();
+        int maxBatches = kafka.batchesKept();
         // Each kind of producer comes just before and just after its expiry.
         samples = List.of(
                 sample(0, 0, NONE, expiredMs + 1, NONE, 1),
-                sample(1, 2, NONE, expiredMs, NONE, most),
-                sample(2, 3, 11, expiredMs + 1, NONE, most),
+                sample(1, 2, NONE, expiredMs, NONE, maxBatches),
+                sample(2, 3, 11, expiredMs + 1, NONE, maxBatches),
                 sample(3, 4, 12, expiredMs, NONE, 1),
                 sample(4, 5, 13, expiredMs + 1, NONE, 0),
                 sample(5, 6, 14, expiredMs, NONE, 0),
                 sample(6, 7, 15, 1, 1L << 33, 1),
                 sample(7, 0, NONE, NONE, NONE, 1),
-                sample(Long.MAX_VALUE, Short.MAX_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE, NONE, most));
+                sample(Long.MAX_VALUE, Short.MAX_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE, NONE, maxBatches));
     }
 
     /** No two numbers of a batch are alike, so that swapped fields show. */

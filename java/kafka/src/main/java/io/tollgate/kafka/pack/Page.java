@@ -16,7 +16,7 @@ record Page(
         long lowestNonTransactionalRank,
         long lowestTransactionalRank)
         implements Summary {
-    static final int MOST_BLOCKS = 128;
+    static final int MAX_BLOCKS = 128;
 
     /** This object, its list and its place in the run, without compressed pointers. */
     private static final int OVERHEAD_BYTES = 80 + 32 + 16 + 8;

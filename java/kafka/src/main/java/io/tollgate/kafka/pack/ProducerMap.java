@@ -223,8 +223,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
      * @param most how many entries it looks at
      * @return how many it packed
      */
-    public synchronized int pack(int most) {
-        List<Long> ids = nextToPack(most);
+    public synchronized int pack(int maxEntries) {
+        List<Long> ids = nextToPack(maxEntries);
         List<PackedEntry> packable = new ArrayList<>(ids.size());
         List<Long> going = new ArrayList<>(ids.size());
         for (Long id : ids) {
@@ -245,16 +245,16 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return packable.size();
     }
 
-    private List<Long> nextToPack(int most) {
+    private List<Long> nextToPack(int maxEntries) {
         Set<Long> probationary = new LinkedHashSet<>();
-        while (probationary.size() < most && !probationaryIds.isEmpty()) {
+        while (probationary.size() < maxEntries && !probationaryIds.isEmpty()) {
             Long id = probationaryIds.remove();
             if (unpacked.containsKey(id)) {
                 probationary.add(id);
             }
         }
         List<Long> ids = new ArrayList<>(probationary);
-        for (Iterator<Long> oldest = unpacked.keySet().iterator(); ids.size() < most && oldest.hasNext(); ) {
+        for (Iterator<Long> oldest = unpacked.keySet().iterator(); ids.size() < maxEntries && oldest.hasNext(); ) {
             Long id = oldest.next();
             if (!probationary.contains(id)) {
                 ids.add(id);
@@ -375,9 +375,9 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /** A copy with all unpacked entries, and so many packed ones. Needs the log's lock. */
-    public Map<Long, E> copy(int mostPacked) {
+    public Map<Long, E> copy(int maxPacked) {
         Map<Long, E> copy = new HashMap<>();
-        newIterator(mostPacked).forEachRemaining(entry -> copy.put(entry.getKey(), entry.getValue()));
+        newIterator(maxPacked).forEachRemaining(entry -> copy.put(entry.getKey(), entry.getValue()));
         return copy;
     }
 
@@ -385,8 +385,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return unpacked;
     }
 
-    private synchronized EntryIterator<E> newIterator(int mostPacked) {
-        return new EntryIterator<>(this, codec, new ArrayList<>(unpacked.entrySet()), packed, mostPacked);
+    private synchronized EntryIterator<E> newIterator(int maxPacked) {
+        return new EntryIterator<>(this, codec, new ArrayList<>(unpacked.entrySet()), packed, maxPacked);
     }
 
     /** Each use of it needs the log's lock. */

@@ -7,17 +7,17 @@ import java.util.stream.LongStream;
 
 /**
  * The {@linkplain PackedEntry#rank ranks} of some entries of a log, by kind. Above {@value
- * #MOST_BLOCKS} blocks it is a sample, so it takes little time and memory however many there are.
+ * #MAX_BLOCKS} blocks it is a sample, so it takes little time and memory however many there are.
  *
  * @param nonTransactional of entries without transactions, in rising order
  * @param transactional of the others, in rising order
  * @param stride for how many entries each rank stands
  */
 public record Ranks(long[] nonTransactional, long[] transactional, int stride) {
-    private static final int MOST_BLOCKS = 512;
+    private static final int MAX_BLOCKS = 512;
 
     public static Ranks of(List<Block> blocks, List<PackedEntry> unpacked, Predicate<PackedEntry> counts) {
-        int stride = 1 + (blocks.size() + unpacked.size() / BlockFormat.MOST_ENTRIES) / MOST_BLOCKS;
+        int stride = 1 + (blocks.size() + unpacked.size() / BlockFormat.MAX_ENTRIES) / MAX_BLOCKS;
         LongStream.Builder nonTransactional = LongStream.builder();
         LongStream.Builder transactional = LongStream.builder();
         for (int i = stride / 2; i < blocks.size(); i += stride) {

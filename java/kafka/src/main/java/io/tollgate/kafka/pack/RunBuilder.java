@@ -9,8 +9,8 @@ import java.util.function.Consumer;
  * are. A block or page that has become small joins the next one, so removals leave no crumbs.
  */
 final class RunBuilder {
-    private static final int LEAST_ENTRIES = BlockFormat.MOST_ENTRIES / 4;
-    private static final int LEAST_BLOCKS = Page.MOST_BLOCKS / 4;
+    private static final int MIN_ENTRIES = BlockFormat.MAX_ENTRIES / 4;
+    private static final int MIN_BLOCKS = Page.MAX_BLOCKS / 4;
 
     private final List<Page> pages = new ArrayList<>();
     /** Not yet in a page. */
@@ -19,10 +19,10 @@ final class RunBuilder {
     private final List<PackedEntry> entries = new ArrayList<>();
 
     void add(Page page) {
-        if (entries.size() >= LEAST_ENTRIES) {
+        if (entries.size() >= MIN_ENTRIES) {
             closeBlocks();
         }
-        if (entries.isEmpty() && (blocks.isEmpty() || blocks.size() >= LEAST_BLOCKS)) {
+        if (entries.isEmpty() && (blocks.isEmpty() || blocks.size() >= MIN_BLOCKS)) {
             closePages();
             pages.add(page);
         } else {
@@ -31,7 +31,7 @@ final class RunBuilder {
     }
 
     void add(Block block) {
-        if (entries.isEmpty() || entries.size() >= LEAST_ENTRIES) {
+        if (entries.isEmpty() || entries.size() >= MIN_ENTRIES) {
             closeBlocks();
             blocks.add(block);
         } else {
@@ -41,14 +41,14 @@ final class RunBuilder {
 
     void add(PackedEntry entry) {
         entries.add(entry);
-        if (entries.size() == 2 * BlockFormat.MOST_ENTRIES) {
+        if (entries.size() == 2 * BlockFormat.MAX_ENTRIES) {
             closeFullBlock();
         }
     }
 
     List<Page> build() {
         // IDs mostly rise. So the last block will grow, and the one before it will not.
-        if (entries.size() > BlockFormat.MOST_ENTRIES) {
+        if (entries.size() > BlockFormat.MAX_ENTRIES) {
             closeFullBlock();
         }
         closeBlocks();
@@ -57,27 +57,27 @@ final class RunBuilder {
     }
 
     private void closeFullBlock() {
-        List<PackedEntry> full = entries.subList(0, BlockFormat.MOST_ENTRIES);
+        List<PackedEntry> full = entries.subList(0, BlockFormat.MAX_ENTRIES);
         blocks.add(new Block(full));
         full.clear();
     }
 
     private void closeBlocks() {
         if (!entries.isEmpty()) {
-            splitEvenly(entries, BlockFormat.MOST_ENTRIES, part -> blocks.add(new Block(part)));
+            splitEvenly(entries, BlockFormat.MAX_ENTRIES, part -> blocks.add(new Block(part)));
         }
     }
 
     private void closePages() {
         if (!blocks.isEmpty()) {
-            splitEvenly(blocks, Page.MOST_BLOCKS, part -> pages.add(Page.of(part)));
+            splitEvenly(blocks, Page.MAX_BLOCKS, part -> pages.add(Page.of(part)));
         }
     }
 
     /** Empties the list. */
-    private static <T> void splitEvenly(List<T> items, int most, Consumer<List<T>> parts) {
+    private static <T> void splitEvenly(List<T> items, int maxSize, Consumer<List<T>> parts) {
         long size = items.size();
-        long count = (size + most - 1) / most;
+        long count = (size + maxSize - 1) / maxSize;
         for (long part = 0; part < count; part++) {
             parts.accept(items.subList((int) (size * part / count), (int) (size * (part + 1) / count)));
         }

@@ -26,10 +26,10 @@ public final class Selection {
         /** Many markers have the same time. They must leave room for the newer ones. */
         private long leftAtRank;
 
-        Newest(long most, long count, long[] ranks, int stride) {
-            left = Math.min(most, count);
-            long inSample = stride == 1 ? most : (long) Math.ceil(SAMPLE_MARGIN * most / stride);
-            boolean takesAll = most >= count || inSample >= ranks.length;
+        Newest(long maxEntries, long count, long[] ranks, int stride) {
+            left = Math.min(maxEntries, count);
+            long inSample = stride == 1 ? maxEntries : (long) Math.ceil(SAMPLE_MARGIN * maxEntries / stride);
+            boolean takesAll = maxEntries >= count || inSample >= ranks.length;
             fromRank = takesAll || left == 0 ? Long.MIN_VALUE : ranks[ranks.length - (int) inSample];
             long newer = Arrays.stream(ranks).filter(rank -> rank > fromRank).count();
             leftAtRank = fromRank == Long.MIN_VALUE ? left : left - newer * stride;
@@ -53,7 +53,7 @@ public final class Selection {
     private final long count;
 
     /** @param most entries that cannot be packed are chosen even if they are more */
-    public Selection(ImmutableEntries entries, long most) {
+    public Selection(ImmutableEntries entries, long maxEntries) {
         count = entries.count();
         List<PackedEntry> packable = new ArrayList<>();
         for (PackedEntry entry : entries.unpacked()) {
@@ -65,7 +65,7 @@ public final class Selection {
                         + packable.stream().filter(PackedEntry::isTransactional).count();
         long nonTransactionalCount = entries.count() - chosen.size() - transactionalCount;
 
-        long room = Math.max(0, most - chosen.size());
+        long room = Math.max(0, maxEntries - chosen.size());
         Ranks ranks = Ranks.of(blocks, packable, entry -> true);
         Newest transactional = new Newest(room, transactionalCount, ranks.transactional(), ranks.stride());
         Newest nonTransactional =

@@ -13,15 +13,15 @@ import java.util.function.Consumer;
  * this reads the file several times, each time for one range of IDs.
  */
 final class SortingReader {
-    private static final int LEAST_ENTRIES = 4_096;
+    private static final int MIN_ENTRIES = 4_096;
     private static final int INDEX_BITS = 22;
-    private static final int MOST_ENTRIES = 1 << INDEX_BITS;
+    private static final int MAX_ENTRIES = 1 << INDEX_BITS;
     /** The ranges come from a sample, so they are planned to fill only this share of the buffer. */
     private static final double PLANNED_SHARE = 0.85;
 
     private static final int SAMPLES_FOR_RANGE = 256;
     private static final int DIGIT_BITS = 13;
-    private static final int ROWS_FETCHED = BlockFormat.MOST_ENTRIES;
+    private static final int ROWS_FETCHED = BlockFormat.MAX_ENTRIES;
     /** A fetched row is padded to whole words. */
     private static final int FETCHED_BYTES = NonTransactionalRows.WORDS * Long.BYTES;
 
@@ -39,7 +39,7 @@ final class SortingReader {
     private int size;
 
     SortingReader(KafkaSnapshot snapshot, long bufferBytes, Consumer<Block> blocks, Consumer<PackedEntry> entries) {
-        long fitting = Math.max(LEAST_ENTRIES, Math.min(MOST_ENTRIES, bufferBytes / (ENTRY_BYTES + 2 * Long.BYTES)));
+        long fitting = Math.max(MIN_ENTRIES, Math.min(MAX_ENTRIES, bufferBytes / (ENTRY_BYTES + 2 * Long.BYTES)));
         int capacity = (int) Math.max(1, Math.min(fitting, snapshot.count()));
         this.snapshot = snapshot;
         this.blocks = blocks;
@@ -113,7 +113,7 @@ final class SortingReader {
     /** Each row misses the processor's cache. In a loop that only copies, those misses overlap. */
     private void handOver(int from, int to) {
         for (int i = from; i < to; i++) {
-            int row = (int) keys[i] & (MOST_ENTRIES - 1);
+            int row = (int) keys[i] & (MAX_ENTRIES - 1);
             System.arraycopy(rows, row * ENTRY_BYTES, fetched, (i - from) * FETCHED_BYTES, ENTRY_BYTES);
         }
         ByteBuffer buffer = ByteBuffer.wrap(fetched);

@@ -19,7 +19,7 @@ class BlockFormatTest {
     @Test
     void every_value_comes_back() {
         for (int round = 0; round < 500; round++) {
-            List<PackedEntry> entries = Entries.extremeOnes(random.nextInt(1, BlockFormat.MOST_ENTRIES + 1), random);
+            List<PackedEntry> entries = Entries.extremeOnes(random.nextInt(1, BlockFormat.MAX_ENTRIES + 1), random);
             byte[] bytes = BlockFormat.encode(entries);
             assertEquals(entries, BlockFormat.decode(bytes));
 

@@ -39,7 +39,7 @@ final class Damage {
     /**
      * Fails if the reader allocates more than it may, or throws anything but a DamagedException.
      */
-    static boolean isFound(long mostBytes, Reader reader) throws IOException {
+    static boolean isFound(long maxBytes, Reader reader) throws IOException {
         long before = THREADS.getCurrentThreadAllocatedBytes();
         boolean isFound = false;
         try {
@@ -48,7 +48,7 @@ final class Damage {
             isFound = true;
         }
         long allocated = THREADS.getCurrentThreadAllocatedBytes() - before;
-        assertTrue(allocated <= mostBytes, () -> allocated + " bytes were allocated");
+        assertTrue(allocated <= maxBytes, () -> allocated + " bytes were allocated");
         return isFound;
     }
 }

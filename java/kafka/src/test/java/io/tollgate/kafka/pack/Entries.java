@@ -49,9 +49,9 @@ public final class Entries {
     }
 
     /** Up to so many, sorted by their IDs. */
-    public static List<PackedEntry> extremeOnes(int most, Random random) {
+    public static List<PackedEntry> extremeOnes(int maxEntries, Random random) {
         TreeMap<Long, PackedEntry> entries = new TreeMap<>();
-        for (int i = 0; i < most; i++) {
+        for (int i = 0; i < maxEntries; i++) {
             entries.computeIfAbsent(anyLong(random), id -> extreme(id, random));
         }
         return new ArrayList<>(entries.values());

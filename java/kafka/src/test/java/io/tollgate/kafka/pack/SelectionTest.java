@@ -50,14 +50,14 @@ class SelectionTest {
     void it_takes_all_open_transactions_then_transactional_producers_then_the_newest() {
         for (int round = 0; round < 200; round++) {
             List<PackedEntry> entries = mixed(random.nextInt(600));
-            int most = random.nextInt(round % 2 == 0 ? 100 : 700);
+            int maxEntries = random.nextInt(round % 2 == 0 ? 100 : 700);
             ImmutableEntries frozen = partlyPacked(entries);
-            Selection selection = new Selection(frozen, most);
+            Selection selection = new Selection(frozen, maxEntries);
 
             long open = entries.stream().filter(PackedEntry::hasOpenTransaction).count();
             List<PackedEntry> expected = entries.stream()
                     .sorted(FIRST_TO_CHOOSE)
-                    .limit(Math.max(most, open))
+                    .limit(Math.max(maxEntries, open))
                     .toList();
             assertEquals(
                     expected,

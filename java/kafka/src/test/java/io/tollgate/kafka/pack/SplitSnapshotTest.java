@@ -26,13 +26,13 @@ class SplitSnapshotTest {
         return folder.resolve("%020d.%s".formatted(offset, suffix));
     }
 
-    private Path write(long offset, List<PackedEntry> packed, long most) throws IOException {
-        return write(offset, new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(packed)), most);
+    private Path write(long offset, List<PackedEntry> packed, long maxEntries) throws IOException {
+        return write(offset, new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(packed)), maxEntries);
     }
 
-    private Path write(long offset, ImmutableEntries entries, long most) throws IOException {
+    private Path write(long offset, ImmutableEntries entries, long maxEntries) throws IOException {
         Path snapshot = file(offset, "snapshot");
-        new PackedFolder(() -> folder).write(snapshot, new Selection(entries, most), random.nextInt(), false);
+        new PackedFolder(() -> folder).write(snapshot, new Selection(entries, maxEntries), random.nextInt(), false);
         return snapshot;
     }
 
@@ -57,15 +57,15 @@ class SplitSnapshotTest {
                 }
             }
             ImmutableEntries frozen = new ImmutableEntries(unpacked, PackedEntries.EMPTY.with(packed));
-            long most = round % 3 == 0 ? round / 3 : random.nextLong(frozen.count());
-            write(1, frozen, most);
+            long maxEntries = round % 3 == 0 ? round / 3 : random.nextLong(frozen.count());
+            write(1, frozen, maxEntries);
             new PackedFolder(() -> folder).writeWhole(file(2, "snapshot"), frozen, false);
 
             SplitSnapshot split = SplitSnapshot.open(file(1, "snapshot"));
             assertEquals(Stored.load(file(2, "snapshot")), Stored.load(file(1, "snapshot")));
             assertEquals(frozen.count(), Stored.load(file(1, "snapshot")).size());
             long withoutLink = split.entriesInSnapshot() - 1;
-            assertTrue(withoutLink <= Math.max(1, most));
+            assertTrue(withoutLink <= Math.max(1, maxEntries));
             assertEquals(frozen.count(), withoutLink + split.entriesOnlyPacked());
         }
     }
