@@ -42,7 +42,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
         private static final int NEWEST_IN_ENTRY = 14;
         private static final int ENTRIES_IN_ENTRY = 22;
 
-        boolean mayHaveLiving(long nowMs, long expirationMs) {
+        boolean mayHaveUnexpired(long nowMs, long expirationMs) {
             return newestMs < 0 || newestMs > nowMs - expirationMs;
         }
 

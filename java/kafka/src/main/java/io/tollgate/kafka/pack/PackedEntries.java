@@ -162,11 +162,11 @@ public final class PackedEntries {
     }
 
     /** Decodes no block. */
-    PackedEntries withoutBlocks(Predicate<Block> goes) {
+    PackedEntries withoutBlocks(Predicate<Block> shouldRemove) {
         RunBuilder result = new RunBuilder();
         for (Page page : pages) {
-            if (page.blocks().stream().anyMatch(goes)) {
-                page.blocks().stream().filter(goes.negate()).forEach(result::add);
+            if (page.blocks().stream().anyMatch(shouldRemove)) {
+                page.blocks().stream().filter(shouldRemove.negate()).forEach(result::add);
             } else {
                 result.add(page);
             }
@@ -175,8 +175,8 @@ public final class PackedEntries {
     }
 
     /** @param goes is asked once for each entry in the range */
-    public PackedEntries without(Range range, Predicate<PackedEntry> goes) {
-        return edit(new Removal(range, goes));
+    public PackedEntries without(Range range, Predicate<PackedEntry> shouldRemove) {
+        return edit(new Removal(range, shouldRemove));
     }
 
     /** @param producerIds in any order */
@@ -288,7 +288,7 @@ public final class PackedEntries {
         }
     }
 
-    private record Removal(Range range, Predicate<PackedEntry> goes) implements Edit {
+    private record Removal(Range range, Predicate<PackedEntry> shouldRemove) implements Edit {
         @Override
         public boolean touches(long firstId, long lastId) {
             return firstId <= range.lastId && lastId >= range.firstId;
@@ -297,7 +297,7 @@ public final class PackedEntries {
         @Override
         public void apply(List<PackedEntry> entries, long lastId, RunBuilder result) {
             for (PackedEntry entry : entries) {
-                if (!touches(entry.producerId(), entry.producerId()) || !goes.test(entry)) {
+                if (!touches(entry.producerId(), entry.producerId()) || !shouldRemove.test(entry)) {
                     result.add(entry);
                 }
             }

@@ -191,7 +191,7 @@ public final class PackedFileCleaner {
             PackedFile file = files.get(id);
             PackedFile base = files.get(file.base());
             while (base != null && !linked.contains(base.id()) && isIntact(file) && isIntact(base)) {
-                file = replace(file, base.base(), Rewrite.withBase(file, base, this::stays));
+                file = replace(file, base.base(), Rewrite.withBase(file, base, this::isLive));
                 base = files.get(file.base());
             }
         }
@@ -207,7 +207,7 @@ public final class PackedFileCleaner {
                 fullFiles.add(file);
             }
         }
-        if (fullFiles.size() == 1 && !isMostlyGone(fullFiles.get(0))) {
+        if (fullFiles.size() == 1 && !needsTrim(fullFiles.get(0))) {
             return;
         }
         PackedFile older = null;
@@ -216,17 +216,17 @@ public final class PackedFileCleaner {
                 if (older != null) {
                     // An earlier run may have ended before it synced this one.
                     FileParts.sync(file.path());
-                    replace(older, file.id(), Rewrite.delta(older, file, this::stays));
+                    replace(older, file.id(), Rewrite.delta(older, file, this::isLive));
                 }
                 older = file;
             }
         }
-        if (older != null && isMostlyGone(older)) {
-            replace(older, null, Rewrite.trimmed(older, this::stays));
+        if (older != null && needsTrim(older)) {
+            replace(older, null, Rewrite.trimmed(older, this::isLive));
         }
     }
 
-    private boolean isMostlyGone(PackedFile file) {
+    private boolean needsTrim(PackedFile file) {
         return file.entries() > TRIM_FACTOR * log.entries()
                 && (file.oldestMs() <= nowMs - expirationMs || log.survivors() != null);
     }
@@ -257,7 +257,7 @@ public final class PackedFileCleaner {
         }
     }
 
-    private boolean stays(PackedEntry entry) {
+    private boolean isLive(PackedEntry entry) {
         if (isPresent == null) {
             // After the listing, so the log has had each entry of these files.
             LongPredicate survivors = log.survivors();

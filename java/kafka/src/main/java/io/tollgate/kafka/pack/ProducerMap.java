@@ -226,20 +226,20 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     public synchronized int pack(int maxEntries) {
         List<Long> ids = nextToPack(maxEntries);
         List<PackedEntry> packable = new ArrayList<>(ids.size());
-        List<Long> going = new ArrayList<>(ids.size());
+        List<Long> packableIds = new ArrayList<>(ids.size());
         for (Long id : ids) {
             PackedEntry entry = codec.toPacked(unpacked.get(id));
             if (entry.canBePacked()) {
                 packable.add(entry);
-                going.add(id);
+                packableIds.add(id);
             }
         }
         largestSize = Math.max(largestSize, unpacked.size());
 
         packed = packed.with(packable);
         // This loop allocates nothing, so a full heap cannot leave an entry in both parts.
-        for (int i = 0; i < going.size(); i++) {
-            unpacked.remove(going.get(i));
+        for (int i = 0; i < packableIds.size(); i++) {
+            unpacked.remove(packableIds.get(i));
         }
         shrink();
         return packable.size();
@@ -289,9 +289,9 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /** @param goes is asked once for each packed entry in the range */
-    public synchronized void removePacked(Range range, Predicate<PackedEntry> goes) {
+    public synchronized void removePacked(Range range, Predicate<PackedEntry> shouldRemove) {
         packed = packed.without(range, entry -> {
-            boolean isRemoved = goes.test(entry);
+            boolean isRemoved = shouldRemove.test(entry);
             if (isRemoved) {
                 noteMissing(entry.lastTimeMs());
             }

@@ -31,13 +31,13 @@ final class Rewrite {
      *
      * @param stays false for an entry that has expired or was forgotten
      */
-    static Body delta(PackedFile file, PackedFile base, Predicate<PackedEntry> stays) {
+    static Body delta(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
         long offset = file.id().offset();
         return merge(file, base, (own, ofBase) -> {
             if (own != null && own.equals(ofBase)) {
                 return null;
             }
-            if (own != null && stays.test(own)) {
+            if (own != null && isLive.test(own)) {
                 return own;
             }
             boolean mustHide = ofBase != null && ofBase.isTransactional() && ofBase.existedAt(offset);
@@ -46,21 +46,21 @@ final class Rewrite {
     }
 
     /** A file together with its base, which it then no longer needs. */
-    static Body withBase(PackedFile file, PackedFile base, Predicate<PackedEntry> stays) {
+    static Body withBase(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
         long offset = file.id().offset();
         return out -> merge(file, base, out, false, (own, ofBase) -> {
             PackedEntry entry = own != null ? own : ofBase;
             // Above a further base, each entry also hides one of that base.
-            return !base.isFull() || entry.existedAt(offset) && stays.test(entry) ? entry : null;
+            return !base.isFull() || entry.existedAt(offset) && isLive.test(entry) ? entry : null;
         });
     }
 
     /** The entries of a whole file that stay. */
-    static Body trimmed(PackedFile file, Predicate<PackedEntry> stays) {
+    static Body trimmed(PackedFile file, Predicate<PackedEntry> isLive) {
         return out -> {
             try (PackedFileReader in = new PackedFileReader(file)) {
                 for (PackedEntry entry = in.peek(); entry != null; entry = in.peek()) {
-                    if (stays.test(in.take(entry.producerId()))) {
+                    if (isLive.test(in.take(entry.producerId()))) {
                         out.add(entry);
                     }
                 }

@@ -56,7 +56,7 @@ public final class SplitSnapshot {
 
     /** Whether it links to a file with entries that may not have expired. */
     public boolean needsFile(long nowMs, long expirationMs) {
-        return isSplit() && snapshot.link().mayHaveLiving(nowMs, expirationMs);
+        return isSplit() && snapshot.link().mayHaveUnexpired(nowMs, expirationMs);
     }
 
     /** No entry of the packed file is newer. A link of version 1 does not say, so it gives now. */

@@ -38,19 +38,19 @@ class PackedEntriesTest {
         entries.forEach(entry -> model.put(entry.producerId(), entry));
     }
 
-    private void removeBlocks(Predicate<Block> goes) {
-        for (Block block : packed.blocks().stream().filter(goes).toList()) {
+    private void removeBlocks(Predicate<Block> shouldRemove) {
+        for (Block block : packed.blocks().stream().filter(shouldRemove).toList()) {
             block.entries().forEach(entry -> model.remove(entry.producerId()));
         }
-        packed = packed.withoutBlocks(goes);
+        packed = packed.withoutBlocks(shouldRemove);
     }
 
-    private void remove(Range range, Predicate<PackedEntry> goes) {
+    private void remove(Range range, Predicate<PackedEntry> shouldRemove) {
         Map<Long, PackedEntry> inRange = model.subMap(range.firstId(), true, range.lastId(), true);
         List<PackedEntry> asked = new ArrayList<>();
-        packed = packed.without(range, entry -> asked.add(entry) && goes.test(entry));
+        packed = packed.without(range, entry -> asked.add(entry) && shouldRemove.test(entry));
         assertEquals(List.copyOf(inRange.values()), asked);
-        inRange.values().removeIf(goes);
+        inRange.values().removeIf(shouldRemove);
     }
 
     @ParameterizedTest
@@ -133,7 +133,7 @@ class PackedEntriesTest {
     }
 
     @Test
-    void producers_that_write_once_take_at_most_16_bytes_each_even_after_most_have_gone() {
+    void producers_that_write_once_take_at_most_16_bytes_each_even_after_most_are_removed() {
         for (int first = 0; first < MANY; first += 50) {
             add(Entries.plainOnes(first, 50));
         }

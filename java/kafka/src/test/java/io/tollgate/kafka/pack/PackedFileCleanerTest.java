@@ -168,7 +168,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     }
 
     @Test
-    void expired_files_are_emptied_and_go_with_their_snapshots() throws Exception {
+    void expired_files_are_emptied_and_are_deleted_with_their_snapshots() throws Exception {
         for (int segment = 0; segment < 3; segment++) {
             flood(1_000);
             roll();
