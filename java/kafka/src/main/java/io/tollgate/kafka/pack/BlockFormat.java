@@ -205,7 +205,7 @@ final class BlockFormat {
         }
 
         void unsigned(long value) {
-            byte[] out = withRoom();
+            byte[] out = ensureCapacity();
             int at = length;
             long rest = value;
             while ((rest & ~0x7fL) != 0) {
@@ -217,10 +217,10 @@ final class BlockFormat {
         }
 
         private void put(int head) {
-            withRoom()[length++] = (byte) head;
+            ensureCapacity()[length++] = (byte) head;
         }
 
-        private byte[] withRoom() {
+        private byte[] ensureCapacity() {
             if (length + MAX_NUMBER_BYTES > bytes.length) {
                 bytes = Arrays.copyOf(bytes, 2 * bytes.length);
             }

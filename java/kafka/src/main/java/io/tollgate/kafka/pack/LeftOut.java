@@ -14,7 +14,7 @@ import java.util.Queue;
  */
 public final class LeftOut {
     /** A selection rests on a sample, too, so only this part of its room is taken for sure. */
-    private static final int SURE_DIVISOR = 2;
+    private static final int SAFETY_DIVISOR = 2;
 
     /** So many blocks of each kind are decoded, where the room ends within them. */
     private static final int MAX_DECODED_BLOCKS = 8;
@@ -45,19 +45,21 @@ public final class LeftOut {
      * @param room the entries that a snapshot may have beside its open transactions
      * @return a stand-in for the youngest of each kind that finds no room. Only its rank is true
      */
-    public List<PackedEntry> youngest(long room) {
+    public List<PackedEntry> youngest(long capacity) {
         for (Block block : packed.blocks()) {
             transactional.add(new Group(block.newestTimeMs(), block.transactionalCount(), block));
             nonTransactional.add(
                     new Group(block.highestNonTransactionalRank(), block.count() - block.transactionalCount(), block));
         }
-        long sure = room / SURE_DIVISOR;
-        Group ofTransactional = firstBeyond(transactional, true, sure);
+        long safeCapacity = capacity / SAFETY_DIVISOR;
+        Group ofTransactional = firstBeyond(transactional, true, safeCapacity);
         Group ofNonTransactional = firstBeyond(
                 nonTransactional,
                 false,
                 Math.max(
-                        0, sure - transactional.stream().mapToLong(Group::count).sum()));
+                        0,
+                        safeCapacity
+                                - transactional.stream().mapToLong(Group::count).sum()));
         List<PackedEntry> youngest = new ArrayList<>();
         if (ofTransactional != null) {
             youngest.add(new PackedEntry(0, (short) 0, 0, ofTransactional.rank, NONE, new long[0]));
@@ -69,11 +71,11 @@ public final class LeftOut {
     }
 
     /** @return null if all fit */
-    private static Group firstBeyond(List<Group> groups, boolean areTransactional, long room) {
+    private static Group firstBeyond(List<Group> groups, boolean areTransactional, long capacity) {
         Queue<Group> newestFirst =
                 new PriorityQueue<>(Comparator.comparingLong(Group::rank).reversed());
         newestFirst.addAll(groups);
-        long left = room;
+        long left = capacity;
         int decoded = 0;
         while (!newestFirst.isEmpty()) {
             Group group = newestFirst.remove();

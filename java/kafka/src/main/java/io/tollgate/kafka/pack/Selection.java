@@ -65,11 +65,11 @@ public final class Selection {
                         + packable.stream().filter(PackedEntry::isTransactional).count();
         long nonTransactionalCount = entries.count() - chosen.size() - transactionalCount;
 
-        long room = Math.max(0, maxEntries - chosen.size());
+        long capacity = Math.max(0, maxEntries - chosen.size());
         Ranks ranks = Ranks.of(blocks, packable, entry -> true);
-        Newest transactional = new Newest(room, transactionalCount, ranks.transactional(), ranks.stride());
-        Newest nonTransactional =
-                new Newest(room - transactional.left, nonTransactionalCount, ranks.nonTransactional(), ranks.stride());
+        Newest transactional = new Newest(capacity, transactionalCount, ranks.transactional(), ranks.stride());
+        Newest nonTransactional = new Newest(
+                capacity - transactional.left, nonTransactionalCount, ranks.nonTransactional(), ranks.stride());
 
         for (int i = packable.size() - 1; i >= 0; i--) {
             PackedEntry entry = packable.get(i);

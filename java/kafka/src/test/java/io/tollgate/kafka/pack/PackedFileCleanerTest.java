@@ -102,10 +102,10 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     private void roll() throws IOException {
         snapshot();
         folder.sync(endOffset);
-        tidy();
+        clean();
     }
 
-    private void tidy() throws IOException {
+    private void clean() throws IOException {
         PackedFileCleaner.run(folder, this, this::claim, nowMs, DAY_MS);
     }
 
@@ -158,7 +158,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
             assertSmall();
         }
         forgetAllBut(FLOOD / 40);
-        tidy();
+        clean();
         assertSmall();
         assertTrue(load(endOffset).containsAll(Entries.of(entries)));
     }
@@ -174,11 +174,11 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
             roll();
         }
         nowMs += DAY_MS - 1;
-        tidy();
+        clean();
         assertNothingIsLost();
         nowMs++;
         Files.write(Listing.packed(directory, promised.firstKey()), new byte[100]);
-        tidy();
+        clean();
         for (Path file : Listing.of(directory).packed()) {
             assertEquals(PackedFile.HEADER_BYTES, Files.size(file));
         }
@@ -187,7 +187,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
             assertEquals(IN_SNAPSHOT, load(offset).size());
             deleteSnapshot(offset);
         }
-        tidy();
+        clean();
         assertEquals(List.of(), Listing.of(directory).packed());
     }
 
@@ -201,7 +201,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         roll();
         nowMs += DAY_MS;
         forgetAllBut(2 * IN_SNAPSHOT);
-        tidy();
+        clean();
         assertSmall();
         assertEquals(Entries.of(entries), load(endOffset));
     }
@@ -212,7 +212,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         roll();
         flood(1);
         snapshot();
-        tidy();
+        clean();
         Files.delete(Listing.packed(directory, endOffset));
         deleteSnapshot(endOffset);
         assertNothingIsLost();
@@ -245,7 +245,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     }
 
     @Test
-    void a_rewrite_without_room_does_not_hold_up_those_that_make_room() throws Exception {
+    void a_rewrite_without_disk_space_does_not_hold_up_those_that_free_space() throws Exception {
         for (int segment = 0; segment < 2; segment++) {
             flood(1_000);
             roll();
@@ -266,7 +266,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         roll();
         deleteSnapshot(endOffset);
         folder.close();
-        tidy();
+        clean();
         assertEquals(1, Listing.of(directory).packed().size());
     }
 
@@ -281,7 +281,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         Files.createFile(Listing.packed(directory, 8));
         Files.createFile(Listing.packed(directory, 9));
         Files.createFile(Listing.temporary(directory));
-        tidy();
+        clean();
         assertEquals(kept, Set.of(directory.toFile().list()));
     }
 
@@ -298,14 +298,14 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         Link link = new Link((int) checksum.getValue(), 100, PackedEntry.NONE);
         KafkaSnapshot.write(Listing.snapshot(directory, offset), link, List.of(), false);
         Files.setLastModifiedTime(file, FileTime.fromMillis(0));
-        tidy();
+        clean();
         assertEquals(Entries.plainOnes(0, 100), load(offset));
         nowMs += DAY_MS;
         Files.setLastModifiedTime(file, FileTime.fromMillis(nowMs));
-        tidy();
+        clean();
         assertEquals(bytes.capacity(), Files.size(file), "a new file is not searched for expired entries");
         nowMs += DAY_MS;
-        tidy();
+        clean();
         assertEquals(PackedFile.HEADER_BYTES, Files.size(file));
         assertEquals(List.of(), load(offset));
     }
@@ -317,7 +317,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         snapshot();
         Path renamed = Files.move(directory, directory.resolveSibling("orders-0-delete"));
         folder.sync(endOffset);
-        tidy();
+        clean();
         assertEquals(1, folder.segmentsToRecover());
         directory = renamed;
         assertNothingIsLost();
@@ -329,7 +329,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     void each_snapshot_keeps_its_entries_through_markers_truncations_and_compactions(int seed) throws Exception {
         random = new Random(seed);
         AtomicBoolean isOver = new AtomicBoolean();
-        CompletableFuture<Void> tidying = CompletableFuture.runAsync(() -> tidyUntil(isOver));
+        CompletableFuture<Void> cleaning = CompletableFuture.runAsync(() -> cleanUntil(isOver));
         try {
             flood(2_000);
             for (int step = 0; step < 150; step++) {
@@ -337,14 +337,14 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
             }
         } finally {
             isOver.set(true);
-            tidying.join();
+            cleaning.join();
         }
-        tidy();
+        clean();
         assertNothingIsLost();
         assertEquals(promised.size(), Listing.of(directory).packed().size());
     }
 
-    private void tidyUntil(AtomicBoolean isOver) {
+    private void cleanUntil(AtomicBoolean isOver) {
         try {
             while (!isOver.get()) {
                 PackedFileCleaner.run(folder, this, this::claim, Entries.NOW_MS, DAY_MS);
