@@ -104,9 +104,9 @@ class EachVersionIT {
         return fail("none of 1,000 new producers was refused");
     }
 
-    /** A proof that fails switches a part off, and one that cannot end writes a line. */
+    /** A self-test that fails switches a part off, and one that cannot finish logs a warning. */
     @Test
-    void the_proof_of_packing_passes() throws Exception {
+    void the_self_test_of_packing_passes() throws Exception {
         assertEquals("none", broker.attribute(Guarded.TOTALS, "PartsOffNames"));
         String lines = Guarded.lines(broker).toString();
         assertFalse(lines.contains("test of packing"), lines);

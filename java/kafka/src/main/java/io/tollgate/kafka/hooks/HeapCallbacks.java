@@ -42,8 +42,8 @@ public final class HeapCallbacks {
 
     /** @return the map in which a new manager is to keep its entries */
     public static Map<?, ?> created(Object manager, File directory) {
-        if (ProofRun.isCurrentThread()) {
-            // The proof asks what Kafka does without the agent.
+        if (SelfTestRun.isCurrentThread()) {
+            // The self-test asks what Kafka does without the agent.
             return new HashMap<>();
         }
         try {

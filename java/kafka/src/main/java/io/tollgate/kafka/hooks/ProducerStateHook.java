@@ -63,7 +63,7 @@ final class ProducerStateHook implements Hook {
 
     @Override
     public String difference() {
-        return ProofRun.difference();
+        return SelfTestRun.incompatibility();
     }
 
     /** Its further parameters differ between versions. */

@@ -48,10 +48,10 @@ public final class PackingSelfTest<E> {
     }
 
     /** Kafka does not behave as packing assumes. The message says how. */
-    public static final class Difference extends Exception {
+    public static final class IncompatibilityException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        Difference(String message) {
+        IncompatibilityException(String message) {
             super(message);
         }
     }
@@ -93,7 +93,7 @@ public final class PackingSelfTest<E> {
     }
 
     /** An entry comes back from a block as Kafka left it, and expires when Kafka would let it. */
-    public void checkEntries() throws Difference {
+    public void checkEntries() throws IncompatibilityException {
         for (PackedEntry sample : samples) {
             E built = kafka.build(sample);
             PackedEntry copy = kafka.codec().toPacked(built);
@@ -114,7 +114,7 @@ public final class PackingSelfTest<E> {
      *
      * @param file an empty one, which it overwrites
      */
-    public void checkSnapshots(Path file) throws Difference, IOException {
+    public void checkSnapshots(Path file) throws IncompatibilityException, IOException {
         kafka.writeSnapshot(file, buildAll());
         requireSamples(readAsAgent(file), "Kafka writes other values into its snapshots");
 
@@ -129,17 +129,17 @@ public final class PackingSelfTest<E> {
         }
         requireSamples(copies, "Kafka reads other values from its snapshots");
         if (kafka.survivors(read, NOW_MS, EXPIRATION_MS).contains((long) NONE)) {
-            throw new Difference("Kafka takes a snapshot's link to the agent's file for a producer");
+            throw new IncompatibilityException("Kafka takes a snapshot's link to the agent's file for a producer");
         }
     }
 
-    private List<PackedEntry> readAsAgent(Path file) throws Difference, IOException {
+    private List<PackedEntry> readAsAgent(Path file) throws IncompatibilityException, IOException {
         KafkaSnapshot snapshot = KafkaSnapshot.open(file);
         if (snapshot == null) {
-            throw new Difference("Kafka writes another version of its producer snapshots");
+            throw new IncompatibilityException("Kafka writes another version of its producer snapshots");
         }
         if (Files.size(file) != KafkaSnapshot.bytesOf(samples.size())) {
-            throw new Difference("Kafka's producer snapshots have another layout");
+            throw new IncompatibilityException("Kafka's producer snapshots have another layout");
         }
         snapshot.check();
         List<PackedEntry> entries = new ArrayList<>();
@@ -151,12 +151,12 @@ public final class PackingSelfTest<E> {
         return entries;
     }
 
-    private void requireSamples(List<PackedEntry> found, String otherwise) throws Difference {
+    private void requireSamples(List<PackedEntry> found, String otherwise) throws IncompatibilityException {
         for (PackedEntry sample : samples) {
             require(found.contains(sample.asInSnapshot()), otherwise, sample);
         }
         if (found.size() != samples.size()) {
-            throw new Difference(otherwise);
+            throw new IncompatibilityException(otherwise);
         }
     }
 
@@ -168,9 +168,10 @@ public final class PackingSelfTest<E> {
         return entries;
     }
 
-    private static void require(boolean holds, String otherwise, PackedEntry sample) throws Difference {
+    private static void require(boolean holds, String otherwise, PackedEntry sample) throws IncompatibilityException {
         if (!holds) {
-            throw new Difference(otherwise + ", as the sample with producer ID " + sample.producerId() + " shows");
+            throw new IncompatibilityException(
+                    otherwise + ", as the sample with producer ID " + sample.producerId() + " shows");
         }
     }
 }

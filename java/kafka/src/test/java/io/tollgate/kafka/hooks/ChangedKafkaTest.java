@@ -170,8 +170,8 @@ class ChangedKafkaTest {
     }
 
     @Test
-    void the_proof_takes_the_first_folder_that_works_and_leaves_nothing_there() throws IOException {
-        assertNull(new ProofRun(List.of(folder + "/missing", folder.toString()), 60_000).await());
+    void the_self_test_takes_the_first_folder_that_works_and_leaves_nothing_there() throws IOException {
+        assertNull(new SelfTestRun(List.of(folder + "/missing", folder.toString()), 60_000).await());
         assertEquals(List.of(), lines.soFar());
         assertEquals(List.of(), List.of(folder.toFile().list()));
     }
@@ -180,7 +180,7 @@ class ChangedKafkaTest {
     void it_writes_into_no_log_directory_and_packing_stays_on_without_a_file() throws IOException {
         Files.createFile(folder.resolve("meta.properties"));
         Path inside = Files.createDirectory(folder.resolve("tmp"));
-        assertNull(new ProofRun(List.of(folder.toString(), inside.toString()), 60_000).await());
+        assertNull(new SelfTestRun(List.of(folder.toString(), inside.toString()), 60_000).await());
         assertOneLine("Tollgate could not finish its test of packing", "temporary file");
     }
 
@@ -212,7 +212,7 @@ class ChangedKafkaTest {
         }
 
         static void proveImpatiently(Path folder) throws InterruptedException {
-            ProofRun run = new ProofRun(List.of(folder.toString()), 100);
+            SelfTestRun run = new SelfTestRun(List.of(folder.toString()), 100);
             assertNull(run.await());
             run.interrupt();
             run.join();

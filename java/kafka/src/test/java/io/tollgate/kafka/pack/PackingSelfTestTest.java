@@ -23,28 +23,30 @@ class PackingSelfTestTest implements PackingSelfTest.Kafka<PackedEntry> {
     @TempDir
     private Path folder;
 
-    private String difference() {
-        PackingSelfTest<?> proof = new PackingSelfTest<>(this);
-        return assertThrows(PackingSelfTest.Difference.class, () -> proof.checkSnapshots(folder.resolve("snapshot")))
+    private String incompatibility() {
+        PackingSelfTest<?> selfTest = new PackingSelfTest<>(this);
+        return assertThrows(
+                        PackingSelfTest.IncompatibilityException.class,
+                        () -> selfTest.checkSnapshots(folder.resolve("snapshot")))
                 .getMessage();
     }
 
     @Test
     void it_notices_a_further_field_under_the_same_version() {
         furtherBytes = 1;
-        assertEquals("Kafka's producer snapshots have another layout", difference());
+        assertEquals("Kafka's producer snapshots have another layout", incompatibility());
     }
 
     @Test
     void it_notices_a_link_that_does_not_expire() {
         survivors = Set.of(-1L);
-        assertEquals("Kafka takes a snapshot's link to the agent's file for a producer", difference());
+        assertEquals("Kafka takes a snapshot's link to the agent's file for a producer", incompatibility());
     }
 
     @Test
     void it_notices_an_entry_that_nobody_wrote() {
         read.add(Entries.plain(4_711, 0));
-        assertEquals("Kafka reads other values from its snapshots", difference());
+        assertEquals("Kafka reads other values from its snapshots", incompatibility());
     }
 
     @Override

@@ -30,14 +30,14 @@ import org.apache.kafka.storage.internals.log.ProducerStateManager;
 import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
 
 /** Kafka's side of the {@link PackingSelfTest}, for any supported version. */
-public final class KafkaForProof implements PackingSelfTest.Kafka<ProducerStateEntry> {
+public final class KafkaForSelfTest implements PackingSelfTest.Kafka<ProducerStateEntry> {
     /** A manager lists its directory, and writes nothing by itself. This one cannot exist. */
     private static final File NO_DIRECTORY = new File("/dev/null/tollgate-0");
 
-    private KafkaForProof() {}
+    private KafkaForSelfTest() {}
 
-    public static PackingSelfTest<?> newProof() {
-        return new PackingSelfTest<>(new KafkaForProof());
+    public static PackingSelfTest<?> newSelfTest() {
+        return new PackingSelfTest<>(new KafkaForSelfTest());
     }
 
     @Override

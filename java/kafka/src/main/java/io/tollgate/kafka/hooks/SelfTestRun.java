@@ -1,6 +1,6 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.broker.KafkaForProof;
+import io.tollgate.kafka.broker.KafkaForSelfTest;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.PackingSelfTest;
 import java.io.IOException;
@@ -17,55 +17,55 @@ import java.util.List;
  * <p>Only Kafka's behaviour can fail the proof. If the machine keeps it from ending, packing stays
  * on: otherwise a full disk or heap would cost the packed producers, and the heap its protection.
  */
-final class ProofRun extends Thread {
-    private static final long PATIENCE_MS = 5_000;
+final class SelfTestRun extends Thread {
+    private static final long TIMEOUT_MS = 5_000;
 
-    private static ProofRun ofThisJvm;
+    private static SelfTestRun ofThisJvm;
     private static String verdict;
 
     private final List<String> folders;
-    private final long patienceMs;
+    private final long timeoutMs;
 
-    private volatile String difference;
+    private volatile String incompatibility;
     /** Null once the proof is complete. */
     private volatile String obstacle = "it takes too long";
 
     /** @param folders the first in which it can write gets one small file, for a moment */
-    ProofRun(List<String> folders, long patienceMs) {
+    SelfTestRun(List<String> folders, long timeoutMs) {
         super("tollgate-proof");
         setDaemon(true);
         this.folders = folders;
-        this.patienceMs = patienceMs;
+        this.timeoutMs = timeoutMs;
     }
 
     /** @return how this Kafka differs from what packing assumes, or null. Always the same */
-    static synchronized String difference() {
+    static synchronized String incompatibility() {
         if (ofThisJvm == null) {
             // Memory comes first, because older versions of Kafka sync each snapshot.
-            ofThisJvm = new ProofRun(List.of("/dev/shm", System.getProperty("java.io.tmpdir")), PATIENCE_MS);
+            ofThisJvm = new SelfTestRun(List.of("/dev/shm", System.getProperty("java.io.tmpdir")), TIMEOUT_MS);
             verdict = ofThisJvm.await();
         }
         return verdict;
     }
 
     static boolean isCurrentThread() {
-        return currentThread() instanceof ProofRun;
+        return currentThread() instanceof SelfTestRun;
     }
 
     String await() {
         try {
             start();
-            join(patienceMs);
+            join(timeoutMs);
         } catch (InterruptedException e) {
             currentThread().interrupt();
             obstacle = "the start was interrupted";
         } catch (OutOfMemoryError noThread) {
             obstacle = noThread.toString();
         }
-        String unproven = obstacle;
-        String found = difference;
-        if (found == null && unproven != null) {
-            AgentLog.warn("Tollgate could not finish its test of packing on this Kafka: " + unproven
+        String whyIncomplete = obstacle;
+        String found = incompatibility;
+        if (found == null && whyIncomplete != null) {
+            AgentLog.warn("Tollgate could not finish its test of packing on this Kafka: " + whyIncomplete
                     + ". It packs all the same. That is safe on a Kafka version that this release supports");
         }
         return found;
@@ -74,23 +74,23 @@ final class ProofRun extends Thread {
     @Override
     public void run() {
         try {
-            PackingSelfTest<?> proof = KafkaForProof.newProof();
-            proof.checkEntries();
-            obstacle = checkSnapshots(proof);
-        } catch (PackingSelfTest.Difference e) {
-            difference = e.getMessage();
+            PackingSelfTest<?> selfTest = KafkaForSelfTest.newSelfTest();
+            selfTest.checkEntries();
+            obstacle = checkSnapshots(selfTest);
+        } catch (PackingSelfTest.IncompatibilityException e) {
+            incompatibility = e.getMessage();
         } catch (OutOfMemoryError e) {
             obstacle = e.toString();
         } catch (Throwable e) {
-            difference = "the test of packing fails with " + e;
+            incompatibility = "the test of packing fails with " + e;
         }
     }
 
     /** @return why it could not, or null */
-    private String checkSnapshots(PackingSelfTest<?> proof) throws PackingSelfTest.Difference {
+    private String checkSnapshots(PackingSelfTest<?> selfTest) throws PackingSelfTest.IncompatibilityException {
         for (String name : folders) {
             Path folder = Path.of(name).toAbsolutePath();
-            if (!isInLogDirectory(folder) && checkSnapshots(proof, folder)) {
+            if (!isInLogDirectory(folder) && checkSnapshots(selfTest, folder)) {
                 return null;
             }
         }
@@ -98,11 +98,12 @@ final class ProofRun extends Thread {
     }
 
     /** @return false if the folder takes no file */
-    private static boolean checkSnapshots(PackingSelfTest<?> proof, Path folder) throws PackingSelfTest.Difference {
+    private static boolean checkSnapshots(PackingSelfTest<?> selfTest, Path folder)
+            throws PackingSelfTest.IncompatibilityException {
         try {
             Path file = Files.createTempFile(folder, "tollgate-proof", null);
             try {
-                proof.checkSnapshots(file);
+                selfTest.checkSnapshots(file);
                 return true;
             } finally {
                 // Unlike Files.delete, it cannot hide a difference behind an exception of its own.
