@@ -134,23 +134,23 @@ final class BlockFormat {
         }
 
         void entry(PackedEntry entry) {
-            int head = headOf(entry);
-            put(head);
-            if ((head & BATCH_COUNT) == MANY_BATCHES) {
+            int flags = flagsOf(entry);
+            put(flags);
+            if ((flags & BATCH_COUNT) == MANY_BATCHES) {
                 unsigned(entry.batchCount());
             }
-            if ((head & HAS_EPOCH) != 0) {
+            if ((flags & HAS_EPOCH) != 0) {
                 signed(entry.epoch());
             }
-            if ((head & HAS_COORDINATOR) != 0) {
+            if ((flags & HAS_COORDINATOR) != 0) {
                 signed(entry.coordinatorEpoch());
             }
             long[] batches = entry.batches();
             for (int at = 0; at < batches.length; at += FIELDS) {
                 long delta = batches[at + OFFSET_DELTA];
-                batch(head, delta, sequenceGap(batches, at), batches[at + LAST_OFFSET], batches[at + TIME]);
+                batch(flags, delta, sequenceGap(batches, at), batches[at + LAST_OFFSET], batches[at + TIME]);
             }
-            if ((head & HAS_OWN_TIME) != 0) {
+            if ((flags & HAS_OWN_TIME) != 0) {
                 signed(entry.lastTimeMs() - timeMs);
             }
         }
@@ -159,20 +159,20 @@ final class BlockFormat {
             short epoch = rows.epoch(row);
             long delta = rows.offsetDelta(row);
             long sequenceGap = rows.lastSequence(row) - delta;
-            int head = 1 | (epoch != 0 ? HAS_EPOCH : 0);
-            head |= (delta != 0 ? HAS_DELTAS : 0) | (sequenceGap != 0 ? HAS_SEQUENCES : 0);
-            put(head);
+            int flags = 1 | (epoch != 0 ? HAS_EPOCH : 0);
+            flags |= (delta != 0 ? HAS_DELTAS : 0) | (sequenceGap != 0 ? HAS_SEQUENCES : 0);
+            put(flags);
             if (epoch != 0) {
                 signed(epoch);
             }
-            batch(head, delta, sequenceGap, rows.lastOffset(row), rows.timeMs(row));
+            batch(flags, delta, sequenceGap, rows.lastOffset(row), rows.timeMs(row));
         }
 
-        private void batch(int head, long delta, long sequenceGap, long lastOffset, long batchTimeMs) {
-            if ((head & HAS_DELTAS) != 0) {
+        private void batch(int flags, long delta, long sequenceGap, long lastOffset, long batchTimeMs) {
+            if ((flags & HAS_DELTAS) != 0) {
                 signed(delta);
             }
-            if ((head & HAS_SEQUENCES) != 0) {
+            if ((flags & HAS_SEQUENCES) != 0) {
                 signed(sequenceGap);
             }
             signed(lastOffset - offset - delta);
@@ -181,17 +181,17 @@ final class BlockFormat {
             timeMs = batchTimeMs;
         }
 
-        private int headOf(PackedEntry entry) {
-            int head = Math.min(entry.batchCount(), MANY_BATCHES);
-            head |= entry.epoch() != 0 ? HAS_EPOCH : 0;
-            head |= entry.coordinatorEpoch() != NONE ? HAS_COORDINATOR : 0;
-            head |= entry.lastTimeMs() != entry.ofLastBatch(TIME, timeMs) ? HAS_OWN_TIME : 0;
+        private int flagsOf(PackedEntry entry) {
+            int flags = Math.min(entry.batchCount(), MANY_BATCHES);
+            flags |= entry.epoch() != 0 ? HAS_EPOCH : 0;
+            flags |= entry.coordinatorEpoch() != NONE ? HAS_COORDINATOR : 0;
+            flags |= entry.lastTimeMs() != entry.ofLastBatch(TIME, timeMs) ? HAS_OWN_TIME : 0;
             long[] batches = entry.batches();
             for (int at = 0; at < batches.length; at += FIELDS) {
-                head |= batches[at + OFFSET_DELTA] != 0 ? HAS_DELTAS : 0;
-                head |= sequenceGap(batches, at) != 0 ? HAS_SEQUENCES : 0;
+                flags |= batches[at + OFFSET_DELTA] != 0 ? HAS_DELTAS : 0;
+                flags |= sequenceGap(batches, at) != 0 ? HAS_SEQUENCES : 0;
             }
-            return head;
+            return flags;
         }
 
         /** 0 for a batch that follows the one before it, or that begins with sequence 0. */
@@ -216,8 +216,8 @@ final class BlockFormat {
             length = at + 1;
         }
 
-        private void put(int head) {
-            ensureCapacity()[length++] = (byte) head;
+        private void put(int flags) {
+            ensureCapacity()[length++] = (byte) flags;
         }
 
         private byte[] ensureCapacity() {
@@ -244,19 +244,19 @@ final class BlockFormat {
         }
 
         PackedEntry entry(long producerId) {
-            int head = next();
-            int batchCount = head & BATCH_COUNT;
+            int flags = next();
+            int batchCount = flags & BATCH_COUNT;
             if (batchCount == MANY_BATCHES) {
                 // A batch takes at least two bytes.
                 batchCount = (int) within(unsigned(), 0, (bytes.length - position) / 2, "number of batches");
             }
-            long epoch = (head & HAS_EPOCH) != 0 ? within(signed(), Short.MIN_VALUE, Short.MAX_VALUE, "epoch") : 0;
-            int coordinatorEpoch = (head & HAS_COORDINATOR) != 0 ? asInt(signed(), "coordinator epoch") : NONE;
+            long epoch = (flags & HAS_EPOCH) != 0 ? within(signed(), Short.MIN_VALUE, Short.MAX_VALUE, "epoch") : 0;
+            int coordinatorEpoch = (flags & HAS_COORDINATOR) != 0 ? asInt(signed(), "coordinator epoch") : NONE;
             long[] batches = new long[batchCount * FIELDS];
             long sequence = -1;
             for (int at = 0; at < batches.length; at += FIELDS) {
-                long delta = (head & HAS_DELTAS) != 0 ? asInt(signed(), "offset delta") : 0;
-                long gap = (head & HAS_SEQUENCES) != 0 ? signed() : 0;
+                long delta = (flags & HAS_DELTAS) != 0 ? asInt(signed(), "offset delta") : 0;
+                long gap = (flags & HAS_SEQUENCES) != 0 ? signed() : 0;
                 sequence = asInt(sequence + 1 + delta + gap, "sequence");
                 offset += delta + signed();
                 timeMs += signed();
@@ -265,7 +265,7 @@ final class BlockFormat {
                 batches[at + OFFSET_DELTA] = delta;
                 batches[at + TIME] = timeMs;
             }
-            long lastTimeMs = timeMs + ((head & HAS_OWN_TIME) != 0 ? signed() : 0);
+            long lastTimeMs = timeMs + ((flags & HAS_OWN_TIME) != 0 ? signed() : 0);
             return new PackedEntry(producerId, (short) epoch, coordinatorEpoch, lastTimeMs, NONE, batches);
         }
 

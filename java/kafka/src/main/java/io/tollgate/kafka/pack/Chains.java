@@ -62,14 +62,14 @@ public final class Chains {
         List<PackedFile> chain = new ArrayList<>();
         FileId next = first;
         while (next != null) {
-            PackedFile file = checked(next);
+            PackedFile file = openAndCheck(next);
             chain.add(file);
             next = file.base();
         }
         return chain;
     }
 
-    private PackedFile checked(FileId id) throws UnusableFileException {
+    private PackedFile openAndCheck(FileId id) throws UnusableFileException {
         Path displaced = Listing.displaced(directory, id);
         Path path = Files.exists(displaced) ? displaced : Listing.packed(directory, id.offset());
         try {
@@ -88,7 +88,8 @@ public final class Chains {
         if (cause instanceof NoSuchFileException) {
             return new UnusableFileException(file, "it is missing");
         }
-        boolean isOurs = cause instanceof DamagedException || cause instanceof TooNewException;
-        return new UnusableFileException(file, isOurs ? cause.getMessage() : "it cannot be read (" + cause + ")");
+        boolean hasOwnMessage = cause instanceof DamagedException || cause instanceof TooNewException;
+        return new UnusableFileException(
+                file, hasOwnMessage ? cause.getMessage() : "it cannot be read (" + cause + ")");
     }
 }

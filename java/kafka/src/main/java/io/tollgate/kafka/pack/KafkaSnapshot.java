@@ -95,12 +95,12 @@ record KafkaSnapshot(Path path, int count, Link link) {
     }
 
     /** Hands over the bytes of all entries but the link, many at a time, in one buffer. */
-    void forEachPart(Consumer<ByteBuffer> parts) throws IOException {
+    void forEachChunk(Consumer<ByteBuffer> chunks) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(ENTRIES_IN_BUFFER * ENTRY_BYTES);
         try (FileChannel file = FileChannel.open(path)) {
             for (long next = link == null ? 0 : 1; next < count; next += ENTRIES_IN_BUFFER) {
                 buffer.clear().limit((int) Math.min(ENTRIES_IN_BUFFER, count - next) * ENTRY_BYTES);
-                parts.accept(FileParts.fill(buffer, file, ENTRIES_AT + next * ENTRY_BYTES));
+                chunks.accept(FileParts.fill(buffer, file, ENTRIES_AT + next * ENTRY_BYTES));
             }
         }
     }

@@ -75,12 +75,12 @@ public final class LeftOut {
         Queue<Group> newestFirst =
                 new PriorityQueue<>(Comparator.comparingLong(Group::rank).reversed());
         newestFirst.addAll(groups);
-        long left = capacity;
+        long remaining = capacity;
         int decoded = 0;
         while (!newestFirst.isEmpty()) {
             Group group = newestFirst.remove();
-            if (group.count <= left) {
-                left -= group.count;
+            if (group.count <= remaining) {
+                remaining -= group.count;
             } else if (group.block != null && decoded++ < MAX_DECODED_BLOCKS) {
                 group.block.entries().stream()
                         .filter(entry -> entry.isTransactional() == areTransactional)

@@ -18,7 +18,7 @@ public final class PackedEntries {
     public static final PackedEntries EMPTY = new PackedEntries(List.of());
 
     /** A range has so many blocks that a removal from it takes about a millisecond. */
-    private static final int BLOCKS_IN_RANGE = 16;
+    private static final int BLOCKS_PER_RANGE = 16;
 
     /** Producer IDs, with both ends. */
     public record Range(long firstId, long lastId) {}
@@ -196,16 +196,16 @@ public final class PackedEntries {
 
     private List<Range> ranges(Predicate<Summary> mayMatch, Predicate<? super Block> matches) {
         List<Range> ranges = new ArrayList<>();
-        int blocksInLast = BLOCKS_IN_RANGE;
+        int blocksInLast = BLOCKS_PER_RANGE;
         for (Page page : pages) {
             if (!mayMatch.test(page)) {
-                blocksInLast = BLOCKS_IN_RANGE;
+                blocksInLast = BLOCKS_PER_RANGE;
                 continue;
             }
             for (Block block : page.blocks()) {
                 if (!matches.test(block)) {
-                    blocksInLast = BLOCKS_IN_RANGE;
-                } else if (blocksInLast == BLOCKS_IN_RANGE) {
+                    blocksInLast = BLOCKS_PER_RANGE;
+                } else if (blocksInLast == BLOCKS_PER_RANGE) {
                     ranges.add(new Range(block.firstId(), block.lastId()));
                     blocksInLast = 1;
                 } else {

@@ -60,7 +60,7 @@ public final class PackedFileCleaner {
     /** A snapshot links to each, and says that all its entries have expired. */
     private final Set<FileId> expired = new HashSet<>();
     /** Their headers say nothing, and no snapshot needs a file with their offset. */
-    private final List<Path> junk = new ArrayList<>();
+    private final List<Path> unreadable = new ArrayList<>();
     /** Null until a rewrite needs it. */
     private LongPredicate isPresent;
 
@@ -102,7 +102,7 @@ public final class PackedFileCleaner {
         deleteUnneeded();
         emptyExpired();
         try {
-            absorbOrphans();
+            mergeOrphanedBases();
         } finally {
             // Also if that has found no room, because these two make some.
             deleteUnneeded();
@@ -127,7 +127,7 @@ public final class PackedFileCleaner {
             }
         } catch (DamagedException | TooNewException e) {
             if (wanted == null || expired.contains(wanted)) {
-                junk.add(path);
+                unreadable.add(path);
             }
         }
     }
@@ -160,10 +160,10 @@ public final class PackedFileCleaner {
                 folder.deleted(file.id());
             }
         }
-        for (Path path : junk) {
+        for (Path path : unreadable) {
             delete(path);
         }
-        junk.clear();
+        unreadable.clear();
         delete(Listing.temporary(view.listing().directory()));
     }
 
@@ -186,7 +186,7 @@ public final class PackedFileCleaner {
     }
 
     /** A base loses its snapshot in a truncation, a recovery or a compaction. */
-    private void absorbOrphans() throws IOException {
+    private void mergeOrphanedBases() throws IOException {
         for (FileId id : linked) {
             PackedFile file = files.get(id);
             PackedFile base = files.get(file.base());
@@ -203,7 +203,7 @@ public final class PackedFileCleaner {
             PackedFile file = files.get(id);
             if (!file.isSorted()) {
                 emptyIfExpired(file);
-            } else if (file.isFull() && file.entries() > 0 && folder.isSafe(id)) {
+            } else if (file.isFull() && file.entries() > 0 && folder.isDurable(id)) {
                 fullFiles.add(file);
             }
         }

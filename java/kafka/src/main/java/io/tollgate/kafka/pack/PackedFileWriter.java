@@ -21,7 +21,7 @@ final class PackedFileWriter implements Closeable {
     private final CRC32C checksum = new CRC32C();
     private final DataOutputStream out;
     /** Not yet in a block. */
-    private final List<PackedEntry> waiting = new ArrayList<>();
+    private final List<PackedEntry> pending = new ArrayList<>();
 
     private long entries;
     private long bodyBytes;
@@ -52,8 +52,8 @@ final class PackedFileWriter implements Closeable {
     }
 
     void add(PackedEntry entry) throws IOException {
-        waiting.add(entry);
-        if (waiting.size() == BlockFormat.MAX_ENTRIES) {
+        pending.add(entry);
+        if (pending.size() == BlockFormat.MAX_ENTRIES) {
             closeBlock();
         }
     }
@@ -64,9 +64,9 @@ final class PackedFileWriter implements Closeable {
     }
 
     private void closeBlock() throws IOException {
-        if (!waiting.isEmpty()) {
-            write(new Block(waiting));
-            waiting.clear();
+        if (!pending.isEmpty()) {
+            write(new Block(pending));
+            pending.clear();
         }
     }
 

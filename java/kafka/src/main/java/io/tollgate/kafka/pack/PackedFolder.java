@@ -36,7 +36,7 @@ public final class PackedFolder {
     /** The files that Kafka's next flush has to sync. Bounded by the rolls between two flushes. */
     private final Set<FileId> unsynced = ConcurrentHashMap.newKeySet();
     /** Their sync has failed, so no other file may rely on them. Bounded by the files. */
-    private final Set<FileId> unsafe = ConcurrentHashMap.newKeySet();
+    private final Set<FileId> syncFailed = ConcurrentHashMap.newKeySet();
 
     private volatile boolean mayHaveFiles;
     /** 0 until somebody has asked. */
@@ -230,7 +230,7 @@ public final class PackedFolder {
             } catch (NoSuchFileException e) {
                 // It has gone with its snapshot.
             } catch (IOException e) {
-                unsafe.add(id);
+                syncFailed.add(id);
                 failure = e;
             }
             unsynced.remove(id);
@@ -242,13 +242,13 @@ public final class PackedFolder {
     }
 
     /** Whether the file is on the disk, as far as this object knows. */
-    boolean isSafe(FileId id) {
+    boolean isDurable(FileId id) {
         // In this order, because a failed sync adds to the second set before it leaves the first.
-        return !unsynced.contains(id) && !unsafe.contains(id);
+        return !unsynced.contains(id) && !syncFailed.contains(id);
     }
 
     void deleted(FileId id) {
-        unsafe.remove(id);
+        syncFailed.remove(id);
     }
 
     /** Kafka may now delete the directory, and fails if another thread changes it meanwhile. */

@@ -143,20 +143,20 @@ public final class PackingSelfTest<E> {
         }
         snapshot.check();
         List<PackedEntry> entries = new ArrayList<>();
-        snapshot.forEachPart(part -> {
-            while (part.hasRemaining()) {
-                entries.add(KafkaSnapshot.get(part));
+        snapshot.forEachChunk(chunk -> {
+            while (chunk.hasRemaining()) {
+                entries.add(KafkaSnapshot.get(chunk));
             }
         });
         return entries;
     }
 
-    private void requireSamples(List<PackedEntry> found, String otherwise) throws IncompatibilityException {
+    private void requireSamples(List<PackedEntry> found, String message) throws IncompatibilityException {
         for (PackedEntry sample : samples) {
-            require(found.contains(sample.asInSnapshot()), otherwise, sample);
+            require(found.contains(sample.asInSnapshot()), message, sample);
         }
         if (found.size() != samples.size()) {
-            throw new IncompatibilityException(otherwise);
+            throw new IncompatibilityException(message);
         }
     }
 
@@ -168,10 +168,10 @@ public final class PackingSelfTest<E> {
         return entries;
     }
 
-    private static void require(boolean holds, String otherwise, PackedEntry sample) throws IncompatibilityException {
-        if (!holds) {
+    private static void require(boolean condition, String message, PackedEntry sample) throws IncompatibilityException {
+        if (!condition) {
             throw new IncompatibilityException(
-                    otherwise + ", as the sample with producer ID " + sample.producerId() + " shows");
+                    message + ", as the sample with producer ID " + sample.producerId() + " shows");
         }
     }
 }

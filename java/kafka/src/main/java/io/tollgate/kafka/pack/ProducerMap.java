@@ -44,7 +44,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     /** So many times an active producer is unpacked before it stays. */
     private static final int PROBATION_EXEMPTION_INTERVAL = 8;
 
-    private static final int SAMPLED = 256;
+    private static final int SAMPLE_SIZE = 256;
     private static final long NOTHING_MISSING = Long.MIN_VALUE;
 
     /** Copies an entry, with all that it has. */
@@ -73,7 +73,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private final Owner owner;
 
     /** The least recently used first. */
-    private Map<Long, E> unpacked = inOrderOfUse();
+    private Map<Long, E> unpacked = newAccessOrderedMap();
 
     /** About as many as there are unpacked entries, at most. Some may have gone. */
     private Deque<Long> probationaryIds = new ArrayDeque<>(0);
@@ -98,7 +98,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return owner;
     }
 
-    private static <E> Map<Long, E> inOrderOfUse() {
+    private static <E> Map<Long, E> newAccessOrderedMap() {
         return new LinkedHashMap<>(16, 0.75f, true);
     }
 
@@ -191,7 +191,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     @Override
     public synchronized void clear() {
         newestMissingMs = NOTHING_MISSING;
-        unpacked = inOrderOfUse();
+        unpacked = newAccessOrderedMap();
         probationaryIds = new ArrayDeque<>(0);
         largestSize = 0;
         packed = PackedEntries.EMPTY;
@@ -265,7 +265,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
 
     private void shrink() {
         if (unpacked.size() < largestSize / SHRINK_DIVISOR) {
-            Map<Long, E> smaller = inOrderOfUse();
+            Map<Long, E> smaller = newAccessOrderedMap();
             smaller.putAll(unpacked);
             unpacked = smaller;
             probationaryIds = new ArrayDeque<>(probationaryIds);
@@ -339,7 +339,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     /** Needs the log's lock. It walks the unpacked entries, and copies only a few. */
     public synchronized LeftOut leftOut() {
         LeftOut leftOut = new LeftOut(packed);
-        int stride = 1 + unpacked.size() / SAMPLED;
+        int stride = 1 + unpacked.size() / SAMPLE_SIZE;
         int passed = 0;
         for (Iterator<E> entries = unpacked.values().iterator(); entries.hasNext(); ) {
             E entry = entries.next();

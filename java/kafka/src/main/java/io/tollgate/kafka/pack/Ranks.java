@@ -16,27 +16,27 @@ import java.util.stream.LongStream;
 public record Ranks(long[] nonTransactional, long[] transactional, int stride) {
     private static final int MAX_BLOCKS = 512;
 
-    public static Ranks of(List<Block> blocks, List<PackedEntry> unpacked, Predicate<PackedEntry> counts) {
+    public static Ranks of(List<Block> blocks, List<PackedEntry> unpacked, Predicate<PackedEntry> filter) {
         int stride = 1 + (blocks.size() + unpacked.size() / BlockFormat.MAX_ENTRIES) / MAX_BLOCKS;
         LongStream.Builder nonTransactional = LongStream.builder();
         LongStream.Builder transactional = LongStream.builder();
         for (int i = stride / 2; i < blocks.size(); i += stride) {
             for (PackedEntry entry : blocks.get(i).entries()) {
-                add(entry, counts, nonTransactional, transactional);
+                add(entry, filter, nonTransactional, transactional);
             }
         }
         for (int i = stride / 2; i < unpacked.size(); i += stride) {
-            add(unpacked.get(i), counts, nonTransactional, transactional);
+            add(unpacked.get(i), filter, nonTransactional, transactional);
         }
         return new Ranks(sorted(nonTransactional), sorted(transactional), stride);
     }
 
     private static void add(
             PackedEntry entry,
-            Predicate<PackedEntry> counts,
+            Predicate<PackedEntry> filter,
             LongStream.Builder nonTransactional,
             LongStream.Builder transactional) {
-        if (counts.test(entry)) {
+        if (filter.test(entry)) {
             (entry.isTransactional() ? transactional : nonTransactional).add(entry.rank());
         }
     }

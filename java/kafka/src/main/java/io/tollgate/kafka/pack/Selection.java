@@ -21,28 +21,28 @@ public final class Selection {
 
     /** The newest entries of one kind. */
     private static final class Newest {
-        private final long fromRank;
-        private long left;
+        private final long minRank;
+        private long remaining;
         /** Many markers have the same time. They must leave room for the newer ones. */
-        private long leftAtRank;
+        private long remainingAtMinRank;
 
         Newest(long maxEntries, long count, long[] ranks, int stride) {
-            left = Math.min(maxEntries, count);
+            remaining = Math.min(maxEntries, count);
             long inSample = stride == 1 ? maxEntries : (long) Math.ceil(SAMPLE_MARGIN * maxEntries / stride);
             boolean takesAll = maxEntries >= count || inSample >= ranks.length;
-            fromRank = takesAll || left == 0 ? Long.MIN_VALUE : ranks[ranks.length - (int) inSample];
-            long newer = Arrays.stream(ranks).filter(rank -> rank > fromRank).count();
-            leftAtRank = fromRank == Long.MIN_VALUE ? left : left - newer * stride;
+            minRank = takesAll || remaining == 0 ? Long.MIN_VALUE : ranks[ranks.length - (int) inSample];
+            long newer = Arrays.stream(ranks).filter(rank -> rank > minRank).count();
+            remainingAtMinRank = minRank == Long.MIN_VALUE ? remaining : remaining - newer * stride;
         }
 
         boolean tryTake(PackedEntry entry) {
-            if (left == 0 || entry.rank() < fromRank) {
+            if (remaining == 0 || entry.rank() < minRank) {
                 return false;
             }
-            if (entry.rank() == fromRank && leftAtRank-- <= 0) {
+            if (entry.rank() == minRank && remainingAtMinRank-- <= 0) {
                 return false;
             }
-            left--;
+            remaining--;
             return true;
         }
     }
@@ -69,7 +69,7 @@ public final class Selection {
         Ranks ranks = Ranks.of(blocks, packable, entry -> true);
         Newest transactional = new Newest(capacity, transactionalCount, ranks.transactional(), ranks.stride());
         Newest nonTransactional = new Newest(
-                capacity - transactional.left, nonTransactionalCount, ranks.nonTransactional(), ranks.stride());
+                capacity - transactional.remaining, nonTransactionalCount, ranks.nonTransactional(), ranks.stride());
 
         for (int i = packable.size() - 1; i >= 0; i--) {
             PackedEntry entry = packable.get(i);
@@ -83,8 +83,8 @@ public final class Selection {
 
     private void choose(Block block, Newest nonTransactional, Newest transactional) {
         boolean mayHaveNonTransactional =
-                nonTransactional.left > 0 && block.hasNonTransactionalFrom(nonTransactional.fromRank);
-        boolean mayHaveTransactional = transactional.left > 0 && block.transactionalCount() > 0;
+                nonTransactional.remaining > 0 && block.hasNonTransactionalFrom(nonTransactional.minRank);
+        boolean mayHaveTransactional = transactional.remaining > 0 && block.transactionalCount() > 0;
         if (mayHaveNonTransactional || mayHaveTransactional) {
             for (PackedEntry entry : block.entries()) {
                 if ((entry.isTransactional() ? transactional : nonTransactional).tryTake(entry)) {

@@ -17,9 +17,9 @@ final class SortingReader {
     private static final int INDEX_BITS = 22;
     private static final int MAX_ENTRIES = 1 << INDEX_BITS;
     /** The ranges come from a sample, so they are planned to fill only this share of the buffer. */
-    private static final double PLANNED_SHARE = 0.85;
+    private static final double TARGET_FILL_RATIO = 0.85;
 
-    private static final int SAMPLES_FOR_RANGE = 256;
+    private static final int SAMPLES_PER_RANGE = 256;
     private static final int DIGIT_BITS = 13;
     private static final int ROWS_FETCHED = BlockFormat.MAX_ENTRIES;
     /** A fetched row is padded to whole words. */
@@ -53,7 +53,7 @@ final class SortingReader {
         long firstId = Long.MIN_VALUE;
         for (long lastId : endsOfRanges()) {
             long from = firstId;
-            snapshot.forEachPart(part -> collect(part, from, lastId));
+            snapshot.forEachChunk(chunk -> collect(chunk, from, lastId));
             flush();
             firstId = lastId + 1;
         }
@@ -64,16 +64,16 @@ final class SortingReader {
         if (snapshot.count() <= keys.length) {
             return new long[] {Long.MAX_VALUE};
         }
-        long[] ends = new long[(int) Math.ceil(snapshot.count() / (PLANNED_SHARE * keys.length))];
-        long[] sample = snapshot.sampleIds(ends.length * SAMPLES_FOR_RANGE);
+        long[] ends = new long[(int) Math.ceil(snapshot.count() / (TARGET_FILL_RATIO * keys.length))];
+        long[] sample = snapshot.sampleIds(ends.length * SAMPLES_PER_RANGE);
         Arrays.sort(sample);
-        Arrays.setAll(ends, i -> i + 1 < ends.length ? sample[(i + 1) * SAMPLES_FOR_RANGE] : Long.MAX_VALUE);
+        Arrays.setAll(ends, i -> i + 1 < ends.length ? sample[(i + 1) * SAMPLES_PER_RANGE] : Long.MAX_VALUE);
         return Arrays.stream(ends).distinct().toArray();
     }
 
-    private void collect(ByteBuffer part, long firstId, long lastId) {
-        byte[] bytes = part.array();
-        int end = part.limit();
+    private void collect(ByteBuffer chunk, long firstId, long lastId) {
+        byte[] bytes = chunk.array();
+        int end = chunk.limit();
         for (int at = 0; at < end; at += ENTRY_BYTES) {
             long producerId = (long) intAt(bytes, at) << 32 | intAt(bytes, at + 4) & 0xffff_ffffL;
             if (producerId >= firstId && producerId <= lastId) {
@@ -105,13 +105,13 @@ final class SortingReader {
         }
         sortKeys(Long.SIZE - Long.numberOfLeadingZeros((highest - lowest) >>> droppedBits));
         for (int from = 0; from < size; from += ROWS_FETCHED) {
-            handOver(from, Math.min(size, from + ROWS_FETCHED));
+            emit(from, Math.min(size, from + ROWS_FETCHED));
         }
         size = 0;
     }
 
     /** Each row misses the processor's cache. In a loop that only copies, those misses overlap. */
-    private void handOver(int from, int to) {
+    private void emit(int from, int to) {
         for (int i = from; i < to; i++) {
             int row = (int) keys[i] & (MAX_ENTRIES - 1);
             System.arraycopy(rows, row * ENTRY_BYTES, fetched, (i - from) * FETCHED_BYTES, ENTRY_BYTES);

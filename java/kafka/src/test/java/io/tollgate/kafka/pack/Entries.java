@@ -72,9 +72,9 @@ public final class Entries {
     }
 
     /** Sorted by their IDs. An ID that is in both parts comes twice. */
-    public static List<PackedEntry> of(ImmutableEntries frozen) {
-        List<PackedEntry> entries = of(frozen.packed());
-        entries.addAll(frozen.unpacked());
+    public static List<PackedEntry> of(ImmutableEntries immutable) {
+        List<PackedEntry> entries = of(immutable.packed());
+        entries.addAll(immutable.unpacked());
         entries.sort(PackedEntry.BY_ID);
         return entries;
     }

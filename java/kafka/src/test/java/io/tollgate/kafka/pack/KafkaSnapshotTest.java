@@ -62,7 +62,7 @@ class KafkaSnapshotTest {
         List<PackedEntry> entries = new ArrayList<>();
         KafkaSnapshot snapshot = KafkaSnapshot.open(file);
         snapshot.check();
-        snapshot.forEachPart(part -> {
+        snapshot.forEachChunk(part -> {
             while (part.hasRemaining()) {
                 entries.add(KafkaSnapshot.get(part));
             }
@@ -128,7 +128,7 @@ class KafkaSnapshotTest {
         KafkaSnapshot snapshot = KafkaSnapshot.open(file);
         Files.delete(file);
         assertThrows(IOException.class, snapshot::check);
-        assertThrows(IOException.class, () -> snapshot.forEachPart(part -> {}));
+        assertThrows(IOException.class, () -> snapshot.forEachChunk(part -> {}));
     }
 
     @Test

@@ -51,8 +51,8 @@ class SelectionTest {
         for (int round = 0; round < 200; round++) {
             List<PackedEntry> entries = mixed(random.nextInt(600));
             int maxEntries = random.nextInt(round % 2 == 0 ? 100 : 700);
-            ImmutableEntries frozen = partlyPacked(entries);
-            Selection selection = new Selection(frozen, maxEntries);
+            ImmutableEntries immutable = partlyPacked(entries);
+            Selection selection = new Selection(immutable, maxEntries);
 
             long open = entries.stream().filter(PackedEntry::hasOpenTransaction).count();
             List<PackedEntry> expected = entries.stream()
@@ -63,7 +63,7 @@ class SelectionTest {
                     expected,
                     selection.chosen().stream().sorted(FIRST_TO_CHOOSE).toList());
 
-            Set<PackedEntry> others = new HashSet<>(frozen.unpacked());
+            Set<PackedEntry> others = new HashSet<>(immutable.unpacked());
             expected.forEach(others::remove);
             assertEquals(others, Set.copyOf(selection.otherUnpacked()));
         }
@@ -86,10 +86,11 @@ class SelectionTest {
         List<PackedEntry> entries = new ArrayList<>(Entries.plainOnes(0, 140_000));
         // An old producer that has just written.
         entries.set(3, Entries.plain(3, 140_000));
-        ImmutableEntries frozen = new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries));
-        assertTrue(Ranks.of(frozen.packed().blocks(), List.of(), entry -> false).stride() > 1);
+        ImmutableEntries immutable = new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries));
+        assertTrue(
+                Ranks.of(immutable.packed().blocks(), List.of(), entry -> false).stride() > 1);
 
-        Set<PackedEntry> chosen = Set.copyOf(new Selection(frozen, 10_000).chosen());
+        Set<PackedEntry> chosen = Set.copyOf(new Selection(immutable, 10_000).chosen());
         assertTrue(chosen.size() <= 10_000, chosen.size() + " were chosen");
         assertTrue(chosen.containsAll(entries.subList(132_000, 140_000)));
         assertTrue(chosen.contains(entries.get(3)));

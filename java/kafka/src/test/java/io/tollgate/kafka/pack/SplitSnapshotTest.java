@@ -56,17 +56,17 @@ class SplitSnapshotTest {
                     (random.nextInt(3) == 0 ? unpacked : packed).add(entry);
                 }
             }
-            ImmutableEntries frozen = new ImmutableEntries(unpacked, PackedEntries.EMPTY.with(packed));
-            long maxEntries = round % 3 == 0 ? round / 3 : random.nextLong(frozen.count());
-            write(1, frozen, maxEntries);
-            new PackedFolder(() -> folder).writeWhole(file(2, "snapshot"), frozen, false);
+            ImmutableEntries immutable = new ImmutableEntries(unpacked, PackedEntries.EMPTY.with(packed));
+            long maxEntries = round % 3 == 0 ? round / 3 : random.nextLong(immutable.count());
+            write(1, immutable, maxEntries);
+            new PackedFolder(() -> folder).writeWhole(file(2, "snapshot"), immutable, false);
 
             SplitSnapshot split = SplitSnapshot.open(file(1, "snapshot"));
             assertEquals(Stored.load(file(2, "snapshot")), Stored.load(file(1, "snapshot")));
-            assertEquals(frozen.count(), Stored.load(file(1, "snapshot")).size());
+            assertEquals(immutable.count(), Stored.load(file(1, "snapshot")).size());
             long withoutLink = split.entriesInSnapshot() - 1;
             assertTrue(withoutLink <= Math.max(1, maxEntries));
-            assertEquals(frozen.count(), withoutLink + split.entriesOnlyPacked());
+            assertEquals(immutable.count(), withoutLink + split.entriesOnlyPacked());
         }
     }
 
