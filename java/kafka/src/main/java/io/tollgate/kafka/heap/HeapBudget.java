@@ -205,7 +205,7 @@ public final class HeapBudget {
     // What the hooks call:
 
     /** Whether packing is known to work on this Kafka. Only then does it hear of entries. */
-    public boolean fits() {
+    public boolean isPackingCompatible() {
         return planner.conditions().fits();
     }
 

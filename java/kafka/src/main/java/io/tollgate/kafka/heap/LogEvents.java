@@ -50,7 +50,7 @@ public final class LogEvents implements TrackedLog.Listener {
     private final Runnable wakeBackgroundThread;
     private final Faults faults;
     /** The packed entries in the latest line about a load. */
-    private final AtomicLong toldEntries = new AtomicLong();
+    private final AtomicLong loggedEntries = new AtomicLong();
     /** Set while a thread answers DescribeProducers. */
     private final ThreadLocal<Boolean> describes = new ThreadLocal<>();
 
@@ -112,9 +112,9 @@ public final class LogEvents implements TrackedLog.Listener {
 
     /** A broker has thousands of partitions, so only a tenfold growth gets a further line. */
     private void reportLoad(TrackedLog log) {
-        long told = toldEntries.get();
+        long logged = loggedEntries.get();
         long all = usage.packedEntries();
-        if (log.size().packedEntries() > 0 && all >= 10 * told && toldEntries.compareAndSet(told, all)) {
+        if (log.size().packedEntries() > 0 && all >= 10 * logged && loggedEntries.compareAndSet(logged, all)) {
             AgentLog.info("Tollgate has loaded " + log.size().packedEntries() + " packed entries of "
                     + log.state().topic() + "-" + log.state().partition() + ". So far the broker has " + all + ", in "
                     + StepMessages.megabytes(usage.packed()) + ". PackedEntries in JMX has the final count");

@@ -89,7 +89,7 @@ final class Tick {
         long nowMs = jvm.nowMs();
         counter.countLogs(policy);
         if (policy.isOn()) {
-            counter.countTheRest(planner.latest(), nowMs);
+            counter.countOtherState(planner.latest(), nowMs);
             sampleIfDue(planner.renew(), nowMs);
             packer.tick(planner.current());
             // The newly packed entries leave less room for unpacked ones, so more may be due.

@@ -77,7 +77,7 @@ final class UsageCounter {
     }
 
     /** Completes the census. The logs must have been counted. */
-    void countTheRest(Plan latest, long nowMs) {
+    void countOtherState(Plan latest, long nowMs) {
         double failoverFactor = coordinators.update(latest, nowMs);
         long unpacked = usage.unpacks();
         usage.set(new TickReadings(
@@ -91,11 +91,11 @@ final class UsageCounter {
     }
 
     private int maxReplicas() {
-        int most = 1;
+        int max = 1;
         for (TrackedLog log : logs.open()) {
-            most = Math.max(most, brokers.replicasIfLeader(log.state()));
+            max = Math.max(max, brokers.replicasIfLeader(log.state()));
         }
-        return most;
+        return max;
     }
 
     /** @return whether the heap is nearly full */

@@ -76,7 +76,7 @@ public final class HeapCallbacks {
     }
 
     public static void added(Object manager, Object partition, long producerId) {
-        TrackedLog log = budget().fits() ? Managers.logOf(manager) : null;
+        TrackedLog log = budget().isPackingCompatible() ? Managers.logOf(manager) : null;
         OldProducers oldProducers = InstalledAgent.runtime().oldProducers;
         if (log != null) {
             budget().events().added(log, producerId);
@@ -101,7 +101,7 @@ public final class HeapCallbacks {
     }
 
     public static void expired(Object manager, Object entry) {
-        TrackedLog log = budget().fits() ? Managers.logOf(manager) : null;
+        TrackedLog log = budget().isPackingCompatible() ? Managers.logOf(manager) : null;
         if (log != null) {
             budget().events().expired(log, KafkaEntries.producerIdOf(entry));
         }

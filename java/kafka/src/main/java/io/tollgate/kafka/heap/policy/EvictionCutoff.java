@@ -35,10 +35,10 @@ public record EvictionCutoff(long nonTransactionalUpTo, long transactionalUpTo) 
 
     /** It rests on a sample of the blocks and on their mean size, so it frees about these bytes. */
     public static EvictionCutoff of(Scope scope, List<Block> blocks, Predicate<PackedEntry> evictable, long bytes) {
-        double share =
+        double fraction =
                 (double) bytes / blocks.stream().mapToLong(Block::heapBytes).sum();
-        long entries =
-                (long) Math.ceil(share * blocks.stream().mapToLong(Block::count).sum());
+        long entries = (long)
+                Math.ceil(fraction * blocks.stream().mapToLong(Block::count).sum());
         Ranks ranks = Ranks.of(blocks, List.of(), evictable);
         long[] nonTransactional = ranks.nonTransactional();
         long[] transactional = ranks.transactional();
@@ -49,8 +49,8 @@ public record EvictionCutoff(long nonTransactionalUpTo, long transactionalUpTo) 
         }
         long ofNonTransactional = Math.min(excess, nonTransactional.length);
         if (scope == Scope.ACTIVE) {
-            long[] held = {nonTransactional.length, transactional.length};
-            long level = MaxMinFairShare.of(held, nonTransactional.length + transactional.length - excess);
+            long[] counts = {nonTransactional.length, transactional.length};
+            long level = MaxMinFairShare.of(counts, nonTransactional.length + transactional.length - excess);
             ofNonTransactional = Math.min(excess, Math.max(0, nonTransactional.length - level));
         }
         long ofTransactional = Math.min(excess - ofNonTransactional, transactional.length);
@@ -62,11 +62,11 @@ public record EvictionCutoff(long nonTransactionalUpTo, long transactionalUpTo) 
         return count <= 0 ? NONE : Math.max(NONE + 1, ranks[(int) count - 1]);
     }
 
-    public boolean touches(Summary part) {
+    public boolean mayMatch(Summary part) {
         return part.hasNonTransactionalUpTo(nonTransactionalUpTo) || part.hasTransactionalUpTo(transactionalUpTo);
     }
 
-    public boolean takes(PackedEntry entry) {
+    public boolean matches(PackedEntry entry) {
         long upTo = entry.isTransactional() ? transactionalUpTo : nonTransactionalUpTo;
         return upTo != NONE && entry.rank() <= upTo;
     }

@@ -60,7 +60,7 @@ public final class Ledger {
             }
         }
 
-        long held(List<Kind> kinds, ToLongFunction<Kind> windowMs, long nowMs) {
+        long recentBytes(List<Kind> kinds, ToLongFunction<Kind> windowMs, long nowMs) {
             long bytes = 0;
             for (Kind kind : kinds) {
                 SlidingSum sum = sums[kind.ordinal()];
@@ -73,16 +73,16 @@ public final class Ledger {
     private static final class User {
         private final Account account = new Account();
         private final Map<Long, Account> addresses = new HashMap<>(2);
-        private final Account furtherAddresses = new Account();
+        private final Account overflowAddresses = new Account();
     }
 
     private final Map<String, User> users = new HashMap<>();
-    private final User furtherUsers = new User();
+    private final User overflowUsers = new User();
     private final Account poolOfUsers = new Account();
     private final Account poolOfAddresses = new Account();
     private final Account poolOfTransactions = new Account();
     /** By kind. One turn for a transactional ID can take hours, and must hold up no entry. */
-    private final double[] nextTurnMs = new double[Kind.ALL.size()];
+    private final double[] nextAdmissionMs = new double[Kind.ALL.size()];
 
     private final SlidingSum nonTransactionalBytes = new SlidingSum();
 
@@ -105,7 +105,7 @@ public final class Ledger {
         double waitMs = 0;
         for (Kind kind : plan.rateLimitedKinds()) {
             if (amounts.of(kind) > 0) {
-                waitMs = Math.max(waitMs, nextTurnMs(kind, plan, nowMs) - nowMs);
+                waitMs = Math.max(waitMs, nextAdmissionMs(kind, plan, nowMs) - nowMs);
             }
         }
         return (long) Math.ceil(waitMs);
@@ -116,9 +116,9 @@ public final class Ledger {
         if (amounts.of(plan.rateLimitedKinds()) > 0) {
             Account pool = poolFor(requester, amounts, plan, nowMs);
             if (pool != null) {
-                pool.add(partsOfPool(amounts, plan), plan.rateLimitedKinds(), plan.pools()::refillMs, nowMs);
+                pool.add(fractionsOfPool(amounts, plan), plan.rateLimitedKinds(), plan.pools()::refillMs, nowMs);
             } else {
-                takeTurn(amounts, plan, nowMs);
+                delayNextAdmission(amounts, plan, nowMs);
             }
         }
         if (!requester.isTransactional()) {
@@ -138,48 +138,49 @@ public final class Ledger {
 
     /** @return null if the client needs a turn */
     private Account poolFor(Requester requester, Amounts amounts, Plan plan, long nowMs) {
-        Account pool = poolIfLittle(requester, amounts, plan, nowMs);
+        Account pool = poolIfLight(requester, amounts, plan, nowMs);
         if (pool != null || !requester.isTransactional()) {
             return pool;
         }
         // A heavy producer lowers two rungs, so no estimate may make it one.
         Plan exact = Plan.of(plan.policy(), plan.usage().withoutEstimates());
-        hasHeavyTransactionalProducer |= poolIfLittle(requester, amounts, exact, nowMs) == null;
+        hasHeavyTransactionalProducer |= poolIfLight(requester, amounts, exact, nowMs) == null;
         long spent = spent(poolOfTransactions, plan, nowMs);
         return spent + amounts.of(plan.rateLimitedKinds()) <= plan.pools().poolBytes() ? poolOfTransactions : null;
     }
 
-    private Account poolIfLittle(Requester requester, Amounts amounts, Plan plan, long nowMs) {
+    private Account poolIfLight(Requester requester, Amounts amounts, Plan plan, long nowMs) {
         User user = user(requester.user());
-        if (plan.pools().isLightUser(heldWith(amounts, user.account, plan, nowMs), spent(poolOfUsers, plan, nowMs))) {
+        if (plan.pools()
+                .isLightUser(recentBytesWith(amounts, user.account, plan, nowMs), spent(poolOfUsers, plan, nowMs))) {
             return poolOfUsers;
         }
-        long ofAddress = heldWith(amounts, address(user, requester.source()), plan, nowMs);
+        long ofAddress = recentBytesWith(amounts, address(user, requester.source()), plan, nowMs);
         return plan.pools().isLightAddress(ofAddress, spent(poolOfAddresses, plan, nowMs)) ? poolOfAddresses : null;
     }
 
-    private static long heldWith(Amounts amounts, Account account, Plan plan, long nowMs) {
+    private static long recentBytesWith(Amounts amounts, Account account, Plan plan, long nowMs) {
         List<Kind> limited = plan.rateLimitedKinds();
-        return account.held(limited, plan.policy()::windowMs, nowMs) + amounts.of(limited);
+        return account.recentBytes(limited, plan.policy()::windowMs, nowMs) + amounts.of(limited);
     }
 
     /** Of all kinds. One that is limited again later would otherwise find its part given away. */
     private static long spent(Account pool, Plan plan, long nowMs) {
-        return (long) (pool.held(Kind.ALL, plan.pools()::refillMs, nowMs)
+        return (long) (pool.recentBytes(Kind.ALL, plan.pools()::refillMs, nowMs)
                 / WHOLE_POOL
                 * plan.pools().poolBytes());
     }
 
-    private static Amounts partsOfPool(Amounts amounts, Plan plan) {
+    private static Amounts fractionsOfPool(Amounts amounts, Plan plan) {
         return Amounts.from(kind ->
                 (long) Math.ceil(WHOLE_POOL * amounts.of(kind) / plan.pools().poolBytes()));
     }
 
-    private void takeTurn(Amounts amounts, Plan plan, long nowMs) {
+    private void delayNextAdmission(Amounts amounts, Plan plan, long nowMs) {
         for (Kind kind : plan.rateLimitedKinds()) {
             if (amounts.of(kind) > 0) {
-                double fromMs = Math.max(nextTurnMs(kind, plan, nowMs), nowMs);
-                nextTurnMs[kind.ordinal()] = fromMs
+                double fromMs = Math.max(nextAdmissionMs(kind, plan, nowMs), nowMs);
+                nextAdmissionMs[kind.ordinal()] = fromMs
                         + plan.pools()
                                 .delayMs(
                                         kind,
@@ -190,10 +191,10 @@ public final class Ledger {
     }
 
     /** Within a window, all that was added in turns has gone, however much it was. */
-    private double nextTurnMs(Kind kind, Plan plan, long nowMs) {
-        nextTurnMs[kind.ordinal()] =
-                Math.min(nextTurnMs[kind.ordinal()], nowMs + plan.pools().refillMs(kind));
-        return nextTurnMs[kind.ordinal()];
+    private double nextAdmissionMs(Kind kind, Plan plan, long nowMs) {
+        nextAdmissionMs[kind.ordinal()] =
+                Math.min(nextAdmissionMs[kind.ordinal()], nowMs + plan.pools().refillMs(kind));
+        return nextAdmissionMs[kind.ordinal()];
     }
 
     /** See {@link UsageSnapshot}. */
@@ -214,16 +215,16 @@ public final class Ledger {
             user = new User();
             users.put(name, user);
         }
-        return user == null ? furtherUsers : user;
+        return user == null ? overflowUsers : user;
     }
 
     private Account address(User user, long source) {
         Account address = user.addresses.get(source);
-        if (address == null && tryOpenAccount(user != furtherUsers && user.addresses.size() < ACCOUNTS / 2)) {
+        if (address == null && tryOpenAccount(user != overflowUsers && user.addresses.size() < ACCOUNTS / 2)) {
             address = new Account();
             user.addresses.put(source, address);
         }
-        return address == null ? user.furtherAddresses : address;
+        return address == null ? user.overflowAddresses : address;
     }
 
     /** Counts a new account, or that there is no room for it. */
@@ -239,10 +240,10 @@ public final class Ledger {
     /** Removes the accounts that hold nothing. */
     public synchronized void sweep(Policy policy, long nowMs) {
         clients.sweep(nowMs);
-        users.values().removeIf(user -> user.account.held(Kind.ALL, policy::windowMs, nowMs) == 0);
+        users.values().removeIf(user -> user.account.recentBytes(Kind.ALL, policy::windowMs, nowMs) == 0);
         accounts = users.size();
         for (User user : users.values()) {
-            user.addresses.values().removeIf(address -> address.held(Kind.ALL, policy::windowMs, nowMs) == 0);
+            user.addresses.values().removeIf(address -> address.recentBytes(Kind.ALL, policy::windowMs, nowMs) == 0);
             accounts += user.addresses.size();
         }
     }
@@ -251,12 +252,13 @@ public final class Ledger {
     public synchronized List<UserBytes> bytesByUser(Kind kind, Policy policy, long nowMs) {
         List<Kind> kinds = List.of(kind);
         Stream<UserBytes> named = users.entrySet().stream()
-                .map(user ->
-                        new UserBytes(user.getKey(), user.getValue().account.held(kinds, policy::windowMs, nowMs)));
+                .map(user -> new UserBytes(
+                        user.getKey(), user.getValue().account.recentBytes(kinds, policy::windowMs, nowMs)));
         return Stream.concat(
                         named,
-                        Stream.of(new UserBytes(null, furtherUsers.account.held(kinds, policy::windowMs, nowMs))))
-                .filter(share -> share.bytes > 0)
+                        Stream.of(
+                                new UserBytes(null, overflowUsers.account.recentBytes(kinds, policy::windowMs, nowMs))))
+                .filter(user -> user.bytes > 0)
                 .sorted(Comparator.comparingLong(UserBytes::bytes).reversed())
                 .toList();
     }

@@ -9,10 +9,10 @@ public final class MaxMinFairShare {
     /**
      * The highest level at which all fit into the room; {@link Long#MAX_VALUE} if they fit uncut.
      */
-    public static long of(long[] held, long room) {
-        long[] sorted = held.clone();
+    public static long of(long[] demands, long capacity) {
+        long[] sorted = demands.clone();
         Arrays.sort(sorted);
-        long left = Math.max(0, room);
+        long left = Math.max(0, capacity);
         for (int i = 0; i < sorted.length; i++) {
             long share = left / (sorted.length - i);
             if (sorted[i] > share) {

@@ -27,9 +27,9 @@ public record Policy(
     public static final Policy OFF =
             new Policy(Limits.NONE, Limits.NONE, 0, Mode.OFF, Set.of(), 0, KafkaLimits.DEFAULTS);
 
-    private static final double LEAST_SHARE_FOR_LOADS = 0.25;
+    private static final double MIN_SHARE_FOR_LOADS = 0.25;
     private static final int SAMPLES_PER_WINDOW = 16;
-    private static final long LEAST_WINDOW_MS = 1_000;
+    private static final long MIN_WINDOW_MS = 1_000;
 
     public static Policy of(Settings settings, Conditions conditions, Phase phase, long heapBytes, long workingBytes) {
         Set<Capability> allowed = Capability.allowed(conditions, phase);
@@ -56,7 +56,7 @@ public record Policy(
      * not lower them, because it does not change what a broker without the agent can load.
      */
     public static Limits limitsForLoads(Settings settings, long heapBytes, long workingBytes) {
-        double share = Math.max(settings.decimal(Setting.HEAP_SHARE), LEAST_SHARE_FOR_LOADS);
+        double share = Math.max(settings.decimal(Setting.HEAP_SHARE), MIN_SHARE_FOR_LOADS);
         return limitsOf(share, settings, heapBytes, workingBytes);
     }
 
@@ -84,7 +84,7 @@ public record Policy(
 
     /** For how long a new entry takes room that cannot be freed. */
     public long windowMs() {
-        return Math.max(minIdleMs, LEAST_WINDOW_MS);
+        return Math.max(minIdleMs, MIN_WINDOW_MS);
     }
 
     /** The same for any kind of state. */

@@ -18,9 +18,9 @@ public final class Trend {
     private static final int NOISE_DIVISOR = 16;
 
     /** A steady growth, which ends when the amount has grown by {@code most}. */
-    public record Growth(double perMs, double most) {
+    public record Growth(double perMs, double max) {
         double within(long ms) {
-            return Math.min(most, perMs * ms);
+            return Math.min(max, perMs * ms);
         }
     }
 

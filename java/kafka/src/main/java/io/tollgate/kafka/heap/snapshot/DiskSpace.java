@@ -24,7 +24,7 @@ public final class DiskSpace {
     /** Even the smallest file takes so much of a disk. */
     static final int BLOCK_BYTES = 4_096;
     /** For Kafka's indexes and checkpoints. */
-    private static final long LEAST_HEADROOM_BYTES = 1 << 20;
+    private static final long MIN_HEADROOM_BYTES = 1 << 20;
     /** With this part of the free space for each, 32 threads still leave half of it. */
     private static final int LOAN_DIVISOR = 64;
 
@@ -61,7 +61,7 @@ public final class DiskSpace {
         if (bytes > stockBytes || stockBytes > jvm.freeBytes(directory)) {
             return claim(directory, bytes);
         }
-        return claim(directory, bytes, LEAST_HEADROOM_BYTES + bytesOfRecoveries());
+        return claim(directory, bytes, MIN_HEADROOM_BYTES + bytesOfRecoveries());
     }
 
     private Closeable claim(Path directory, long bytes, long headroom) throws IOException {
@@ -91,13 +91,13 @@ public final class DiskSpace {
 
     /**
      * How many entries a snapshot may have, so that all snapshots of this log's recovery fit on the
-     * disk. They leave {@link #LEAST_HEADROOM_BYTES} free, because the broker stops if it cannot
+     * disk. They leave {@link #MIN_HEADROOM_BYTES} free, because the broker stops if it cannot
      * write a checkpoint.
      *
      * <p>A log without packed entries may use those bytes if its whole snapshots then fit. A stock
      * broker would write the same files, and smaller ones would forget producers that it keeps.
      */
-    long mostEntriesInLoad(TrackedLog log) {
+    long maxEntriesInLoad(TrackedLog log) {
         long ofOthers = logs.loading().stream()
                 .filter(other -> other != log)
                 .mapToLong(this::bytesToRecover)
@@ -105,7 +105,7 @@ public final class DiskSpace {
         long free = jvm.freeBytes(log.state().directory()) - ofOthers;
         ProducerMap<?> producers = log.state().producers();
         boolean isAsInStock = producers.packed().isEmpty() && producers.size() <= entriesThatFit(log, free);
-        return entriesThatFit(log, isAsInStock ? free : free - LEAST_HEADROOM_BYTES);
+        return entriesThatFit(log, isAsInStock ? free : free - MIN_HEADROOM_BYTES);
     }
 
     private static long entriesThatFit(TrackedLog log, long bytes) {
@@ -116,7 +116,7 @@ public final class DiskSpace {
     private long headroom() {
         // The snapshots keep within the first. In mode observe, they may have all state.
         long entries = Math.max(shares.limits().refusalThreshold(), usage.all()) / Limits.ENTRY_BYTES;
-        long forEachLog = Math.max(LEAST_HEADROOM_BYTES, SplitSnapshot.bytesFor(entries));
+        long forEachLog = Math.max(MIN_HEADROOM_BYTES, SplitSnapshot.bytesFor(entries));
         return forEachLog + bytesOfRecoveries();
     }
 

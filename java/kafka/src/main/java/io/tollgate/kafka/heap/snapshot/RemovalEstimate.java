@@ -18,7 +18,7 @@ public final class RemovalEstimate {
     public static final long FORGETS_NOBODY = -1;
 
     /** An estimate walks a log's unpacked entries with its lock, so a large log gets fewer. */
-    private static final int ENTRIES_FOR_A_MS_OF_PAUSE = 10;
+    private static final int ENTRIES_PER_PAUSE_MS = 10;
 
     /** Its idle time does not grow, because a leak may push out younger entries meanwhile. */
     private record Estimate(long idleMs, long dueMs) {}
@@ -44,33 +44,34 @@ public final class RemovalEstimate {
     /** Call it after the logs' idle clocks have got a mark. */
     public void update(long nowMs) {
         Map<TrackedLog, Estimate> next = new HashMap<>();
-        long leastMs = Long.MAX_VALUE;
-        Map<TrackedLog, Long> rooms =
-                snapshots.keepsAll() ? Map.of() : shares.leastAtStop(logs.open(), snapshots.sharesRoom(Phase.RUNNING));
-        for (Map.Entry<TrackedLog, Long> one : rooms.entrySet()) {
+        long minMs = Long.MAX_VALUE;
+        Map<TrackedLog, Long> limits = snapshots.keepsAll()
+                ? Map.of()
+                : shares.minEntriesAtStop(logs.open(), snapshots.maySplitUnpacked(Phase.RUNNING));
+        for (Map.Entry<TrackedLog, Long> one : limits.entrySet()) {
             TrackedLog log = one.getKey();
             Estimate estimate = estimate(log, one.getValue(), nowMs);
             next.put(log, estimate);
-            leastMs = Math.min(leastMs, estimate.idleMs);
+            minMs = Math.min(minMs, estimate.idleMs);
         }
         estimates = next;
-        if (leastMs != Long.MAX_VALUE) {
-            idleMs = leastMs;
+        if (minMs != Long.MAX_VALUE) {
+            idleMs = minMs;
         } else {
             boolean isKnown = !snapshots.keepsAll() && logs.all().stream().noneMatch(TrackedLog::isLoading);
             idleMs = isKnown ? FORGETS_NOBODY : 0;
         }
     }
 
-    private Estimate estimate(TrackedLog log, long room, long nowMs) {
+    private Estimate estimate(TrackedLog log, long maxEntries, long nowMs) {
         Estimate before = estimates.get(log);
         if (before != null && nowMs < before.dueMs) {
             return before;
         }
         Size size = log.size();
-        List<PackedEntry> youngest = log.leftOut().youngest(Math.max(0, room - size.openTransactions()));
-        long leastMs = youngest.stream().mapToLong(log::idleMs).min().orElse(Long.MAX_VALUE);
-        return new Estimate(leastMs, nowMs + size.unpackedEntries() / ENTRIES_FOR_A_MS_OF_PAUSE);
+        List<PackedEntry> youngest = log.leftOut().youngest(Math.max(0, maxEntries - size.openTransactions()));
+        long minMs = youngest.stream().mapToLong(log::idleMs).min().orElse(Long.MAX_VALUE);
+        return new Estimate(minMs, nowMs + size.unpackedEntries() / ENTRIES_PER_PAUSE_MS);
     }
 
     public long idleMs() {

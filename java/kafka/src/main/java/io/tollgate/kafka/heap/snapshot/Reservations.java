@@ -17,7 +17,7 @@ import java.util.Map;
  */
 final class Reservations {
     /** The first thread may always take this part of the budget to sort a snapshot. */
-    private static final int LEAST_BUFFER_DIVISOR = 16;
+    private static final int MIN_BUFFER_DIVISOR = 16;
 
     private final Usage usage;
     private final Packer packer;
@@ -55,8 +55,8 @@ final class Reservations {
      */
     synchronized long reserveBuffer(TrackedLog log, long budgetBytes) {
         long free = budgetBytes - reservedBytes() - usage.all();
-        long least = budgetBytes / LEAST_BUFFER_DIVISOR / (buffers.size() + 1);
-        long bytes = Math.max(least, free / 2);
+        long minBytes = budgetBytes / MIN_BUFFER_DIVISOR / (buffers.size() + 1);
+        long bytes = Math.max(minBytes, free / 2);
         buffers.put(log, bytes);
         return bytes;
     }

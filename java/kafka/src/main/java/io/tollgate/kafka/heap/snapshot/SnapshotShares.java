@@ -31,7 +31,7 @@ public final class SnapshotShares {
     private static final int FREE_DIVISOR_AT_LOAD = 64;
 
     /** DescribeProducers shows no more packed entries of a partition. */
-    private static final int MOST_LISTED = 10_000;
+    private static final int MAX_LISTED = 10_000;
     /** All partitions together show this part of what their snapshots may hold. */
     private static final int LISTED_DIVISOR = 4;
 
@@ -48,14 +48,14 @@ public final class SnapshotShares {
     }
 
     // Guarded by this:
-    private final Map<Partition, Latest> held = new HashMap<>();
-    private long heldByAll;
+    private final Map<Partition, Latest> accounts = new HashMap<>();
+    private long totalEntries;
     private long capacity = Long.MAX_VALUE;
-    private long toShare = Long.MAX_VALUE;
+    private long budgetEntries = Long.MAX_VALUE;
 
     private volatile Limits limits;
     /** The logs with most entries each get so many. */
-    private volatile long level = Long.MAX_VALUE;
+    private volatile long maxEntriesPerLog = Long.MAX_VALUE;
 
     /**
      * The budget counts more for an entry than Kafka needs for one that it has loaded. The
@@ -64,8 +64,8 @@ public final class SnapshotShares {
     public synchronized void configure(Limits limits) {
         this.limits = limits;
         capacity = limits.refusalThreshold() / Limits.ENTRY_BYTES;
-        toShare = limits.budget() / Limits.ENTRY_BYTES;
-        level = Math.min(level, toShare);
+        budgetEntries = limits.budget() / Limits.ENTRY_BYTES;
+        maxEntriesPerLog = Math.min(maxEntriesPerLog, budgetEntries);
     }
 
     Limits limits() {
@@ -74,35 +74,35 @@ public final class SnapshotShares {
 
     void update(Collection<TrackedLog> logs) {
         long[] entries = logs.stream().mapToLong(log -> log.size().entries()).toArray();
-        long room = toShare();
-        level = Math.min(room, MaxMinFairShare.of(entries, room));
+        long toShare = budgetEntries();
+        maxEntriesPerLog = Math.min(toShare, MaxMinFairShare.of(entries, toShare));
     }
 
-    private synchronized long toShare() {
-        return toShare;
+    private synchronized long budgetEntries() {
+        return budgetEntries;
     }
 
     /** Closes the accounts of partitions that have left this broker. */
     void sweep(Collection<TrackedLog> logs) {
         // Each log gets an account when it loads.
-        if (accounts() == logs.size()) {
+        if (accountCount() == logs.size()) {
             return;
         }
         Set<Partition> present =
                 logs.stream().map(log -> Partition.of(log.state())).collect(Collectors.toSet());
         synchronized (this) {
-            held.keySet().retainAll(present);
-            heldByAll = held.values().stream().mapToLong(Latest::entries).sum();
+            accounts.keySet().retainAll(present);
+            totalEntries = accounts.values().stream().mapToLong(Latest::entries).sum();
         }
     }
 
-    private synchronized int accounts() {
-        return held.size();
+    private synchronized int accountCount() {
+        return accounts.size();
     }
 
     /** How many packed entries of a partition DescribeProducers shows. */
     public int maxListed() {
-        return (int) Math.min(MOST_LISTED, level / LISTED_DIVISOR);
+        return (int) Math.min(MAX_LISTED, maxEntriesPerLog / LISTED_DIVISOR);
     }
 
     /**
@@ -113,15 +113,15 @@ public final class SnapshotShares {
     synchronized long grant(ProducerState state, boolean isLoading) {
         Size size = Size.of(state);
         long before = latestOf(state).entries;
-        long ofOthers = heldByAll - before;
+        long ofOthers = totalEntries - before;
         long free = Math.max(0, capacity - ofOthers);
         long granted = size.entries();
         if (size.packedEntries() > 0 || granted > free || isLoading) {
-            long most = Math.min(level, free / FREE_DIVISOR);
+            long max = Math.min(maxEntriesPerLog, free / FREE_DIVISOR);
             if (isLoading) {
-                most = Math.min(most, Math.max(before, (toShare - ofOthers) / FREE_DIVISOR_AT_LOAD));
+                max = Math.min(max, Math.max(before, (budgetEntries - ofOthers) / FREE_DIVISOR_AT_LOAD));
             }
-            granted = Math.min(granted, Math.max(most, size.openTransactions()));
+            granted = Math.min(granted, Math.max(max, size.openTransactions()));
         }
         set(state, state.endOffset(), granted);
         return granted;
@@ -131,36 +131,36 @@ public final class SnapshotShares {
      * How many entries the last snapshots get at least if the broker stops now, in whichever order
      * its logs close. It leaves out the logs whose snapshots will be whole.
      *
-     * @param sharesRoom whether a log without packed entries may get a split snapshot
+     * @param maySplitUnpacked whether a log without packed entries may get a split snapshot
      */
-    synchronized Map<TrackedLog, Long> leastAtStop(Collection<TrackedLog> logs, boolean sharesRoom) {
-        long mostOfAll = heldByAll;
+    synchronized Map<TrackedLog, Long> minEntriesAtStop(Collection<TrackedLog> logs, boolean maySplitUnpacked) {
+        long maxTotal = totalEntries;
         for (TrackedLog log : logs) {
-            mostOfAll += mostAtStop(log) - latestOf(log.state()).entries;
+            maxTotal += maxEntriesAtStop(log) - latestOf(log.state()).entries;
         }
-        Map<TrackedLog, Long> least = new HashMap<>();
+        Map<TrackedLog, Long> minEntries = new HashMap<>();
         for (TrackedLog log : logs) {
             Size size = log.size();
-            long free = Math.max(0, capacity - (mostOfAll - mostAtStop(log)));
-            boolean isWhole = size.packedEntries() == 0 && (!sharesRoom || size.entries() <= free);
-            long granted = isWhole ? size.entries() : Math.min(level, free / FREE_DIVISOR);
+            long free = Math.max(0, capacity - (maxTotal - maxEntriesAtStop(log)));
+            boolean isWhole = size.packedEntries() == 0 && (!maySplitUnpacked || size.entries() <= free);
+            long granted = isWhole ? size.entries() : Math.min(maxEntriesPerLog, free / FREE_DIVISOR);
             Latest latest = latestOf(log.state());
             // Kafka takes no further snapshot of a log that has had no write.
             if (latest.offset == log.state().endOffset() && granted < size.entries()) {
                 granted = Math.min(granted, Math.max(latest.entries, granted / ENLARGE_FACTOR));
             }
             if (granted < size.entries()) {
-                least.put(log, granted);
+                minEntries.put(log, granted);
             }
         }
-        return least;
+        return minEntries;
     }
 
-    private long mostAtStop(TrackedLog log) {
+    private long maxEntriesAtStop(TrackedLog log) {
         Size size = log.size();
         long wanted = size.packedEntries() == 0
                 ? size.entries()
-                : Math.min(size.entries(), Math.max(level, size.openTransactions()));
+                : Math.min(size.entries(), Math.max(maxEntriesPerLog, size.openTransactions()));
         return Math.max(wanted, latestOf(log.state()).entries);
     }
 
@@ -170,13 +170,13 @@ public final class SnapshotShares {
     }
 
     private Latest latestOf(ProducerState state) {
-        return held.getOrDefault(Partition.of(state), Latest.NONE);
+        return accounts.getOrDefault(Partition.of(state), Latest.NONE);
     }
 
     /** Kafka would load so many entries from the log's latest snapshot, which has this offset. */
     public synchronized void set(ProducerState state, long offset, long entries) {
-        heldByAll += entries - latestOf(state).entries;
-        held.put(Partition.of(state), new Latest(offset, entries));
+        totalEntries += entries - latestOf(state).entries;
+        accounts.put(Partition.of(state), new Latest(offset, entries));
     }
 
     /** Kafka skips what has expired, so the snapshot now counts for no more than the log has. */

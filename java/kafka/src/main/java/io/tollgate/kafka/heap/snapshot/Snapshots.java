@@ -33,10 +33,10 @@ public final class Snapshots {
     private final Disks disks;
     private final DiskSpace space;
     /** Loads hold it while they write to a disk that is short of room. */
-    private final Object turn = new Object();
+    private final Object fullDiskLock = new Object();
 
     /** Null while a broker runs. Then the logs close one by one, so the usage no longer tells. */
-    private volatile Boolean hadRoomAtStop;
+    private volatile Boolean fittedAtStop;
     /** Only for the thread that ticks. */
     private boolean isFlagged;
 
@@ -59,12 +59,12 @@ public final class Snapshots {
 
     /** A broker runs. */
     public void resume() {
-        hadRoomAtStop = null;
+        fittedAtStop = null;
     }
 
     /** The last broker's guard has stopped. */
     public void stop() {
-        hadRoomAtStop = hasRoom();
+        fittedAtStop = fitsUnpacked();
     }
 
     /** Whether the log has packed entries, or can get some before the settings change. */
@@ -74,19 +74,19 @@ public final class Snapshots {
     }
 
     /** Whether nothing is packed, and a broker without the agent could load all state. */
-    private boolean hasRoom() {
-        Boolean atStop = hadRoomAtStop;
+    private boolean fitsUnpacked() {
+        Boolean atStop = fittedAtStop;
         return atStop != null ? atStop : usage.isBelowBudget(shares.limits());
     }
 
     /** Whether each snapshot that is taken now has all entries of its log. */
     boolean keepsAll() {
-        return usage.packedEntries() == 0 && !sharesRoom(Phase.RUNNING);
+        return usage.packedEntries() == 0 && !maySplitUnpacked(Phase.RUNNING);
     }
 
     /** Whether a log without packed entries may get a split snapshot. */
-    boolean sharesRoom(Phase phase) {
-        return planner.latest(phase).policy().allows(Capability.PACK) && !hasRoom();
+    boolean maySplitUnpacked(Phase phase) {
+        return planner.latest(phase).policy().allows(Capability.PACK) && !fitsUnpacked();
     }
 
     public void tick(Policy policy) {
@@ -124,25 +124,25 @@ public final class Snapshots {
         ProducerState state = log.state();
         ProducerMap<?> producers = state.producers();
         Stage stage = log.stage();
-        long most = stage == Stage.LOADING ? grantInLoad(log) : grant(state, Phase.RUNNING);
-        if (producers.packed().isEmpty() && most >= producers.size()) {
+        long maxEntries = stage == Stage.LOADING ? grantInLoad(log) : grant(state, Phase.RUNNING);
+        if (producers.packed().isEmpty() && maxEntries >= producers.size()) {
             return false;
         }
         if (stage == Stage.OPEN) {
-            writeSplit(log, log.folder(), file, most, sync);
+            writeSplit(log, log.folder(), file, maxEntries, sync);
             if (sync) {
                 disks.cleanLater(log);
             }
         } else if (stage != Stage.LOADING) {
             // Nobody will flush a log that is closed.
-            writeSplit(log, new PackedFolder(state::directory), file, most, true);
+            writeSplit(log, new PackedFolder(state::directory), file, maxEntries, true);
         } else if (space.isShort(file.getParent())) {
             // Each load gives its room back, so one after the other they may all find enough.
-            synchronized (turn) {
-                writeInLoad(log, file, most);
+            synchronized (fullDiskLock) {
+                writeInLoad(log, file, maxEntries);
             }
         } else {
-            writeInLoad(log, file, most);
+            writeInLoad(log, file, maxEntries);
         }
         return true;
     }
@@ -151,16 +151,16 @@ public final class Snapshots {
      * A recovery deletes the snapshots after its recovery point, and writes one for each segment.
      * The log is not open yet, so this thread has to keep the files small.
      */
-    private void writeInLoad(TrackedLog log, Path file, long most) throws IOException {
+    private void writeInLoad(TrackedLog log, Path file, long maxEntries) throws IOException {
         disks.cleanNow(log);
-        writeSplit(log, log.folder(), file, most, true);
+        writeSplit(log, log.folder(), file, maxEntries, true);
         disks.cleanNow(log);
     }
 
-    private void writeSplit(TrackedLog log, PackedFolder folder, Path file, long most, boolean sync)
+    private void writeSplit(TrackedLog log, PackedFolder folder, Path file, long maxEntries, boolean sync)
             throws IOException {
         ImmutableEntries entries = log.state().producers().freeze();
-        Selection selection = new Selection(entries, most);
+        Selection selection = new Selection(entries, maxEntries);
         if (selection.leftOut() == 0) {
             // It is the very file that Kafka would write.
             folder.write(file, selection, 0, sync);
@@ -190,12 +190,12 @@ public final class Snapshots {
     private long grantInLoad(TrackedLog log) {
         long granted = grant(log.state(), Phase.LOADING);
         boolean packs = disks.hasPacked() || usage.packedEntries() > 0;
-        return packs ? Math.min(granted, space.mostEntriesInLoad(log)) : granted;
+        return packs ? Math.min(granted, space.maxEntriesInLoad(log)) : granted;
     }
 
     private long grant(ProducerState state, Phase phase) {
         // Logs without packed entries may fit one by one, but not together.
-        if (state.producers().packed().isEmpty() && !sharesRoom(phase)) {
+        if (state.producers().packed().isEmpty() && !maySplitUnpacked(phase)) {
             shares.set(state, state.endOffset(), state.producers().size());
             return Long.MAX_VALUE;
         }
@@ -218,7 +218,7 @@ public final class Snapshots {
             }
             shares.set(log.state(), log.state().endOffset(), entries.count());
             disks.reportWhole(file, failure);
-        } catch (IOException noRoom) {
+        } catch (IOException diskFull) {
             folder.writeWithoutFile(file, selection, (int) jvm.secret(), sync);
             disks.reportUnsaved(file, failure);
         }
@@ -248,9 +248,10 @@ public final class Snapshots {
         if (latest == null || !latest.needsFile(jvm.wallMs(), state.expirationMs())) {
             return;
         }
-        long most = grant(state, Phase.RUNNING);
-        if (most >= state.producers().size() || most > SnapshotShares.ENLARGE_FACTOR * latest.entriesInSnapshot()) {
-            Selection selection = new Selection(state.producers().freeze(), most);
+        long maxEntries = grant(state, Phase.RUNNING);
+        if (maxEntries >= state.producers().size()
+                || maxEntries > SnapshotShares.ENLARGE_FACTOR * latest.entriesInSnapshot()) {
+            Selection selection = new Selection(state.producers().freeze(), maxEntries);
             Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());
             try (claim) {
                 log.folder().replace(latest, selection, (int) jvm.secret());

@@ -20,9 +20,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Coordinators {
     /** With this pause, the measurements take about a thousandth of a core. */
-    private static final int IDS_FOR_A_MS_OF_PAUSE = 10;
+    private static final int IDS_PER_PAUSE_MS = 10;
     /** The same with news: about a tenth of a core. */
-    private static final int IDS_FOR_A_MS_WITH_NEWS = 1_000;
+    private static final int IDS_PER_SHORT_PAUSE_MS = 1_000;
 
     private final Brokers brokers;
     private final TrackedLogs logs;
@@ -79,7 +79,7 @@ public final class Coordinators {
                 count = count.and(one.count());
             }
             ids = count.ids();
-            if (dueInMs(plan, nowMs) == 0 || nowMs - measuredMs >= ids / IDS_FOR_A_MS_OF_PAUSE) {
+            if (dueInMs(plan, nowMs) == 0 || nowMs - measuredMs >= ids / IDS_PER_PAUSE_MS) {
                 measure(all, plan.policy().allows(Capability.PACK) && plan.isOverBudget());
                 measuredIds = ids;
                 measuredMs = nowMs;
@@ -96,11 +96,11 @@ public final class Coordinators {
 
     /** The milliseconds until news leads to a measurement. */
     public long dueInMs(Plan plan, long nowMs) {
-        long newsBytes = announcedBytes.get() + Math.abs(ids - measuredIds) * ObjectSizes.HERE.transactionalId();
-        if (newsBytes <= plan.replanBytes()) {
+        long changedBytes = announcedBytes.get() + Math.abs(ids - measuredIds) * ObjectSizes.HERE.transactionalId();
+        if (changedBytes <= plan.replanBytes()) {
             return Long.MAX_VALUE;
         }
-        return Math.max(0, measuredMs + ids / IDS_FOR_A_MS_WITH_NEWS - nowMs);
+        return Math.max(0, measuredMs + ids / IDS_PER_SHORT_PAUSE_MS - nowMs);
     }
 
     private void measure(List<Coordinator> all, boolean freesTables) throws ReflectiveOperationException {
@@ -126,12 +126,12 @@ public final class Coordinators {
                 .mapToInt(log -> log.state().partition())
                 .distinct()
                 .count();
-        long most = Math.max(here, mostOnOneBroker(brokers.coordinatorReplicas()));
-        return Math.max(1, (double) most / Math.max(1, led));
+        long max = Math.max(here, maxOnOneBroker(brokers.coordinatorReplicas()));
+        return Math.max(1, (double) max / Math.max(1, led));
     }
 
     /** The most partitions that have the same broker as their first or second replica. */
-    private static int mostOnOneBroker(List<List<Integer>> assignments) {
+    private static int maxOnOneBroker(List<List<Integer>> assignments) {
         Map<Integer, Integer> byBroker = new HashMap<>();
         for (List<Integer> replicas : assignments) {
             replicas.stream().limit(2).forEach(broker -> byBroker.merge(broker, 1, Integer::sum));

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  */
 public final class Usage {
     /** Until the first measurement. */
-    private static final int USUAL_PACKED_BYTES = 16;
+    private static final int INITIAL_BYTES_PER_ENTRY = 16;
     /** Two blocks. Clients choose IDs and times, so older entries say little about new ones. */
     private static final int ENTRIES_FOR_MEAN = 256;
 
@@ -46,7 +46,7 @@ public final class Usage {
     /** Guarded by this. */
     private Packed sinceMean = Packed.NOTHING;
 
-    private volatile long bytesPerEntry = USUAL_PACKED_BYTES;
+    private volatile long bytesPerEntry = INITIAL_BYTES_PER_ENTRY;
 
     /** A log has changed. */
     void replace(Size before, Size after) {

@@ -14,9 +14,9 @@ import io.tollgate.kafka.heap.policy.Limits;
  * for each opening, too, so the {@link Ledger}'s pools limit how often it can fill the table.
  */
 final class ChargedPartitions {
-    private static final int BUDGET_BYTES_FOR_A_SLOT = 256;
-    private static final int LEAST_SLOTS = 1 << 10;
-    private static final int MOST_SLOTS = 1 << 20;
+    private static final int BUDGET_BYTES_PER_SLOT = 256;
+    private static final int MIN_SLOTS = 1 << 10;
+    private static final int MAX_SLOTS = 1 << 20;
     private static final long ODD_MULTIPLIER = 0x9e37_79b9_7f4a_7c15L;
     private static final long EMPTY = 0;
 
@@ -40,7 +40,7 @@ final class ChargedPartitions {
 
     synchronized void add(Opening opening, Limits limits, long nowMs) {
         if (hashes == null || size >= hashes.length * 3 / 4) {
-            long wanted = Math.max(LEAST_SLOTS, Math.min(MOST_SLOTS, limits.budget() / BUDGET_BYTES_FOR_A_SLOT));
+            long wanted = Math.max(MIN_SLOTS, Math.min(MAX_SLOTS, limits.budget() / BUDGET_BYTES_PER_SLOT));
             hashes = new long[Integer.highestOneBit((int) wanted)];
             size = 0;
             sinceMs = nowMs;

@@ -55,8 +55,8 @@ record Eviction(EvictionTier tier, Scope scope, int log, long viewedBytes, long 
 
         List<Eviction> evictions = new ArrayList<>();
         for (Topic topic : topics) {
-            boolean isBystander = !tier.sparesSmallTopics() && topic.bytes <= smallTopicBytes;
-            Scope scope = isBystander && tier.scope() == Scope.IDLE ? Scope.IDLE_MEASURED : tier.scope();
+            boolean isSmall = !tier.sparesSmallTopics() && topic.bytes <= smallTopicBytes;
+            Scope scope = isSmall && tier.scope() == Scope.IDLE ? Scope.IDLE_MEASURED : tier.scope();
             long level = MaxMinFairShare.of(
                     topic.logs.stream().mapToLong(log -> left[log]).toArray(), topicLevel);
             for (int log : topic.logs) {

@@ -17,11 +17,11 @@ final class ForecastLog {
     private static final long QUIET_MS = 24 * HOUR_MS;
 
     /** @param warnings how many of them the latest line had passed */
-    private record Told(long warnings, long seenMs) {}
+    private record Logged(long warnings, long seenMs) {}
 
     private final HeapDiagnostics diagnostics;
     /** By step. */
-    private final Map<Integer, Told> told = new HashMap<>();
+    private final Map<Integer, Logged> logged = new HashMap<>();
 
     ForecastLog(HeapDiagnostics diagnostics) {
         this.diagnostics = diagnostics;
@@ -30,9 +30,9 @@ final class ForecastLog {
     void report(Forecast forecast, Plan plan, long nowMs) {
         long warnings =
                 WARNING_TIMES_MS.stream().filter(ms -> forecast.inMs() < ms).count();
-        Told before = told.get(forecast.step());
+        Logged before = logged.get(forecast.step());
         long warningsBefore = before == null || nowMs - before.seenMs >= QUIET_MS ? 0 : before.warnings;
-        told.put(forecast.step(), new Told(Math.max(warnings, warningsBefore), nowMs));
+        logged.put(forecast.step(), new Logged(Math.max(warnings, warningsBefore), nowMs));
         if (warnings > warningsBefore) {
             AgentLog.warn(line(forecast, plan));
         }

@@ -30,24 +30,24 @@ import java.util.Optional;
 /** Says for the log and JMX what the heap holds, and whose that is. It takes no log's lock. */
 public final class HeapDiagnostics {
     /** The log names no user unless all users together added this part of the budget, packed. */
-    private static final int BLAME_DIVISOR = 30_000;
+    private static final int BLAME_BUDGET_DIVISOR = 30_000;
     /**
      * Nor unless they added this part of the recent entries. Other leaders add some for each
      * replica.
      */
-    private static final int RECENT_DIVISOR = 30;
+    private static final int BLAME_GROWTH_DIVISOR = 30;
 
     /**
      * Nor unless they added this part of what is held. Otherwise a deployment would be blamed for a
      * leak that has paused. A leak that lasts a week on three replicas still adds more.
      */
-    private static final int HELD_DIVISOR = 3_000;
+    private static final int BLAME_STATE_DIVISOR = 3_000;
 
     /** A forecast's growth counts as recent for so long. */
     private static final long GROWTH_MS = 15 * 60_000;
 
     /** Below this, the gauge says little about what fills the heap: packing leaves it low. */
-    private static final int TELLING_PERCENT = 25;
+    private static final int SIGNIFICANT_PERCENT = 25;
 
     private final Jvm jvm;
     private final Planner planner;
@@ -97,7 +97,7 @@ public final class HeapDiagnostics {
     }
 
     public String topTopic() {
-        return top().flatMap(kind -> StepMessages.heaviest(heldByTopic(kind))).orElse("");
+        return top().flatMap(kind -> StepMessages.heaviest(amountByTopic(kind))).orElse("");
     }
 
     public String topClient() {
@@ -110,15 +110,15 @@ public final class HeapDiagnostics {
             return Optional.empty();
         }
         Gauge gauge = gauge();
-        return Optional.of(gauge.percent() >= TELLING_PERCENT ? gauge.kind() : largest(state));
+        return Optional.of(gauge.percent() >= SIGNIFICANT_PERCENT ? gauge.kind() : largest(state));
     }
 
     /**
      * Entries are counted and not weighed, because those of a leak are packed, and others are not.
      */
-    private Map<String, Long> heldByTopic(Kind kind) {
-        Map<String, Long> held = new HashMap<>();
-        held.put(Coordinator.TOPIC, usage.inCoordinator(kind));
+    private Map<String, Long> amountByTopic(Kind kind) {
+        Map<String, Long> amounts = new HashMap<>();
+        amounts.put(Coordinator.TOPIC, usage.inCoordinator(kind));
         for (TrackedLog log : logs.all()) {
             Size size = log.size();
             long amount = switch (kind) {
@@ -126,19 +126,19 @@ public final class HeapDiagnostics {
                 case TRANSACTIONS -> size.transactionBytes();
                 case TRANSACTIONAL_IDS, SENSORS -> 0;
             };
-            held.merge(log.state().topic(), amount, Long::sum);
+            amounts.merge(log.state().topic(), amount, Long::sum);
         }
-        return held;
+        return amounts;
     }
 
     private String topClient(Kind kind) {
         Policy policy = planner.policy();
-        List<UserBytes> shares = ledger.bytesByUser(kind, policy, jvm.nowMs());
-        long all = shares.stream().mapToLong(UserBytes::bytes).sum();
-        if (all == 0 || all < leastToBlame(kind, recentEntries * usage.bytesPerEntry(), policy)) {
+        List<UserBytes> users = ledger.bytesByUser(kind, policy, jvm.nowMs());
+        long all = users.stream().mapToLong(UserBytes::bytes).sum();
+        if (all == 0 || all < minBytesToBlame(kind, recentEntries * usage.bytesPerEntry(), policy)) {
             return "";
         }
-        String user = StepMessages.standsOut(shares.get(0), all) ? shares.get(0).user() : TopClients.ALL_USERS;
+        String user = StepMessages.standsOut(users.get(0), all) ? users.get(0).user() : TopClients.ALL_USERS;
         String whose = user == TopClients.ALL_USERS ? "several users" : "user " + user;
         String clients = ledger.clients(kind, user, jvm.nowMs());
         return AgentLog.oneLine(clients.isEmpty() ? whose : whose + ", " + clients);
@@ -149,7 +149,7 @@ public final class HeapDiagnostics {
      * show yet when packing begins. Beside a high gauge there may be a leak in any case.
      */
     String fix(Kind kind) {
-        if (kind != Kind.PACKED || gauge().percent() >= TELLING_PERCENT) {
+        if (kind != Kind.PACKED || gauge().percent() >= SIGNIFICANT_PERCENT) {
             return StepMessages.fixFor(kind) + ", or add heap";
         }
         long packed = usage.packedEntries();
@@ -190,7 +190,7 @@ public final class HeapDiagnostics {
 
     private String where(Kind kind) {
         return switch (kind) {
-            case UNPACKED, PACKED, TRANSACTIONS -> StepMessages.holder(kind, heldByTopic(kind));
+            case UNPACKED, PACKED, TRANSACTIONS -> StepMessages.holder(kind, amountByTopic(kind));
             case TRANSACTIONAL_IDS -> "Most is held by transactional IDs.";
             case SENSORS -> "The cause: sensors of client quotas or client telemetry.";
         };
@@ -206,13 +206,14 @@ public final class HeapDiagnostics {
         if (parts.isOff(Part.ENGINE)) {
             return "Without its native library, Tollgate cannot tell which clients added it.";
         }
-        List<UserBytes> shares = ledger.bytesByUser(kind, policy, jvm.nowMs());
-        return StepMessages.culprits(shares, leastToBlame(kind, grownBytes, policy), user -> clients(kind, user));
+        List<UserBytes> users = ledger.bytesByUser(kind, policy, jvm.nowMs());
+        return StepMessages.culprits(users, minBytesToBlame(kind, grownBytes, policy), user -> clients(kind, user));
     }
 
-    private long leastToBlame(Kind kind, long grownBytes, Policy policy) {
-        long ofState = Math.max(policy.limits().budget() / BLAME_DIVISOR, usage.current(kind) / HELD_DIVISOR);
-        return Math.max(ofState, grownBytes / RECENT_DIVISOR);
+    private long minBytesToBlame(Kind kind, long grownBytes, Policy policy) {
+        long ofState =
+                Math.max(policy.limits().budget() / BLAME_BUDGET_DIVISOR, usage.current(kind) / BLAME_STATE_DIVISOR);
+        return Math.max(ofState, grownBytes / BLAME_GROWTH_DIVISOR);
     }
 
     /** The ledger counts clients for a limited number of users. */

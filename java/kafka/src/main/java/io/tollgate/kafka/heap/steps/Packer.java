@@ -41,10 +41,10 @@ public final class Packer {
             steps.needed(Step.PACK, plan.policy(), usage.all(), 0, jvm.nowMs());
             return;
         }
-        long[] held = logs.all().stream()
+        long[] entries = logs.all().stream()
                 .mapToLong(log -> log.size().unpackedEntries())
                 .toArray();
-        long level = MaxMinFairShare.of(held, plan.unpackedLimit().target() / Limits.ENTRY_BYTES);
+        long level = MaxMinFairShare.of(entries, plan.unpackedLimit().target() / Limits.ENTRY_BYTES);
         report(usage.all(), packDownTo(level));
     }
 

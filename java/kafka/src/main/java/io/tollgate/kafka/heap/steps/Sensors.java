@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Sensors {
     /** The budget's thread looks at so many at once, and then sees to its other work. */
-    private static final int VISITED_IN_TICK = 2_048;
+    private static final int MAX_VISITED_PER_TICK = 2_048;
 
     /** A round that frees too little is not repeated at once. */
     private static final long ROUND_PAUSE_MS = 500;
@@ -76,19 +76,19 @@ public final class Sensors {
         boolean isDue = isInRound ? usedBytes > plan.sensorLimit().target() : isOver && jvm.nowMs() >= nextRoundMs;
         // A round that fails is over.
         isInRound = false;
-        long removed = isDue && policy.allows(Capability.PACK) ? goOnWithRound() : 0;
+        long removed = isDue && policy.allows(Capability.PACK) ? continueRound() : 0;
         if (removed > 0 || isOver && !policy.allows(Capability.PACK)) {
             steps.needed(Step.EXPIRE_SENSORS, policy, usedBytes, removed, jvm.nowMs());
         }
     }
 
     /** @return how many sensors have gone */
-    private long goOnWithRound() {
+    private long continueRound() {
         nextRoundMs = jvm.nowMs() + ROUND_PAUSE_MS;
         long removed = 0;
         try {
             for (QuotaSensors sensors : watched) {
-                Swept swept = sensors.removeIdle(VISITED_IN_TICK, jvm.wallMs());
+                Swept swept = sensors.removeIdle(MAX_VISITED_PER_TICK, jvm.wallMs());
                 removed += swept.removed();
                 isInRound |= !swept.endsRound();
             }

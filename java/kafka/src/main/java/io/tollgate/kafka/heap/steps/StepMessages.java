@@ -58,20 +58,20 @@ public final class StepMessages {
      * Returns the topic that holds most, if that is enough to blame it. Beside a leak that spreads
      * over many topics, the fullest one is often healthy.
      */
-    static Optional<String> heaviest(Map<String, Long> heldByTopic) {
-        long all = sum(heldByTopic);
-        return heldByTopic.entrySet().stream()
+    static Optional<String> heaviest(Map<String, Long> amountByTopic) {
+        long all = sum(amountByTopic);
+        return amountByTopic.entrySet().stream()
                 .max(Map.Entry.comparingByValue())
                 .filter(topic -> all > 0 && Portion.exact(topic.getValue(), all).explainsEnough())
                 .map(Map.Entry::getKey);
     }
 
-    private static long sum(Map<String, Long> heldByTopic) {
-        return heldByTopic.values().stream().mapToLong(Long::longValue).sum();
+    private static long sum(Map<String, Long> amountByTopic) {
+        return amountByTopic.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    static boolean standsOut(UserBytes share, long all) {
-        return share.user() != null && Portion.exact(share.bytes(), all).explainsEnough();
+    static boolean standsOut(UserBytes user, long all) {
+        return user.user() != null && Portion.exact(user.bytes(), all).explainsEnough();
     }
 
     /** What is left of the heap's protection without the native library. */
@@ -90,12 +90,13 @@ public final class StepMessages {
     }
 
     /** Returns a sentence that names the topic with most of a kind, or says that it is spread. */
-    static String holder(Kind kind, Map<String, Long> heldByTopic) {
-        long all = sum(heldByTopic);
-        long topics = heldByTopic.values().stream().filter(held -> held > 0).count();
+    static String holder(Kind kind, Map<String, Long> amountByTopic) {
+        long all = sum(amountByTopic);
+        long topics =
+                amountByTopic.values().stream().filter(amount -> amount > 0).count();
         String spread = topics == 0 ? "" : ": the " + nameOf(kind) + " are spread over " + topics + " topics";
-        return heaviest(heldByTopic)
-                .map(topic -> percent(heldByTopic.get(topic), all) + " of the " + nameOf(kind) + " are in topic "
+        return heaviest(amountByTopic)
+                .map(topic -> percent(amountByTopic.get(topic), all) + " of the " + nameOf(kind) + " are in topic "
                         + topic + ".")
                 .orElse("No topic stands out" + spread + ".");
     }
@@ -106,27 +107,27 @@ public final class StepMessages {
      * user has a large share, it names the top application of all users, because each pod may have
      * a user.
      *
-     * @param shares the heaviest first
-     * @param leastBytes what all users together must have added
+     * @param users the heaviest first
+     * @param minBytes what all users together must have added
      * @param clients describes the clients of a user, or of {@link TopClients#ALL_USERS}
      */
-    public static String culprits(List<UserBytes> shares, long leastBytes, UnaryOperator<String> clients) {
-        long all = shares.stream().mapToLong(UserBytes::bytes).sum();
-        if (all == 0 || all < leastBytes) {
+    public static String culprits(List<UserBytes> users, long minBytes, UnaryOperator<String> clients) {
+        long all = users.stream().mapToLong(UserBytes::bytes).sum();
+        if (all == 0 || all < minBytes) {
             return "This broker's clients added little lately: earlier warnings, or the logs of other leaders, name"
                     + " the client.";
         }
-        UserBytes top = shares.get(0);
+        UserBytes top = users.get(0);
         if (standsOut(top, all)) {
             String its = clients.apply(top.user());
             return "Top source by bytes: user " + top.user() + " (" + percent(top.bytes(), all)
                     + (its.isEmpty() ? "" : "; " + its) + ").";
         }
-        boolean hasFurtherUsers = shares.stream().anyMatch(share -> share.user() == null);
+        boolean hasFurtherUsers = users.stream().anyMatch(user -> user.user() == null);
         String together = clients.apply(TopClients.ALL_USERS);
         return (hasFurtherUsers
-                        ? "Of at least " + shares.size() + " users, none is known to stand out."
-                        : "Of " + shares.size() + " users, none stands out.")
+                        ? "Of at least " + users.size() + " users, none is known to stand out."
+                        : "Of " + users.size() + " users, none stands out.")
                 + (together.isEmpty() ? "" : " By bytes: " + together + ".");
     }
 }

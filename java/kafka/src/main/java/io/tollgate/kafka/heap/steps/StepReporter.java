@@ -45,9 +45,9 @@ public final class StepReporter {
         }
     }
 
-    private static final long LEAST_QUIET_MS = 10_000;
+    private static final long MIN_QUIET_MS = 10_000;
 
-    private static final class UnderWay {
+    private static final class ActiveStep {
         private final Step step;
         /** Null if the step is really taken. Otherwise the mode that only announces it. */
         private final Mode heldBackBy;
@@ -56,9 +56,9 @@ public final class StepReporter {
         private final long sinceMs;
         private long neededMs;
         private long count;
-        private boolean isTold;
+        private boolean isLogged;
 
-        UnderWay(Step step, Mode heldBackBy, long usedBytes, long sinceMs) {
+        ActiveStep(Step step, Mode heldBackBy, long usedBytes, long sinceMs) {
             this.step = step;
             this.heldBackBy = heldBackBy;
             this.usedBytes = usedBytes;
@@ -76,12 +76,12 @@ public final class StepReporter {
 
     private final Planner planner;
     private final HeapDiagnostics diagnostics;
-    private final Map<Step, UnderWay> taken = new EnumMap<>(Step.class);
-    private final Map<Step, UnderWay> announced = new EnumMap<>(Step.class);
-    private final List<Map<Step, UnderWay>> both = List.of(taken, announced);
+    private final Map<Step, ActiveStep> taken = new EnumMap<>(Step.class);
+    private final Map<Step, ActiveStep> announced = new EnumMap<>(Step.class);
+    private final List<Map<Step, ActiveStep>> both = List.of(taken, announced);
     // The idle time in the latest line about forgetting, and when that was written.
-    private long toldIdleMs;
-    private long toldMs;
+    private long loggedIdleMs;
+    private long loggedMs;
 
     public StepReporter(Planner planner, HeapDiagnostics diagnostics) {
         this.planner = planner;
@@ -93,17 +93,17 @@ public final class StepReporter {
      * @param count the entries that were packed or forgotten, or the requests that were refused
      */
     synchronized void needed(Step step, Policy policy, long usedBytes, long count, long nowMs) {
-        endThose(underWay -> !underWay.outlasts(policy), policy);
+        endThose(active -> !active.outlasts(policy), policy);
         boolean isTaken = policy.allows(step.needs);
-        Map<Step, UnderWay> steps = isTaken ? taken : announced;
-        UnderWay underWay = steps.get(step);
-        if (underWay == null) {
-            underWay = new UnderWay(step, isTaken ? null : policy.mode(), usedBytes, nowMs);
-            steps.put(step, underWay);
+        Map<Step, ActiveStep> steps = isTaken ? taken : announced;
+        ActiveStep active = steps.get(step);
+        if (active == null) {
+            active = new ActiveStep(step, isTaken ? null : policy.mode(), usedBytes, nowMs);
+            steps.put(step, active);
         }
-        tell(underWay, policy);
-        underWay.neededMs = nowMs;
-        underWay.count += count;
+        logBeginning(active, policy);
+        active.neededMs = nowMs;
+        active.count += count;
     }
 
     /**
@@ -113,10 +113,10 @@ public final class StepReporter {
      */
     synchronized void forgotIdle(Policy policy, long usedBytes, long count, long idleMs, long nowMs) {
         boolean isFirst = !taken.containsKey(Step.FORGET_IDLE);
-        boolean hasChanged = idleMs > 2 * toldIdleMs || 2 * idleMs < toldIdleMs;
-        if (isFirst || hasChanged && nowMs - toldMs >= quietMs(policy)) {
-            toldIdleMs = idleMs;
-            toldMs = nowMs;
+        boolean hasChanged = idleMs > 2 * loggedIdleMs || 2 * idleMs < loggedIdleMs;
+        if (isFirst || hasChanged && nowMs - loggedMs >= quietMs(policy)) {
+            loggedIdleMs = idleMs;
+            loggedMs = nowMs;
             if (!isFirst) {
                 AgentLog.info("Tollgate now keeps idle producers for about " + StepMessages.time(idleMs)
                         + " in the fullest topics. A later retry can write a duplicate");
@@ -126,10 +126,10 @@ public final class StepReporter {
     }
 
     /** Packing can wait until all logs have loaded. The first ones may be those of a bystander. */
-    private void tell(UnderWay underWay, Policy policy) {
-        if (!underWay.isTold && !(underWay.step == Step.PACK && diagnostics.isStarting())) {
-            underWay.isTold = true;
-            AgentLog.warn(beginning(underWay.step, policy, underWay.usedBytes));
+    private void logBeginning(ActiveStep active, Policy policy) {
+        if (!active.isLogged && !(active.step == Step.PACK && diagnostics.isStarting())) {
+            active.isLogged = true;
+            AgentLog.warn(beginning(active.step, policy, active.usedBytes));
         }
     }
 
@@ -149,7 +149,8 @@ public final class StepReporter {
         return switch (step) {
             case PACK -> "It took " + StepMessages.megabytes(usedBytes) + " before packing, which loses nothing.";
             case EXPIRE_SENSORS -> "Only metrics of idle clients are lost.";
-            case FORGET_IDLE -> "A retry after about " + StepMessages.time(toldIdleMs) + " can now write a duplicate.";
+            case FORGET_IDLE ->
+                "A retry after about " + StepMessages.time(loggedIdleMs) + " can now write a duplicate.";
             case REFUSE -> "Messages and transactions of the heaviest clients can fail.";
             case LAST_RESORT -> "Any retry can now write a duplicate, or out of order.";
         };
@@ -166,14 +167,14 @@ public final class StepReporter {
 
     /** Ends the steps that are no longer needed. */
     public synchronized void tick(Policy policy, long nowMs) {
-        endThose(underWay -> !underWay.outlasts(policy), policy);
-        both.forEach(steps -> steps.values().forEach(underWay -> tell(underWay, policy)));
-        endThose(underWay -> underWay.isTold && nowMs - underWay.neededMs >= quietMs(policy), policy);
+        endThose(active -> !active.outlasts(policy), policy);
+        both.forEach(steps -> steps.values().forEach(active -> logBeginning(active, policy)));
+        endThose(active -> active.isLogged && nowMs - active.neededMs >= quietMs(policy), policy);
     }
 
-    private void endThose(Predicate<UnderWay> isOver, Policy policy) {
+    private void endThose(Predicate<ActiveStep> isOver, Policy policy) {
         for (Step step : Step.values()) {
-            for (Map<Step, UnderWay> steps : both) {
+            for (Map<Step, ActiveStep> steps : both) {
                 if (steps.containsKey(step) && isOver.test(steps.get(step))) {
                     end(step, steps.remove(step), policy);
                 }
@@ -182,21 +183,21 @@ public final class StepReporter {
     }
 
     /** With the gauge, because the end of a step is no all-clear. */
-    private void end(Step step, UnderWay underWay, Policy policy) {
-        if (!underWay.isTold) {
+    private void end(Step step, ActiveStep active, Policy policy) {
+        if (!active.isLogged) {
             return;
         }
-        String lasted = StepMessages.time(Math.max(1_000, underWay.neededMs - underWay.sinceMs));
-        String counted = underWay.count + " " + (underWay.count == 1 ? step.unit : step.units);
-        String ended = underWay.heldBackBy == null
+        String lasted = StepMessages.time(Math.max(1_000, active.neededMs - active.sinceMs));
+        String counted = active.count + " " + (active.count == 1 ? step.unit : step.units);
+        String ended = active.heldBackBy == null
                 ? "Tollgate no longer " + step.verb + "s " + step.whom + ": " + counted + " in " + lasted
-                : underWay.heldBackBy.would() + " no longer " + step.verb + " " + step.whom + ", after " + lasted;
+                : active.heldBackBy.would() + " no longer " + step.verb + " " + step.whom + ", after " + lasted;
         String now = ". Now " + StepMessages.gauge(diagnostics.gauge().percent());
         AgentLog.info(policy.isOn() ? ended + now : ended);
     }
 
     private static long quietMs(Policy policy) {
-        return Math.max(policy.minIdleMs(), LEAST_QUIET_MS);
+        return Math.max(policy.minIdleMs(), MIN_QUIET_MS);
     }
 
     /** The number of the highest step that the agent has really taken lately, or 0. */
@@ -210,10 +211,10 @@ public final class StepReporter {
         return highestOf(policy.mode() == Mode.ENFORCE ? taken : announced, policy);
     }
 
-    private synchronized long highestOf(Map<Step, UnderWay> steps, Policy policy) {
+    private synchronized long highestOf(Map<Step, ActiveStep> steps, Policy policy) {
         return steps.values().stream()
-                .filter(underWay -> underWay.outlasts(policy))
-                .mapToLong(underWay -> underWay.step.number)
+                .filter(active -> active.outlasts(policy))
+                .mapToLong(active -> active.step.number)
                 .max()
                 .orElse(0);
     }

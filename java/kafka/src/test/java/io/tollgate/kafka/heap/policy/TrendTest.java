@@ -34,15 +34,15 @@ class TrendTest {
     @Test
     void a_leak_of_three_days_goes_on_until_its_first_state_expires() {
         Trend trend = of(0, 0, "8640*10");
-        assertEquals(4 * 28_800, trend.lasting(7 * DAY_MS).most(), 1);
-        assertEquals(0, trend.lasting(3 * DAY_MS).most(), 1);
+        assertEquals(4 * 28_800, trend.lasting(7 * DAY_MS).max(), 1);
+        assertEquals(0, trend.lasting(3 * DAY_MS).max(), 1);
     }
 
     @Test
     void a_job_that_runs_once_never_looks_lasting() {
         Trend trend = of(0, 0, "9000*0 1200*100");
         for (int sample = 0; sample < 9_000; sample++) {
-            assertEquals(0, trend.lasting(7 * DAY_MS).most(), "at sample " + sample);
+            assertEquals(0, trend.lasting(7 * DAY_MS).max(), "at sample " + sample);
             trend.add(120_000, 1);
         }
     }

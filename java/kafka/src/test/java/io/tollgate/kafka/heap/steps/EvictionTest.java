@@ -200,7 +200,7 @@ class EvictionTest {
                 Scope scope = eviction.scope();
                 EvictionCutoff cut = EvictionCutoff.of(scope, view.packed().blocks(), view.evictable(scope), 1);
                 assertTrue(Entries.of(view.packed()).stream()
-                        .anyMatch(view.evictable(scope).and(cut::takes)));
+                        .anyMatch(view.evictable(scope).and(cut::matches)));
             }
         });
     }
