@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.heap.sim.FakeLog;
+import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.status.Advice;
 import java.util.HashMap;
 import java.util.List;
@@ -128,7 +130,7 @@ class AdviceTest extends Simulation {
         leak(Stage.PACKS, 3 * MIN_IDLE / 2);
         idle(2 * HOUR);
         Advice advice = broker.status();
-        assertEquals("", budget.diagnostics.topClient());
+        assertEquals("", probe.diagnostics().topClient());
         assertEquals(1, advice.exitStatus());
         assertTrue(advice.next().contains("for 'WARN Tollgate'"), advice.next());
         assertTrue(lines("Tollgate packs").get(0).contains("user leak"), lines("")::toString);

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.sim.FakeLog;
+import io.tollgate.kafka.heap.sim.FakeMachine;
+import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

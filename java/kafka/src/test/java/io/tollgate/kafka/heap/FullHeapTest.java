@@ -3,6 +3,8 @@ package io.tollgate.kafka.heap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.heap.sim.FakeMachine;
+import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,13 +1,17 @@
 package io.tollgate.kafka.heap;
 
 import static io.tollgate.kafka.Threads.race;
-import static io.tollgate.kafka.heap.Simulation.DAY;
-import static io.tollgate.kafka.heap.Simulation.HOUR;
+import static io.tollgate.kafka.heap.sim.Simulation.DAY;
+import static io.tollgate.kafka.heap.sim.Simulation.HOUR;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.heap.sim.FakeDisk;
+import io.tollgate.kafka.heap.sim.FakeLog;
+import io.tollgate.kafka.heap.sim.FakeMachine;
+import io.tollgate.kafka.heap.sim.TinyBroker;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
 import io.tollgate.kafka.heap.state.IdleFile;
 import io.tollgate.kafka.pack.PackedEntry;
@@ -40,7 +44,7 @@ public final class HeapRaces {
         FakeLog clicks = broker.copy("clicks", 140);
         FakeLog events = broker.copy("events", 140);
         race(() -> fetch(broker, clicks), () -> fetch(broker, events), broker::tick);
-        assertTrue(broker.budget.forgetter.entries() > 0);
+        assertTrue(broker.probe.forgetter().entries() > 0);
         assertTrue(clicks.entries() + events.entries() >= 200, "several threads have freed the same excess");
         broker.assertPromises();
     }
@@ -104,7 +108,7 @@ public final class HeapRaces {
         broker.addPacked(busy, 200, 0);
         race(() -> broker.expire(busy), () -> fetch(broker, clicks), broker::forget);
         assertEquals(200, busy.entries());
-        assertEquals(0, broker.budget.forgetter.entries(), "entries counted as forgotten");
+        assertEquals(0, broker.probe.forgetter().entries(), "entries counted as forgotten");
         broker.assertUsageIsTheSum();
         broker.assertNoHarm();
     }
@@ -249,7 +253,7 @@ public final class HeapRaces {
             HeapBudget next = new FakeMachine().budget();
             FakeLog loaded = new FakeLog(log.topic(), 0);
             load(offset, loaded, next);
-            assertEquals(0, next.forgetter.entries(), "entries lost in the load");
+            assertEquals(0, new BudgetProbe(next).forgetter().entries(), "entries lost in the load");
             Set<Long> ids = loaded.producerIds();
             assertTrue(ids.containsAll(least) && most.containsAll(ids), "the snapshot is not whole");
         }

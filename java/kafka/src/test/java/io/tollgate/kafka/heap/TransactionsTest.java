@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.ObjectSizes;
-import io.tollgate.kafka.heap.FakeRequests.Sender;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
+import io.tollgate.kafka.heap.sim.FakeLog;
+import io.tollgate.kafka.heap.sim.FakeRequests.Sender;
+import io.tollgate.kafka.heap.sim.Simulation;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +46,7 @@ class TransactionsTest extends Simulation {
 
     /** Kafka may deny the request, so the partitions take no heap yet. */
     private void name(int partitions) {
-        budget.coordinators.expectPartitions(budget.planner.latest(), partitions);
+        probe.coordinators().expectPartitions(probe.planner().latest(), partitions);
     }
 
     @Test
@@ -59,7 +61,7 @@ class TransactionsTest extends Simulation {
         assertTrue(broker.refused() > 0);
         assertTrue(transact("neighbour", wide.subList(0, 1)));
         assertTrue(broker.stateBytes() < 2.5 * BUDGET_BYTES, broker.fixedBytes() + " bytes");
-        assertEquals(0, budget.forgetter.entries());
+        assertEquals(0, probe.forgetter().entries());
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak (100 %"));
     }
 
@@ -78,7 +80,7 @@ class TransactionsTest extends Simulation {
         assertEquals(List.of(1L), List.copyOf(log.verifications.keySet()));
 
         idle(MINUTE);
-        assertEquals(0, budget.usage.current(Kind.TRANSACTIONS));
+        assertEquals(0, probe.usage().current(Kind.TRANSACTIONS));
     }
 
     @Test
@@ -127,7 +129,8 @@ class TransactionsTest extends Simulation {
         assertTrue(broker.begin(NEIGHBOUR, producerId, wide.subList(0, 2)));
         assertTrue(begin(NEIGHBOUR, producerId, wide.get(2)));
 
-        List<UserBytes> shares = budget.ledger.bytesByUser(Kind.TRANSACTIONS, budget.planner.policy(), machine.nowMs);
+        List<UserBytes> shares =
+                probe.ledger().bytesByUser(Kind.TRANSACTIONS, probe.planner().policy(), machine.nowMs);
         assertEquals(new UserBytes("neighbour", 3L * ObjectSizes.HERE.openTransaction()), shares.get(1));
     }
 
@@ -152,7 +155,7 @@ class TransactionsTest extends Simulation {
         machine.coordinated *= Math.min(2, replicas);
         machine.transactionalIds *= Math.min(2, replicas);
         idle(MINUTE);
-        double budgets = (double) budget.usage.all() / BUDGET_BYTES;
+        double budgets = (double) probe.usage().all() / BUDGET_BYTES;
         assertTrue(budgets >= 2 && budgets < 2.5, budgets + " budgets");
     }
 
@@ -166,8 +169,8 @@ class TransactionsTest extends Simulation {
 
         name(25_000_000);
         fill(table, 2 * BUDGET, BUDGET / 4);
-        assertEquals(List.of(), budget.planner.current().rateLimitedKinds());
-        assertEquals(0, budget.forgetter.entries());
+        assertEquals(List.of(), probe.planner().current().rateLimitedKinds());
+        assertEquals(0, probe.forgetter().entries());
     }
 
     @Test
@@ -177,7 +180,7 @@ class TransactionsTest extends Simulation {
         machine.measurements = 0;
         for (int request = 0; request < 100; request++) {
             name(25_000_000);
-            assertTrue(budget.tick.run() <= 10 || request % 10 == 0, "an alarm that waits is not lost");
+            assertTrue(probe.tick() <= 10 || request % 10 == 0, "an alarm that waits is not lost");
             machine.nowMs++;
         }
         assertTrue(machine.measurements > 1 && machine.measurements <= 20, machine.measurements + " measurements");
@@ -190,7 +193,7 @@ class TransactionsTest extends Simulation {
         for (int request = 0; request < 10; request++) {
             assertTrue(broker.addPartitions(LEAK, newProducerId(), Collections.nCopies(100, wide.get(0))));
             broker.advance(10);
-            assertEquals(machine.partitionBytes, budget.usage.current(Kind.TRANSACTIONS));
+            assertEquals(machine.partitionBytes, probe.usage().current(Kind.TRANSACTIONS));
         }
     }
 
@@ -203,6 +206,6 @@ class TransactionsTest extends Simulation {
         fill(table, 0, 3 * BUDGET / 2);
         machine.transactionalIds = BUDGET / 4;
         idle(HOUR);
-        assertEquals(0, budget.forgetter.entries());
+        assertEquals(0, probe.forgetter().entries());
     }
 }

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.config.Part;
+import io.tollgate.kafka.heap.sim.FakeLog;
+import io.tollgate.kafka.heap.sim.Simulation;
 import org.junit.jupiter.api.Test;
 
 /** If the agent cannot count one kind of state on this Kafka, it says so once and still packs. */

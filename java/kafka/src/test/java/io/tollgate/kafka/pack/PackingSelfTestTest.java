@@ -3,7 +3,7 @@ package io.tollgate.kafka.pack;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tollgate.kafka.heap.FakeLog;
+import io.tollgate.kafka.heap.sim.FakeLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

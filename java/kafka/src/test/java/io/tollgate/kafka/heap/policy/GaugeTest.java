@@ -1,0 +1,125 @@
+package io.tollgate.kafka.heap.policy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.broker.Coordinator;
+import io.tollgate.kafka.heap.sim.FakeLog;
+import io.tollgate.kafka.heap.sim.FakeMachine;
+import io.tollgate.kafka.heap.sim.FakeRequests.Sender;
+import io.tollgate.kafka.heap.sim.Simulation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** The gauge rises evenly with a leak, and is full when the harm begins. */
+class GaugeTest extends Simulation {
+    private static final Sender LEAK = Sender.of("leak", 1).withClientId("export");
+
+    private final List<FakeLog> events = topic("events", 1);
+
+    private long gauge() {
+        return broker.jmx("HeapLimitPercent");
+    }
+
+    /** @return the gauge after each call, until a step begins */
+    private List<Long> leakUntilHarm(Runnable leak) {
+        List<Long> readings = new ArrayList<>();
+        while (broker.jmx("HeapStep") == 0) {
+            assertTrue(readings.size() < 3 * BUDGET, "no step begins");
+            readings.add(gauge());
+            leak.run();
+            broker.advance(200);
+        }
+        assertEquals(100, readings.get(readings.size() - 1), 1);
+        assertTrue(readings.get(readings.size() * 95 / 100) < 100, "full long before the step");
+        return readings;
+    }
+
+    private void assertRisesEvenly(Runnable leak) {
+        List<Long> readings = leakUntilHarm(leak);
+        assertEquals(50, readings.get(readings.size() / 2), 5);
+        assertEquals(
+                broker.stateBytes(),
+                Stream.of("UnpackedBytes", "PackedBytes", "TransactionBytes", "TransactionalIdBytes")
+                        .mapToLong(broker::jmx)
+                        .sum(),
+                BUDGET_BYTES / 50.0);
+    }
+
+    private void assertNames(String kind, String topic) {
+        assertEquals(kind, probe.diagnostics().topKind());
+        assertEquals(topic, probe.diagnostics().topTopic());
+        assertEquals(
+                "user leak, 100 % from 0.0.0.1 client.id \"export\"",
+                probe.diagnostics().topClient());
+    }
+
+    @Test
+    void entries_fill_it() {
+        assertRisesEvenly(() -> broker.produce(LEAK, newProducerId(), events));
+        assertNames("entries", "events");
+    }
+
+    @Test
+    void open_transactions_fill_it() {
+        assertRisesEvenly(() -> broker.begin(LEAK, newProducerId(), events));
+        assertNames("open transactions", "events");
+        assertEquals(broker.fixedBytes(), broker.jmx("TransactionBytes"));
+    }
+
+    @Test
+    void transactional_ids_count_with_those_of_a_failover() {
+        broker.addPartition(Coordinator.TOPIC, 3);
+        assertRisesEvenly(() -> {
+            broker.init(LEAK, newProducerId());
+            broker.advance(MINUTE);
+        });
+        assertNames("transactional IDs", Coordinator.TOPIC);
+        assertEquals(broker.fixedBytes(), broker.jmx("TransactionalIdBytes"));
+        assertEquals(broker.fixedBytesAfterTakeover() - broker.fixedBytes(), broker.jmx("HeapFailoverBytes"));
+    }
+
+    @Test
+    void active_sensors_fill_it() {
+        machine.sensors.bytesEach = 1_000;
+        run(MINUTE, second -> atRate(second, 50 * 900, this::startWithNewClientId));
+        assertEquals(2, broker.jmx("HeapStep"));
+        idle(MINUTE);
+        assertTrue(gauge() < 25, "idle sensors leave it at " + gauge());
+    }
+
+    private void startWithNewClientId() {
+        long id = newProducerId();
+        if (!broker.produce(LEAK.withClientId("export-" + id), id, events)) {
+            assertEquals(100, gauge(), 7);
+            assertEquals("sensors", probe.diagnostics().topKind());
+        }
+    }
+
+    @Test
+    void packing_alone_leaves_it_low_and_a_follower_names_no_client() {
+        fill(events.get(0), 0, UNPACKED + 100);
+        idle(MINUTE);
+        assertTrue(broker.jmx("PackedEntries") > 0 && gauge() <= 100 * held() / BUDGET, "gauge " + gauge());
+        assertEquals("events", probe.diagnostics().topTopic());
+        assertEquals("", probe.diagnostics().topClient());
+    }
+
+    @Test
+    void it_stays_while_a_job_pauses_and_follows_the_limit() {
+        machine.transactionalIds = BUDGET * 9 / 10;
+        idle(2 * DAY);
+        assertEquals(45, gauge());
+
+        machine.liveBytes = FakeMachine.HEAP_BYTES * 9 / 10;
+        idle(MINUTE);
+        assertEquals(90, gauge(), "a full heap halves the limit");
+
+        change(settings(Map.of("producer.id.quota.heap.share", "0")));
+        assertEquals(0, gauge() + broker.jmx("TransactionalIdBytes"));
+        assertEquals("", probe.diagnostics().fix());
+    }
+}

@@ -1,0 +1,56 @@
+package io.tollgate.kafka.heap.policy;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.sim.Simulation;
+import io.tollgate.kafka.jvm.Jvm;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class LimitsTest {
+    private static final long MB = 1 << 20;
+
+    private static Limits limits(long heapMb, String hasCleaner) {
+        Settings settings = Simulation.settings(Map.of("log.cleaner.enable", hasCleaner));
+        return Simulation.policy(settings, heapMb * MB, Jvm.real().workingBytes())
+                .limits();
+    }
+
+    @Test
+    void by_default_the_steps_come_at_one_two_and_two_and_a_half_budgets() {
+        Limits limits = limits(6_144, "true");
+        assertEquals(1_536 * MB, limits.budget());
+        assertEquals(3_072 * MB, limits.refusalThreshold());
+        assertEquals(2.5, (double) limits.lastResort() / limits.budget(), 0.03);
+    }
+
+    @Test
+    void the_log_cleaners_buffer_leaves_a_small_heap_less_room() {
+        assertTrue(Limits.of(256 * MB, 0.25, 128 * MB).lastResort() + 128 * MB < 256 * MB);
+    }
+
+    /** A follower that caught up had 45 MB in use beside its entries. */
+    @Test
+    void the_last_resort_leaves_a_small_heap_room_to_replicate() {
+        for (long heapMb : new long[] {128, 192, 256, 512}) {
+            Limits limits = limits(heapMb, "false");
+            long mostState = limits.lastResort() + limits.budget() / 4;
+            assertTrue(mostState + 45 * MB < 0.92 * heapMb * MB, heapMb + " MB: " + limits);
+        }
+    }
+
+    @Test
+    void the_steps_keep_their_order_for_any_heap() {
+        Random random = new Random(36);
+        for (int i = 0; i < 100_000; i++) {
+            long heap = random.nextLong(32 * MB, 1L << 40);
+            Limits usual = Limits.of(heap, random.nextDouble(0.001, 0.9), random.nextLong(heap));
+            assertTrue(
+                    usual.budget() <= usual.refusalThreshold() && usual.refusalThreshold() < usual.lastResort(),
+                    usual.toString());
+        }
+    }
+}

@@ -1,0 +1,120 @@
+package io.tollgate.kafka.heap.sim;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * The budget keeps its promises in floods that nobody has written down. The system properties
+ * floods.seed and floods.seeds choose other floods, as {@code make test-policy} does.
+ */
+class RandomFloodsTest {
+    /** Those that each flood has needed. */
+    private static final List<Set<FloodExcuse>> EXCUSES = new ArrayList<>();
+    /** Whether each {@link RestartRun}'s twin did no harm. Otherwise that run checks nothing. */
+    private static final List<Boolean> HARMLESS_TWINS = new ArrayList<>();
+
+    static LongStream seeds() {
+        long first = Long.getLong("floods.seed", 1);
+        return LongStream.range(first, first + Long.getLong("floods.seeds", 50));
+    }
+
+    /** With the first one, so that a single seed can be repeated. */
+    static LongStream everyFourthSeed() {
+        long first = seeds().findFirst().orElseThrow();
+        return seeds().filter(seed -> (seed - first) % 4 == 0);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void the_state_is_bounded_harm_comes_in_order_and_bystanders_pass(long seed) {
+        EXCUSES.add(run(seed).excuses());
+    }
+
+    @AfterAll
+    static void no_excuse_is_common() {
+        List<String> common = new ArrayList<>();
+        for (FloodExcuse excuse : FloodExcuse.values()) {
+            long count =
+                    EXCUSES.stream().filter(ofFlood -> ofFlood.contains(excuse)).count();
+            int limit = excuse.limit(EXCUSES.size());
+            String line = "%s excuses %d of %d floods; the limit is %d".formatted(excuse, count, EXCUSES.size(), limit);
+            System.out.println(line);
+            if (count > limit) {
+                common.add(line);
+            }
+        }
+        assertEquals(List.of(), common);
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void a_steady_flood_is_foreseen_and_one_that_levels_off_raises_no_alarm(long seed) {
+        try (ForecastRun run = new ForecastRun(seed)) {
+            try {
+                run.run();
+            } catch (AssertionError e) {
+                throw new AssertionError(
+                        "%s.%nRepeat it with make test-policy SEED=%d SEEDS=1%n%s"
+                                .formatted(e.getMessage(), seed, run.drawn),
+                        e);
+            }
+        }
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("everyFourthSeed")
+    void crashes_and_restarts_harm_nobody_whom_a_broker_that_never_stops_would_spare(long seed) {
+        RestartRun.Drawn drawn = RestartRun.Drawn.of(Simulation.randomOf(seed));
+        try {
+            HARMLESS_TWINS.add(RestartRun.check(drawn));
+        } catch (AssertionError e) {
+            throw new AssertionError(
+                    "%s.%nRepeat it with make test-policy SEED=%d SEEDS=1%n%s".formatted(e.getMessage(), seed, drawn),
+                    e);
+        }
+    }
+
+    @AfterAll
+    static void most_twins_that_never_stop_do_no_harm() {
+        int count = Collections.frequency(HARMLESS_TWINS, true);
+        System.out.printf("%d of %d twins that never stop do no harm%n", count, HARMLESS_TWINS.size());
+        assertTrue(count >= HARMLESS_TWINS.size() / 2 - 2, "the restarts are hardly ever checked");
+    }
+
+    @Test
+    void a_seed_gives_the_same_run_each_time() {
+        assertEquals(run(8), run(8));
+    }
+
+    @Test
+    void most_floods_have_a_budget_in_which_a_job_must_keep_committing() {
+        long count = LongStream.rangeClosed(1, 50)
+                .mapToObj(seed -> Scenario.draw(Simulation.randomOf(seed)))
+                .filter(scenario -> scenario.isLittle(FloodRun.COMMITTER_BYTES, scenario.budgetBytes()))
+                .count();
+        assertTrue(count > 25, count + " of 50");
+    }
+
+    private static FloodRun.Outcome run(long seed) {
+        try (FloodRun run = new FloodRun(seed)) {
+            try {
+                return run.run();
+            } catch (AssertionError | RuntimeException e) {
+                throw new AssertionError(
+                        "%s, %s.%nRepeat it with make test-policy SEED=%d SEEDS=1%n%s"
+                                .formatted(e.getMessage(), run.moment(), seed, run.scenario),
+                        e);
+            }
+        }
+    }
+}

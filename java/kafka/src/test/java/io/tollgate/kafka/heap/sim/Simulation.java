@@ -1,0 +1,215 @@
+package io.tollgate.kafka.heap.sim;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import io.tollgate.kafka.config.Conditions;
+import io.tollgate.kafka.config.Parts;
+import io.tollgate.kafka.config.Phase;
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.BudgetProbe;
+import io.tollgate.kafka.heap.HeapBudget;
+import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.sim.FakeRequests.Sender;
+import io.tollgate.kafka.log.Lines;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+
+/**
+ * A broker in simulated time, with the default settings. It keeps its own record of when each entry
+ * was used, so that tests can check what the budget believes.
+ */
+public abstract class Simulation {
+    public static final int BUDGET = FakeMachine.BUDGET;
+    public static final long BUDGET_BYTES = FakeMachine.HEAP_BYTES / 4;
+    /** So many unpacked entries fill the budget. */
+    public static final int UNPACKED = (int) (BUDGET_BYTES / Limits.ENTRY_BYTES);
+
+    public static final long SECOND = 1_000;
+    public static final long MINUTE = 60 * SECOND;
+    public static final long HOUR = 60 * MINUTE;
+    public static final long DAY = 24 * HOUR;
+    public static final long MIN_IDLE = 15 * MINUTE;
+
+    protected final FakeMachine machine = new FakeMachine();
+    protected final SimulatedBroker broker = new SimulatedBroker(machine, settings(Map.of()));
+    protected final HeapBudget budget = broker.budget;
+    protected final BudgetProbe probe = broker.probe();
+    protected final List<FakeLog> logs = broker.logs;
+
+    /** Of all entries that were forgotten. */
+    protected long shortestIdleMs = Long.MAX_VALUE;
+    /** The most entries and transactional IDs that there were after any second. */
+    protected long peak;
+    /** The most that the budget counted after any second. */
+    protected long peakBytes;
+
+    private final Lines lines = new Lines();
+    private final Map<FakeLog, Map<Long, Long>> usedMs = new HashMap<>();
+    private final Set<Sender> resting = new HashSet<>();
+
+    protected Simulation() {
+        broker.beforeWrite = (log, producerId) -> usedMs.get(log).put(producerId, machine.nowMs);
+    }
+
+    protected void change(Settings settings) {
+        broker.change(settings);
+    }
+
+    public static Settings settings(Map<String, String> more) {
+        Map<String, String> all = new HashMap<>(more);
+        all.putIfAbsent("log.cleaner.enable", "false");
+        // A request that waits for a token needs a real thread.
+        all.put("producer.id.quota.max.delay.ms", "0");
+        return assertDoesNotThrow(() -> Settings.read(all));
+    }
+
+    /** Of a running broker that lacks nothing. */
+    public static Policy policy(Settings settings, long heapBytes, long workingBytes) {
+        return Policy.of(
+                settings, Conditions.of(settings, new Parts(), true, false), Phase.RUNNING, heapBytes, workingBytes);
+    }
+
+    /** Returns the generator for a seed, mixed so that neighbouring seeds do not begin alike. */
+    public static Random randomOf(long seed) {
+        return new Random(new SplittableRandom(seed).nextLong());
+    }
+
+    @AfterEach
+    protected void close() {
+        broker.close();
+        lines.close();
+    }
+
+    /** An open log that this broker leads. */
+    protected FakeLog log(String topic) {
+        FakeLog log = broker.addPartition(topic, 1).get(0);
+        Map<Long, Long> used = new HashMap<>();
+        usedMs.put(log, used);
+        log.afterRemoval = id -> shortestIdleMs = Math.min(shortestIdleMs, machine.nowMs - used.remove(id));
+        return log;
+    }
+
+    protected FakeLog newReplica(String topic) {
+        FakeLog log = log(topic);
+        log.replicas = 0;
+        log.isCatchingUp = true;
+        return log;
+    }
+
+    protected void copyOldProducer(FakeLog log) {
+        copyOld(log, newProducerId());
+    }
+
+    protected void copyOld(FakeLog log, long id) {
+        write(log, id, () -> log.append(id, machine.wallMs() - HOUR));
+    }
+
+    protected void fill(FakeLog log, long from, long count) {
+        LongStream.range(from, from + count).forEach(id -> write(log, id));
+    }
+
+    protected void commit(FakeLog log, long producerId) {
+        write(log, producerId, () -> log.commit(producerId, machine.wallMs()));
+    }
+
+    protected List<FakeLog> topic(String name, int partitions) {
+        return Stream.generate(() -> log(name)).limit(partitions).toList();
+    }
+
+    /** A batch that the guard does not see: of a known producer, or from another leader. */
+    protected void write(FakeLog log, long producerId) {
+        broker.append(log, producerId);
+    }
+
+    protected void write(FakeLog log, long producerId, BooleanSupplier change) {
+        broker.write(log, producerId, change);
+    }
+
+    protected long newProducerId() {
+        return broker.newProducerId();
+    }
+
+    /**
+     * A new producer writes to each of the partitions. A client that was refused rests for a
+     * second, as it is told to.
+     *
+     * @return whether it passed
+     */
+    protected boolean produce(String user, int address, List<FakeLog> partitions) {
+        Sender sender = Sender.of(user, address);
+        boolean passes = !resting.contains(sender) && broker.produce(sender, newProducerId(), partitions);
+        if (!passes) {
+            resting.add(sender);
+        }
+        return passes;
+    }
+
+    /** The same in a transaction that it commits. */
+    protected boolean transact(String user, List<FakeLog> partitions) {
+        long producerId = newProducerId();
+        boolean passes = broker.begin(Sender.of(user, 1), producerId, partitions);
+        broker.commit(producerId, partitions);
+        return passes;
+    }
+
+    protected boolean newTransactionalId(String user) {
+        return broker.init(Sender.of(user, 1), newProducerId());
+    }
+
+    /** Calls the clients once a second, with the second's number. */
+    protected void run(long durationMs, LongConsumer clients) {
+        run(durationMs, SECOND, clients);
+    }
+
+    /** The same with fewer calls, for times of days. */
+    protected void run(long durationMs, long stepMs, LongConsumer clients) {
+        for (long step = 0; step < durationMs / stepMs; step++) {
+            clients.accept(step);
+            peak = Math.max(peak, held());
+            broker.advance(0);
+            peakBytes = Math.max(peakBytes, probe.usage().all());
+            machine.nowMs += stepMs;
+            resting.clear();
+        }
+    }
+
+    protected void idle(long durationMs) {
+        run(durationMs, durationMs < DAY ? SECOND : MINUTE, step -> {});
+    }
+
+    /** Spreads so many calls evenly over each quarter of an hour. */
+    public static void atRate(long second, double inMinIdle, Runnable call) {
+        double perSecond = inMinIdle * SECOND / MIN_IDLE;
+        for (long n = (long) (second * perSecond); n < (long) ((second + 1) * perSecond); n++) {
+            call.run();
+        }
+    }
+
+    protected long held() {
+        long held = machine.transactionalIds;
+        for (FakeLog log : logs) {
+            held += log.entries();
+        }
+        return held;
+    }
+
+    /** Those of the budget's steps. The guard writes some of its own, and so does the forecast. */
+    protected List<String> lines(String beginning) {
+        return lines.soFar().stream()
+                .filter(line -> line.startsWith(beginning))
+                .filter(line -> !line.startsWith("Tollgate expects") || !beginning.isEmpty())
+                .filter(line -> !line.startsWith("Tollgate sees a flood") && !line.startsWith("Tollgate mode changed"))
+                .toList();
+    }
+}

@@ -1,0 +1,165 @@
+package io.tollgate.kafka.heap.sim;
+
+import static io.tollgate.kafka.heap.sim.Simulation.HOUR;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.BudgetProbe;
+import io.tollgate.kafka.heap.HeapBudget;
+import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
+import io.tollgate.kafka.heap.state.Size;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.pack.PackedEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The real budget around a few {@link FakeLog}s, without a guard. It is quick to fill. */
+public final class TinyBroker {
+    public static final Settings MODE_PACK = Simulation.settings(Map.of(Setting.MODE.key, "pack"));
+
+    private static final Settings SETTINGS = Simulation.settings(Map.of());
+    private static final int QUIET = 10;
+    private static final long FAR = 1L << 60;
+
+    public final FakeMachine machine;
+    public final HeapBudget budget;
+    public final BudgetProbe probe;
+    public final List<FakeLog> logs = new ArrayList<>();
+    /** Its few entries have been idle for an hour. */
+    public final FakeLog quiet;
+
+    /** The last resort begins at about 250 packed entries. */
+    public TinyBroker() {
+        this(100);
+    }
+
+    public TinyBroker(int entriesInBudget) {
+        machine = new FakeMachine(4L * entriesInBudget * FakeLog.PACKED_BYTES, new AtomicLong()::incrementAndGet);
+        budget = machine.budget();
+        probe = new BudgetProbe(budget);
+        probe.join(new GuardedBroker(machine, user -> ""));
+        budget.configure(SETTINGS);
+        quiet = log("quiet");
+        addPacked(quiet, QUIET, HOUR);
+        letBecomeIdle(quiet);
+    }
+
+    public void letBecomeIdle(FakeLog log) {
+        tracked(log).observe(0, 1, machine.wallMs() - HOUR, Simulation.MIN_IDLE);
+        tracked(log).observe(HOUR, 1, machine.wallMs(), Simulation.MIN_IDLE);
+    }
+
+    public TrackedLog tracked(FakeLog log) {
+        return log.in(budget);
+    }
+
+    public FakeLog log(String topic) {
+        FakeLog log = new FakeLog(topic, logs.size());
+        log.beforeUnpacking = same -> budget.events().willUnpack(tracked(log));
+        logs.add(log);
+        budget.events().opened(tracked(log), log, () -> false);
+        return log;
+    }
+
+    /** A replica that catches up, and has copied so many old producers. */
+    public FakeLog copy(String topic, int entries) {
+        FakeLog log = log(topic);
+        log.replicas = 0;
+        log.isCatchingUp = true;
+        // This event makes the budget ask whether the replica is behind.
+        synchronized (log) {
+            budget.events().began(tracked(log));
+        }
+        addPacked(log, entries, HOUR);
+        return log;
+    }
+
+    /** In one step, which the scheduler passes far sooner than so many appends. */
+    public void addPacked(FakeLog log, int count, long ageMs) {
+        long timeMs = machine.wallMs() - ageMs;
+        List<PackedEntry> entries = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            long[] batches = {0, FAR, 0, FAR, 1, log.endOffset++, 0, timeMs};
+            entries.add(new PackedEntry(log.added++, (short) 0, PackedEntry.NONE, timeMs, PackedEntry.NONE, batches));
+        }
+        synchronized (log) {
+            tracked(log).addLoaded(List.of(), entries, List.of());
+        }
+    }
+
+    public void write(FakeLog log, long producerId, long ageMs) {
+        synchronized (log) {
+            if (log.append(producerId, machine.wallMs() - ageMs)) {
+                budget.events().added(tracked(log), producerId);
+            }
+        }
+    }
+
+    /** As Kafka's truncateFullyAndStartAt, and then the hook. */
+    public void truncate(FakeLog log) {
+        synchronized (log) {
+            log.clear();
+            log.endOffset = 0;
+            log.added = 0;
+            budget.events().truncated(tracked(log), 0);
+        }
+    }
+
+    /** Kafka's own check. */
+    public void expire(FakeLog log) {
+        synchronized (log) {
+            budget.events().willExpire(tracked(log), machine.wallMs());
+            log.expireUnpacked(machine.wallMs());
+            budget.events().hasExpired(tracked(log));
+        }
+    }
+
+    public void tick() {
+        probe.tick();
+    }
+
+    /** Only that part of a tick. A scheduler finds the faults of a short race sooner. */
+    public void forget() {
+        probe.forgetter().tick(probe.planner().current());
+    }
+
+    public void assertPromises() {
+        assertUsageIsTheSum();
+        assertFoundOrCounted();
+        assertNoHarm();
+    }
+
+    /** A further count cannot repair the usage, because it adds only a difference. */
+    public void assertUsageIsTheSum() {
+        assertEquals(0, probe.faults(), "faults");
+        long bytes = 0;
+        long packed = 0;
+        for (FakeLog log : logs) {
+            if (tracked(log).isOpen()) {
+                tracked(log).count();
+                Size size = Size.of(log);
+                bytes += size.all();
+                packed += size.packedEntries();
+            }
+        }
+        assertEquals(bytes, probe.usage().all(), "bytes in Usage");
+        assertEquals(packed, probe.usage().packedEntries(), "packed entries in Usage");
+    }
+
+    private void assertFoundOrCounted() {
+        long missing = 0;
+        for (FakeLog log : logs) {
+            assertEquals(log.producerIds().size(), log.entries(), "distinct entries");
+            missing += log.added - log.entries();
+        }
+        assertEquals(missing, probe.forgetter().entries(), "entries counted as forgotten");
+    }
+
+    public void assertNoHarm() {
+        assertEquals(0, probe.forgetter().early(), "active entries forgotten");
+        assertEquals(QUIET, quiet.entries(), "entries of the quiet topic");
+    }
+}

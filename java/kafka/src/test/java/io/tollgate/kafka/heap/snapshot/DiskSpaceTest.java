@@ -1,0 +1,202 @@
+package io.tollgate.kafka.heap.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.heap.BudgetProbe;
+import io.tollgate.kafka.heap.HeapBudget;
+import io.tollgate.kafka.heap.sim.FakeLog;
+import io.tollgate.kafka.heap.sim.FakeMachine;
+import io.tollgate.kafka.heap.sim.LogOnDisk;
+import io.tollgate.kafka.heap.sim.Simulation;
+import io.tollgate.kafka.log.Lines;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The agent's files leave Kafka room for its own. */
+class DiskSpaceTest {
+    private static final long MB = 1 << 20;
+    private static final int ENTRIES = 5_000;
+
+    private final Lines lines = new Lines();
+    private final FakeMachine machine = new FakeMachine();
+    private final HeapBudget budget = machine.budget();
+    private final BudgetProbe probe = new BudgetProbe(budget);
+
+    @TempDir
+    private Path disk;
+
+    @BeforeEach
+    void configure() {
+        budget.configure(Simulation.settings(Map.of()));
+    }
+
+    @AfterEach
+    void close() {
+        lines.close();
+    }
+
+    /** This thread is recovering the first of so many segments. */
+    private FakeLog recovering(int segments, int entries) throws IOException {
+        FakeLog log = new FakeLog("orders");
+        log.directory = Files.createDirectory(disk.resolve("orders-0"));
+        for (int segment = 0; segment < segments; segment++) {
+            Files.createFile(log.directory.resolve("%020d.log".formatted(segment * ENTRIES)));
+        }
+        for (int id = 0; id < entries; id++) {
+            log.append(id, 0);
+            budget.events().added(log.in(budget), id);
+        }
+        return log;
+    }
+
+    private static Path snapshotOf(FakeLog log) {
+        return log.directory.resolve("%020d.snapshot".formatted(ENTRIES));
+    }
+
+    @Test
+    void a_roll_on_a_nearly_full_disk_writes_only_the_small_snapshot_and_says_so() throws IOException {
+        LogOnDisk log = new LogOnDisk(disk, "orders");
+        log.load(budget);
+        log.write(0, ENTRIES);
+        machine.freeBytes = () -> MB;
+        log.roll();
+        assertFalse(Files.exists(log.packedFile));
+        assertTrue(log.entriesInSnapshot() < ENTRIES / 2);
+        assertTrue(lines.soFar().toString().contains("must stay free for Kafka"), lines.soFar()::toString);
+
+        machine.freeBytes = () -> 2 * MB;
+        log.write(0, 1);
+        log.roll();
+        log.load(new FakeMachine().budget());
+        assertEquals(ENTRIES, log.log.entries());
+    }
+
+    /** Kafka's headroom is 6.7 MB, its own snapshot takes 3.5 MB, and the agent's files less. */
+    private LogOnDisk floodedInLargerHeap(long freeBytes) throws IOException {
+        FakeMachine larger = new FakeMachine(128 * MB, () -> 1);
+        HeapBudget itsBudget = larger.budget();
+        itsBudget.configure(Simulation.settings(Map.of("producer.id.quota.mode", "pack")));
+        LogOnDisk log = new LogOnDisk(disk, "orders");
+        log.load(itsBudget);
+        log.write(0, 80_000);
+        new BudgetProbe(itsBudget).packer().packDownTo(0);
+        larger.freeBytes = () -> freeBytes;
+        return log;
+    }
+
+    @Test
+    void a_roll_saves_all_entries_where_a_stock_broker_would() throws IOException {
+        LogOnDisk log = floodedInLargerHeap(5 * MB);
+        log.roll();
+        log.load(new FakeMachine(128 * MB, () -> 2).budget());
+        assertEquals(80_000, log.log.entries());
+    }
+
+    @Test
+    void a_shutdown_leaves_the_whole_headroom_to_the_other_logs() throws IOException {
+        LogOnDisk log = floodedInLargerHeap(5 * MB);
+        log.close();
+        assertFalse(Files.exists(log.packedFile));
+        assertTrue(log.entriesInSnapshot() < 40_000);
+    }
+
+    @Test
+    void an_unfinished_file_counts_with_its_whole_size() throws IOException {
+        machine.freeBytes = () -> 10 * MB;
+        Closeable first = probe.space().claim(disk, 6 * MB);
+        assertThrows(IOException.class, () -> probe.space().claim(disk, 6 * MB));
+        first.close();
+        probe.space().claim(disk, 9 * MB);
+    }
+
+    @Test
+    void threads_that_write_at_once_never_cut_into_the_headroom() throws Exception {
+        AtomicLong free = new AtomicLong(2 * MB);
+        machine.freeBytes = free::get;
+        Callable<Long> writer = () -> {
+            long least = Long.MAX_VALUE;
+            for (int file = 0; file < 200; file++) {
+                least = Math.min(least, freeWithFile(free, MB / 3));
+            }
+            return least;
+        };
+        ExecutorService threads = Executors.newFixedThreadPool(32);
+        long least = Long.MAX_VALUE;
+        try {
+            for (Future<Long> result : threads.invokeAll(Collections.nCopies(32, writer))) {
+                least = Math.min(least, result.get());
+            }
+        } finally {
+            threads.shutdown();
+        }
+        assertTrue(least >= MB && least < 2 * MB, least + " bytes were left");
+    }
+
+    /** Writes a file if it may, and deletes it again. */
+    private long freeWithFile(AtomicLong free, long bytes) {
+        try {
+            Closeable claim = probe.space().claim(disk, bytes);
+            Thread.yield();
+            long left = free.addAndGet(-bytes);
+            claim.close();
+            Thread.yield();
+            free.addAndGet(bytes);
+            return left;
+        } catch (IOException noRoom) {
+            return free.get();
+        }
+    }
+
+    @Test
+    void a_recovery_keeps_the_room_for_its_further_snapshots_until_it_has_ended() throws IOException {
+        machine.freeBytes = () -> 3 * MB;
+        FakeLog log = recovering(100, 400);
+        // They take 18 kB each.
+        assertFalse(budget.snapshots().write(log.in(budget), snapshotOf(log), true));
+        assertThrows(IOException.class, () -> probe.space().claim(disk, MB));
+        budget.events().opened(log.in(budget), log, () -> false);
+        probe.space().claim(disk, MB);
+    }
+
+    @Test
+    void on_a_broker_that_has_packed_a_recovery_shares_what_is_free_beside_the_headroom() throws IOException {
+        machine.freeBytes = () -> 2 * MB;
+        FakeLog log = recovering(100, 500);
+        assertFalse(budget.snapshots().write(log.in(budget), snapshotOf(log), true), "another broker stays as it is");
+        budget.disks().foundPacked();
+        assertTrue(budget.snapshots().write(log.in(budget), snapshotOf(log), true));
+        long bytes = Files.size(snapshotOf(log));
+        assertTrue(bytes <= MB / 100 && bytes > MB / 200, bytes + " bytes");
+    }
+
+    @Test
+    void a_recovery_without_packed_entries_may_use_the_headroom_as_in_a_stock_broker() throws IOException {
+        machine.freeBytes = () -> MB / 2;
+        budget.disks().foundPacked();
+        FakeLog log = recovering(10, 400);
+        assertFalse(budget.snapshots().write(log.in(budget), snapshotOf(log), true), "Kafka writes all entries");
+    }
+
+    @Test
+    void only_a_small_replacement_may_use_the_headroom() throws IOException {
+        machine.freeBytes = () -> MB / 2;
+        probe.space().borrow(disk, 1_000).close();
+        assertThrows(IOException.class, () -> probe.space().borrow(disk, MB / 4));
+    }
+}

@@ -1,0 +1,189 @@
+package io.tollgate.kafka.heap.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.heap.sim.FakeLog;
+import io.tollgate.kafka.heap.sim.FakeMachine;
+import io.tollgate.kafka.heap.sim.SimulatedBroker;
+import io.tollgate.kafka.heap.sim.Simulation;
+import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.SplitSnapshot;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What a start without the agent forgets, and what JMX has said of that before. */
+class RemovalEstimateTest extends Simulation {
+    private final Map<FakeLog, Map<Long, Long>> usedMs = new HashMap<>();
+
+    @TempDir
+    private Path folder;
+
+    private FakeLog onDisk(String topic) throws IOException {
+        FakeLog log = log(topic);
+        log.directory = Files.createDirectory(folder.resolve(topic));
+        usedMs.put(log, new HashMap<>());
+        return log;
+    }
+
+    private void use(FakeLog log, long producerId, boolean isTransactional) {
+        usedMs.get(log).put(producerId, machine.nowMs);
+        if (isTransactional) {
+            commit(log, producerId);
+        } else {
+            write(log, producerId);
+        }
+    }
+
+    /** @return null if Kafka writes it, with all entries */
+    private SplitSnapshot snapshot(FakeLog log) throws IOException {
+        Path file = log.directory.resolve("%020d.snapshot".formatted(log.endOffset));
+        synchronized (log) {
+            return budget.snapshots().write(log.in(budget), file, true) ? SplitSnapshot.open(file) : null;
+        }
+    }
+
+    /** @return the idle time of the youngest producer that Kafka's own snapshots lack */
+    private long stop() throws IOException {
+        broker.close();
+        long leastMs = Long.MAX_VALUE;
+        for (FakeLog log : logs) {
+            budget.events().closed(log.in(budget));
+            SplitSnapshot snapshot = snapshot(log);
+            if (snapshot != null) {
+                Consumer<PackedEntry> kept = entry -> usedMs.get(log).remove(entry.producerId());
+                snapshot.readSnapshot(0, block -> block.entries().forEach(kept), kept);
+                for (long timeMs : usedMs.get(log).values()) {
+                    leastMs = Math.min(leastMs, machine.nowMs - timeMs);
+                }
+            }
+        }
+        return leastMs;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+    void no_forgotten_producer_is_younger_than_it_said_and_it_said_something_of_use(int seed) throws IOException {
+        Random random = new Random(seed);
+        for (int i = random.nextInt(1, 4); i > 0; i--) {
+            onDisk("topic-" + i);
+        }
+        int transactionalPercent = List.of(0, 0, 1, 100).get(seed % 4);
+        double rate = random.nextInt(100, 300);
+        run(
+                8 * HOUR,
+                second -> atRate(second, rate, () -> {
+                    FakeLog log = logs.get(random.nextInt(logs.size()));
+                    use(log, newProducerId(), random.nextInt(100) < transactionalPercent);
+                }));
+        long saidMs = probe.removal().idleMs();
+        long trueMs = stop();
+        assertTrue(saidMs <= trueMs && saidMs >= trueMs / 5, "said " + saidMs + " for " + trueMs);
+    }
+
+    @Test
+    void it_says_at_once_when_packing_has_begun() throws IOException {
+        FakeLog log = onDisk("flooded");
+        idle(HOUR);
+        assertEquals(RemovalEstimate.FORGETS_NOBODY, probe.removal().idleMs());
+        fill(log, 0, 3 * UNPACKED);
+        assertEquals(0, probe.removal().idleMs());
+    }
+
+    @Test
+    void it_promises_nothing_while_a_flood_is_being_loaded() {
+        FakeLog loading = new FakeLog("flooded");
+        for (int id = 0; id < BUDGET; id++) {
+            loading.append(id, machine.wallMs());
+            budget.events().added(loading.in(budget), id);
+        }
+        idle(2 * MINUTE);
+        assertEquals(0, probe.removal().idleMs());
+    }
+
+    @Test
+    void below_the_budget_no_snapshot_is_split_whatever_older_ones_hold() throws IOException {
+        FakeLog gone = onDisk("gone");
+        probe.shares().set(gone, 0, 10 * UNPACKED);
+        FakeLog healthy = onDisk("healthy");
+        fill(healthy, 0, 50);
+        idle(MINUTE);
+        assertEquals(RemovalEstimate.FORGETS_NOBODY, probe.removal().idleMs());
+        assertEquals(Long.MAX_VALUE, stop());
+    }
+
+    @Test
+    void a_snapshot_that_was_split_in_a_flood_is_made_whole_at_the_stop() throws IOException {
+        FakeLog flooded = onDisk("flooded");
+        fill(flooded, 0, 3 * UNPACKED);
+        probe.shares().set(flooded, 0, 10 * UNPACKED);
+        FakeLog quiet = onDisk("quiet");
+        fill(quiet, 0, 5);
+        SplitSnapshot split = snapshot(quiet);
+        assertTrue(split.isSplit() && quiet.producers().packed().isEmpty());
+
+        flooded.clear();
+        idle(2 * MINUTE);
+        assertEquals(RemovalEstimate.FORGETS_NOBODY, probe.removal().idleMs());
+        broker.close();
+        budget.snapshots().closing(quiet.in(budget));
+        SplitSnapshot last = SplitSnapshot.open(quiet.directory.resolve("%020d.snapshot".formatted(5)));
+        assertFalse(last.isSplit());
+        assertEquals(5, last.entriesInSnapshot());
+    }
+
+    /** Such a partition gets a new estimate only after several marks of its idle clock. */
+    @Test
+    void it_does_not_grow_while_a_steady_flood_fills_a_large_partition() throws IOException {
+        int perSecond = 10_000;
+        broker.close();
+        SimulatedBroker large = new SimulatedBroker(
+                new FakeMachine(128 << 20, () -> 1), settings(Map.of("producer.id.quota.min.idle.ms", "16000")));
+        FakeLog log = large.addPartition("flooded", 1).get(0);
+        log.directory = Files.createDirectory(folder.resolve("flooded"));
+        long mostSaidMs = 0;
+        for (int second = 0; second < 20; second++) {
+            for (int i = 0; i < perSecond; i++) {
+                large.append(log, large.newProducerId());
+            }
+            large.advance(SECOND);
+            mostSaidMs = Math.max(mostSaidMs, large.probe().removal().idleMs());
+        }
+        large.close();
+        Path file = log.directory.resolve("%020d.snapshot".formatted(log.endOffset));
+        large.budget.events().closed(log.in(large.budget));
+        large.budget.snapshots().write(log.in(large.budget), file, false);
+        long trueMs = SECOND * (1 + SplitSnapshot.open(file).entriesInSnapshot() / perSecond);
+        assertTrue(mostSaidMs <= trueMs && mostSaidMs >= trueMs / 5, "said " + mostSaidMs + " for " + trueMs);
+    }
+
+    @Test
+    void a_full_disk_at_shutdown_leaves_the_split_snapshot_and_the_log_says_so() throws IOException {
+        FakeLog log = onDisk("quiet");
+        fill(log, 0, 5);
+        log.producers().pack(5);
+        probe.shares().set(onDisk("gone"), 0, 10 * UNPACKED);
+        SplitSnapshot split = snapshot(log);
+        probe.shares().set(logs.get(1), 0, 0);
+
+        machine.freeBytes = () -> 0;
+        broker.close();
+        budget.snapshots().closing(log.in(budget));
+        assertTrue(split.isSameAs(log.in(budget).folder().snapshotAt(5)));
+        assertEquals(
+                1,
+                lines("Tollgate cannot put more producers into the latest snapshot")
+                        .size());
+    }
+}

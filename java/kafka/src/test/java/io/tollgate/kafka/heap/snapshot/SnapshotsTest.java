@@ -1,0 +1,335 @@
+package io.tollgate.kafka.heap.snapshot;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.heap.BudgetProbe;
+import io.tollgate.kafka.heap.HeapBudget;
+import io.tollgate.kafka.heap.sim.FakeMachine;
+import io.tollgate.kafka.heap.sim.LogOnDisk;
+import io.tollgate.kafka.heap.sim.Simulation;
+import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.log.Lines;
+import io.tollgate.kafka.pack.DamagedException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SnapshotsTest {
+    private static final int ENTRIES = 5_000;
+    private static final long OPEN_ID = 1_000_000;
+
+    private final Lines lines = new Lines();
+    private FakeMachine machine;
+    private HeapBudget budget;
+    private LogOnDisk disk;
+
+    @BeforeEach
+    void open(@TempDir Path folder) throws IOException {
+        disk = new LogOnDisk(folder, "orders");
+        start("enforce");
+    }
+
+    @AfterEach
+    void close() {
+        lines.close();
+    }
+
+    private BudgetProbe probe() {
+        return new BudgetProbe(budget);
+    }
+
+    private void configure(String mode) {
+        budget.configure(Simulation.settings(Map.of("producer.id.quota.mode", mode)));
+    }
+
+    private void start(String mode) throws IOException {
+        machine = new FakeMachine();
+        budget = machine.budget();
+        configure(mode);
+        disk.load(budget);
+    }
+
+    /** @return how many entries Kafka's snapshot has */
+    private long writeSplit() throws IOException {
+        disk.log.beginTransaction(OPEN_ID);
+        disk.write(0, ENTRIES - 1);
+        disk.roll();
+        assertTrue(Files.exists(disk.packedFile));
+        return disk.entriesInSnapshot();
+    }
+
+    private List<String> losses() {
+        return lines.soFar().stream()
+                .filter(line -> line.contains("Tollgate has lost packed producers of orders-"))
+                .toList();
+    }
+
+    private void assertLost(long inSnapshot, String why) {
+        assertEquals(inSnapshot, disk.log.entries());
+        assertTrue(disk.log.has(OPEN_ID) && disk.log.has(ENTRIES - 2));
+        assertEquals(ENTRIES - inSnapshot, probe().forgetter().entries());
+        assertEquals(1, losses().size());
+        assertTrue(losses().get(0).contains(why), losses().get(0));
+    }
+
+    @Test
+    void a_log_that_fits_is_left_to_kafka() throws IOException {
+        disk.write(0, Simulation.UNPACKED);
+        assertFalse(budget.snapshots().write(disk.log.in(budget), disk.snapshot, false));
+        disk.roll();
+        start("enforce");
+        assertEquals(Simulation.UNPACKED, disk.log.producers().unpackedCount());
+    }
+
+    @Test
+    void a_small_heap_packs_below_the_budget_only_during_startup() throws IOException {
+        disk.write(0, Simulation.UNPACKED);
+        disk.roll();
+        machine = new FakeMachine();
+        budget = machine.budget();
+        budget.configure(Simulation.settings(Map.of(
+                "log.cleaner.enable",
+                "true",
+                "log.cleaner.dedupe.buffer.size",
+                Long.toString(FakeMachine.HEAP_BYTES * 2 / 3))));
+        disk.load(budget);
+        assertEquals(Simulation.UNPACKED, disk.log.producers().packed().count());
+
+        probe().planner().setStarting(false);
+        disk.write(Simulation.UNPACKED, Simulation.UNPACKED / 2);
+        assertEquals(Simulation.UNPACKED / 2, disk.log.producers().unpackedCount());
+    }
+
+    @Test
+    void a_split_snapshot_comes_back_packed_but_for_its_open_transactions() throws IOException {
+        writeSplit();
+        start("enforce");
+        assertEquals(ENTRIES, disk.log.entries());
+        assertEquals(1, disk.log.openTransactions());
+        assertEquals(ENTRIES - 1, probe().usage().packedEntries());
+        assertEquals(List.of(), losses());
+    }
+
+    @Test
+    void a_large_snapshot_of_kafka_is_loaded_packed() throws IOException {
+        start("observe");
+        disk.write(0, ENTRIES);
+        disk.roll();
+        assertEquals(ENTRIES, disk.entriesInSnapshot());
+        start("enforce");
+        assertEquals(ENTRIES, disk.log.producers().packed().count());
+    }
+
+    @Test
+    void packed_entries_are_saved_and_reloaded_after_the_mode_has_changed() throws IOException {
+        disk.write(0, ENTRIES);
+        configure("off");
+        disk.roll();
+        disk.log.clear();
+        synchronized (disk.log) {
+            budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot);
+        }
+        assertEquals(ENTRIES, disk.log.entries());
+    }
+
+    @Test
+    void a_missing_file_costs_only_its_own_entries() throws IOException {
+        long inSnapshot = writeSplit();
+        Files.delete(disk.packedFile);
+        start("enforce");
+        assertLost(inSnapshot, "because it is missing");
+    }
+
+    @Test
+    void a_recovery_that_loads_the_snapshot_twice_counts_the_loss_once() throws IOException {
+        long inSnapshot = writeSplit();
+        Files.delete(disk.packedFile);
+        budget = new FakeMachine().budget();
+        disk.log.clear();
+        budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot);
+        disk.load(budget);
+        assertLost(inSnapshot, " and " + (ENTRIES - inSnapshot) + " other entries are forgotten");
+    }
+
+    @Test
+    void a_damaged_file_costs_only_its_own_entries() throws IOException {
+        long inSnapshot = writeSplit();
+        byte[] bytes = Files.readAllBytes(disk.packedFile);
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(disk.packedFile, bytes);
+        start("enforce");
+        assertLost(inSnapshot, "because its checksum is wrong");
+    }
+
+    @Test
+    void and_so_does_a_stale_one() throws IOException {
+        writeSplit();
+        byte[] stale = Files.readAllBytes(disk.packedFile);
+        disk.write(ENTRIES - 2, 1);
+        disk.write(0, 1);
+        disk.roll();
+        long inSnapshot = disk.entriesInSnapshot();
+        Files.write(disk.packedFile, stale);
+        start("enforce");
+        assertLost(inSnapshot, "because it belongs to another snapshot");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"mode, pack", "mode, observe", "mode, off", "heap.share, 0"})
+    void a_start_reads_the_file_whatever_the_settings(String setting, String value) throws IOException {
+        writeSplit();
+        budget = new FakeMachine().budget();
+        budget.configure(Simulation.settings(Map.of("producer.id.quota." + setting, value)));
+        disk.load(budget);
+        assertEquals(ENTRIES, disk.log.entries());
+        assertEquals(List.of(), losses());
+    }
+
+    @Test
+    void so_does_a_broker_without_a_guard_and_the_log_says_how_many() throws IOException {
+        writeSplit();
+        int before = lines.soFar().size();
+        disk.load(new FakeMachine().budget());
+        assertEquals(ENTRIES, disk.log.entries());
+        List<String> said = lines.soFar().subList(before, lines.soFar().size());
+        assertEquals(1, said.size(), said.toString());
+        assertTrue(said.get(0).startsWith("Tollgate has loaded 4999 packed entries of orders-"), said.get(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"observe", "off"})
+    void a_broker_that_has_packed_replays_a_flood_within_its_heap_in_any_mode(String mode) throws IOException {
+        disk.write(0, 2 * Simulation.BUDGET);
+        probe().tick();
+        machine.runBackground();
+        start(mode);
+        assertEquals(2 * Simulation.BUDGET, disk.log.entries());
+        assertTrue(disk.log.producers().unpackedCount() <= Simulation.UNPACKED + TrackedLog.SLICE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"observe", "off"})
+    void on_a_broker_that_has_never_packed_those_modes_change_nothing(String mode) throws IOException {
+        start(mode);
+        disk.write(0, ENTRIES);
+        probe().tick();
+        machine.runBackground();
+        start(mode);
+        assertEquals(ENTRIES, disk.log.producers().unpackedCount());
+        assertEquals(ENTRIES, disk.entriesInSnapshot());
+        assertArrayEquals(
+                new String[] {"orders"}, disk.log.directory.getParent().toFile().list());
+    }
+
+    @Test
+    void in_mode_pack_only_a_start_forgets_and_only_what_does_not_fit() throws IOException {
+        // A load keeps only the last batch of each, which is much smaller.
+        int entries = 20 * Simulation.BUDGET;
+        start("pack");
+        disk.write(0, entries);
+        probe().tick();
+        disk.roll();
+        disk.log.clear();
+        synchronized (disk.log) {
+            budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot);
+        }
+        assertEquals(entries, disk.log.entries(), "after a truncation");
+
+        start("pack");
+        double budgets = (double) probe().usage().packed() / Simulation.BUDGET_BYTES;
+        assertTrue(budgets > 2 && budgets < 2.75, budgets + " budgets");
+    }
+
+    @Test
+    void a_large_snapshot_of_kafka_is_reported_at_its_size() throws IOException {
+        start("off");
+        disk.write(0, ENTRIES);
+        disk.roll();
+        start("enforce");
+        probe().join(new GuardedBroker(machine, user -> ""));
+        probe().tick();
+        String line = lines.soFar().get(1);
+        assertTrue(line.startsWith("Tollgate packs producers: ") && line.contains("took 2.1 MB"), line);
+    }
+
+    @Test
+    void a_corrupt_snapshot_loads_nothing_so_that_kafka_can_try_an_older_one() throws IOException {
+        writeSplit();
+        Files.write(disk.snapshot, new byte[] {1}, StandardOpenOption.APPEND);
+        assertThrows(DamagedException.class, () -> start("enforce"));
+        assertEquals(0, disk.log.entries());
+    }
+
+    @Test
+    void an_error_of_the_snapshot_itself_reaches_kafka() throws IOException {
+        disk.write(0, ENTRIES);
+        assertThrows(
+                IOException.class,
+                () -> budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot));
+        Files.createDirectory(disk.snapshot);
+        assertThrows(IOException.class, disk::roll);
+        assertFalse(Files.exists(disk.packedFile));
+    }
+
+    @Test
+    void an_error_of_the_packed_file_loses_nothing_is_said_once_and_is_tried_again() throws IOException {
+        Files.createDirectory(disk.packedFile);
+        disk.write(0, ENTRIES - 1);
+        disk.roll();
+        disk.write(ENTRIES, 1);
+        disk.roll();
+        start("enforce");
+        assertEquals(ENTRIES, disk.log.entries());
+        assertEquals(
+                1,
+                lines.soFar().stream()
+                        .filter(line -> line.contains("cannot write its file"))
+                        .count());
+
+        Files.delete(disk.packedFile);
+        disk.write(0, 1);
+        disk.roll();
+        assertTrue(disk.entriesInSnapshot() < ENTRIES / 2 && Files.isRegularFile(disk.packedFile));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "0002" + "00000000" + "00000000"})
+    void an_empty_snapshot_or_one_of_a_later_version_is_left_to_kafka(String hex) throws IOException {
+        Files.write(disk.snapshot, HexFormat.of().parseHex(hex));
+        assertNull(budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot));
+    }
+
+    @Test
+    void expired_entries_between_all_others_cost_none_of_those() throws IOException {
+        int entries = 4 * ENTRIES;
+        for (int id = 0; id < entries; id++) {
+            disk.log.append(id, id % 2 == 0 ? 1 : 1_000);
+        }
+        disk.log.producers().pack(entries);
+        assertTrue(budget.snapshots().write(disk.log.in(budget), disk.snapshot, false));
+        disk.log.clear();
+        disk.log.expirationMs = 500;
+        synchronized (disk.log) {
+            budget.loads().begin(disk.log.in(budget), 1_000).read(disk.snapshot);
+        }
+        assertEquals(entries / 2, disk.log.entries());
+        assertTrue(disk.log.producerIds().stream().allMatch(id -> id % 2 == 1));
+    }
+}

@@ -1,0 +1,310 @@
+package io.tollgate.kafka.heap.steps;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.heap.policy.Amounts;
+import io.tollgate.kafka.heap.policy.Kind;
+import io.tollgate.kafka.heap.policy.Ledger;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.Requester;
+import io.tollgate.kafka.heap.policy.UsageSnapshot;
+import io.tollgate.kafka.heap.sim.FakeLog;
+import io.tollgate.kafka.heap.sim.FakeMachine;
+import io.tollgate.kafka.heap.sim.FakeRequests.Sender;
+import io.tollgate.kafka.heap.sim.Simulation;
+import io.tollgate.kafka.jvm.Jvm;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Who is refused when the heap is in danger, and who never is. */
+class RefusingTest extends Simulation {
+    private final List<FakeLog> flooded = topic("flooded", 4);
+    private final List<FakeLog> one = flooded.subList(0, 1);
+    private final Random random = new Random(36);
+
+    private void neighbourStartsAProducer(long second, String user) {
+        if (second % 300 == 0) {
+            assertTrue(produce(user, 99_999, one), user + " at second " + second);
+        }
+    }
+
+    private void assertNoLastResort() {
+        assertEquals(0, probe.forgetter().early());
+        assertTrue(shortestIdleMs >= MIN_IDLE, "idle for " + shortestIdleMs);
+        assertTrue(peakBytes >= 2 * BUDGET_BYTES, "peak " + peakBytes + " bytes");
+        assertTrue(peak < 2.5 * BUDGET, "peak " + peak);
+    }
+
+    @Test
+    void hours_of_a_fast_flood_are_refused_and_its_neighbours_pass() {
+        long[] passed = {0};
+        run(3 * HOUR, second -> {
+            atRate(second, 3 * BUDGET, () -> passed[0] += produce("shared", 1, flooded) ? 4 : 0);
+            neighbourStartsAProducer(second, "shared");
+            neighbourStartsAProducer(second, "other");
+        });
+        assertNoLastResort();
+        assertTrue(passed[0] > BUDGET * (3 * HOUR / MIN_IDLE), "it gets what the heap bears: " + passed[0]);
+        assertEquals(4, lines("").size(), lines("").toString());
+        assertEquals(1, lines("Tollgate shortens throttling").size());
+        assertEquals(1, lines("Tollgate expects to refuse").size());
+        assertTrue(lines("Tollgate refuses new producers").get(0).contains("user shared (100 %"));
+
+        idle(MINUTE);
+        assertTrue(produce("shared", 1, flooded), "one producer of the corrected client");
+        idle(2 * MIN_IDLE + 2 * MINUTE);
+        assertEquals(1, lines("Tollgate no longer refuses new producers").size());
+        assertEquals(0, probe.steps().highest());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 150, 1_000})
+    void neighbours_pass_beside_many_users_that_flood(int users) {
+        run(30 * MINUTE, second -> {
+            atRate(second, 6 * BUDGET, () -> produce("user-" + random.nextInt(users), 1, one));
+            neighbourStartsAProducer(second, "neighbour");
+        });
+        assertNoLastResort();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3_000, Integer.MAX_VALUE})
+    void a_user_that_floods_from_many_addresses_leaves_room_for_other_users(int addresses) {
+        run(30 * MINUTE, second -> {
+            atRate(second, 4 * BUDGET, () -> produce("pods", random.nextInt(addresses), one));
+            atRate(second, BUDGET / 100.0, () -> assertTrue(produce("busy neighbour", 1, one)));
+        });
+        assertNoLastResort();
+        assertEquals(addresses > Ledger.ACCOUNTS, probe.ledger().sharedAccountUses() > 0);
+    }
+
+    @Test
+    void users_that_flood_one_after_the_other_do_not_reach_the_last_resort() {
+        run(HOUR, second -> atRate(second, 20 * BUDGET, () -> produce("user-" + second / 10, 1, one)));
+        assertNoLastResort();
+    }
+
+    @Test
+    void a_flood_beside_many_active_producers_does_not_reach_the_last_resort() {
+        run(50 * MINUTE, second -> {
+            for (long id = second % 600; id < 19 * BUDGET / 10; id += 600) {
+                write(flooded.get((int) id % 4), id);
+            }
+            if (second > 1_200) {
+                atRate(second, 0.9 * BUDGET, () -> produce("leak", 1, one));
+                neighbourStartsAProducer(second, "neighbour");
+            }
+        });
+        assertNoLastResort();
+    }
+
+    @Test
+    void a_user_answers_for_what_its_producers_add_once_they_are_known() {
+        List<FakeLog> wide = topic("wide", 50);
+        Queue<Long> spreading = new ArrayDeque<>();
+        run(HOUR, second -> {
+            for (Long id = spreading.poll(); id != null; id = spreading.poll()) {
+                for (FakeLog log : wide) {
+                    write(log, id);
+                }
+            }
+            if (produce("wide", 1, wide.subList(0, 1))) {
+                spreading.add(newProducerId() - 1);
+            }
+        });
+        assertNoLastResort();
+    }
+
+    @Test
+    void a_client_that_adds_little_is_neither_refused_nor_blamed_for_state_from_other_leaders() {
+        FakeLog followed = log("followed");
+        followed.replicas = 0;
+        run(HOUR, second -> {
+            atRate(second, 5 * BUDGET, () -> write(followed, newProducerId()));
+            atRate(second, 0.08 * BUDGET, () -> assertTrue(produce("busy", 1, one)));
+        });
+        String line = lines("Tollgate forgets active producers").get(0);
+        assertTrue(line.contains("topic followed") && line.contains("other leaders"), line);
+        assertFalse(line.contains("user busy"), line);
+    }
+
+    @Test
+    void after_a_start_a_flood_is_refused_before_a_loaded_entry_goes() {
+        fill(flooded.get(3), 0, 22 * BUDGET / 10);
+        run(HOUR, second -> {
+            atRate(second, 0.8 * BUDGET, () -> produce("leak", 1, one));
+            neighbourStartsAProducer(second, "neighbour");
+        });
+        assertNoLastResort();
+    }
+
+    @Test
+    void a_nearly_full_heap_brings_refusals_earlier_but_not_below_the_budget() {
+        machine.liveBytes = FakeMachine.HEAP_BYTES * 86 / 100;
+        run(HOUR, second -> {
+            atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, one) || held() >= BUDGET));
+            neighbourStartsAProducer(second, "neighbour");
+        });
+        assertEquals(1, lines("Tollgate refuses new producers").size());
+        assertTrue(peak < 1.1 * BUDGET, "peak " + peak);
+    }
+
+    @Test
+    void an_old_reading_of_a_full_heap_refuses_nobody() {
+        long full = FakeMachine.HEAP_BYTES * 95 / 100;
+        machine.staleReading = new Jvm.Reading(full, full, FakeMachine.HEAP_BYTES);
+        run(10 * MINUTE, second -> atRate(second, 2.8 * BUDGET, () -> assertTrue(produce("busy", 1, one))));
+    }
+
+    @Test
+    void a_transactional_producer_is_refused_only_after_all_idle_entries_have_gone() {
+        FakeLog table = log("table");
+        table.isCompacted = true;
+        fill(table, 0, BUDGET / 2);
+        idle(HOUR);
+        long[] refused = {0};
+        run(
+                HOUR,
+                second -> atRate(second, 4 * BUDGET, () -> {
+                    if (!transact("flink", one)) {
+                        assertEquals(1, table.producers().packed().count(), "only the newest entry stays");
+                        refused[0]++;
+                    }
+                }));
+        assertTrue(refused[0] > 0);
+        assertNoLastResort();
+    }
+
+    @Test
+    void a_flood_without_transactions_is_refused_before_a_compacted_topic_loses_an_entry() {
+        FakeLog table = log("table");
+        table.isCompacted = true;
+        fill(table, 0, BUDGET / 2);
+        idle(HOUR);
+        run(HOUR, second -> atRate(second, 4 * BUDGET, () -> produce("leak", 1, one)));
+        assertEquals(BUDGET / 2, table.entries());
+        assertNoLastResort();
+    }
+
+    @Test
+    void open_transactions_that_pile_up_are_refused_and_cost_no_entry() {
+        change(settings(Map.of("transaction.max.timeout.ms", Long.toString(4 * HOUR))));
+        FakeLog quiet = log("quiet");
+        fill(quiet, 0, BUDGET / 2);
+        run(3 * HOUR, second -> {
+            atRate(second, UNPACKED / 4.0, () -> broker.begin(Sender.of("leak", 1), newProducerId(), flooded));
+            neighbourStartsAProducer(second, "neighbour");
+        });
+        assertTrue(transact("neighbour", one));
+        assertEquals(0, probe.forgetter().entries());
+        assertTrue(peakBytes < 2.5 * BUDGET_BYTES, "peak " + peakBytes);
+        assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak"));
+    }
+
+    @Test
+    void even_a_slow_flood_of_transactional_ids_is_refused_because_none_can_go() {
+        run(6 * DAY, MINUTE, minute -> {
+            assertTrue(newTransactionalId("leak") || broker.stateBytes() >= 2 * BUDGET_BYTES);
+            if (minute % (24 * 60) == 0) {
+                assertTrue(newTransactionalId("neighbour"));
+            }
+            neighbourStartsAProducer(60 * minute, "neighbour");
+        });
+        assertEquals(0, probe.forgetter().entries());
+        assertTrue(peak >= 2 * BUDGET && peak < 2.5 * BUDGET, "peak " + peak);
+        String line = lines("Tollgate refuses new producers").get(0);
+        assertTrue(line.contains("transactional IDs") && line.contains("user leak"), line);
+    }
+
+    @ParameterizedTest
+    @ValueSource(doubles = {0.3, 0.9})
+    void transactional_ids_get_the_room_that_packed_entries_leave_and_cost_none(double packedBudgets) {
+        fill(log("quiet"), 0, (long) (packedBudgets * BUDGET));
+        idle(HOUR);
+        run(3 * DAY, MINUTE, minute -> {
+            assertTrue(newTransactionalId("leak") || broker.stateBytes() >= 2 * BUDGET_BYTES);
+            neighbourStartsAProducer(60 * minute, "neighbour");
+        });
+        assertTrue(broker.refused() > 0);
+        assertEquals(0, probe.forgetter().entries());
+        assertTrue(peakBytes < 2.5 * BUDGET_BYTES, "peak " + peakBytes);
+    }
+
+    @Test
+    void on_top_of_many_transactional_ids_a_slow_flood_is_forgotten_and_only_a_fast_one_refused() {
+        machine.transactionalIds = 3 * BUDGET / 2;
+        run(3 * HOUR, second -> atRate(second, 0.25 * BUDGET, () -> assertTrue(produce("leak", 1, one))));
+        assertTrue(probe.forgetter().entries() > 2 * BUDGET);
+
+        run(HOUR, second -> {
+            atRate(second, 3 * BUDGET, () -> produce("leak", 1, one));
+            neighbourStartsAProducer(second, "neighbour");
+        });
+        assertTrue(broker.refused() > 0);
+        assertNoLastResort();
+    }
+
+    @Test
+    void what_one_kind_has_taken_from_a_pool_stays_taken_while_only_another_is_limited() {
+        Policy policy = probe.planner().policy();
+        Amounts entries = Amounts.NONE.plus(Kind.PACKED, 2 * BUDGET_BYTES);
+        Amounts both = entries.plus(Kind.TRANSACTIONS, BUDGET_BYTES / 4);
+        Ledger ledger = new Ledger();
+        for (Kind kind : List.of(Kind.TRANSACTIONS, Kind.PACKED)) {
+            Amounts state = kind == Kind.PACKED ? entries : both;
+            Plan plan = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 1, false, false));
+            for (int user = 0; user < 1_000; user++) {
+                Requester who = new Requester(kind + "-" + user, null, 1, false);
+                ledger.charge(who, null, Amounts.NONE.plus(kind, 400), plan, 0);
+            }
+        }
+        Plan plan = Plan.of(policy, new UsageSnapshot(both, both, 0, 0, 1, false, false));
+        Requester neighbour = new Requester("neighbour", null, 1, false);
+        assertEquals(0, ledger.waitMs(neighbour, Amounts.NONE.plus(Kind.PACKED, 39), plan, 0));
+    }
+
+    @Test
+    void a_reserve_that_shrinks_in_a_flood_still_has_room_for_a_neighbour() {
+        Policy policy = probe.planner().policy();
+        Amounts state = Amounts.NONE.plus(Kind.PACKED, 2 * BUDGET_BYTES);
+        Amounts entry = Amounts.NONE.plus(Kind.PACKED, 39);
+        Plan oneReplica = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 1, false, false));
+        Ledger ledger = new Ledger();
+        for (int n = 0; n < 10_000; n++) {
+            ledger.charge(new Requester("user-" + n / 1_000, null, 1, false), null, entry, oneReplica, 0);
+        }
+        Plan threeReplicas = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 3, false, false));
+        assertEquals(0, ledger.waitMs(new Requester("neighbour", null, 1, false), entry, threeReplicas, 0));
+    }
+
+    @Test
+    void a_name_counts_with_the_bytes_that_java_takes_for_it() {
+        HeapGuard guard = probe.guardWithoutAdapter();
+        guard.admitTransactionalId(
+                new Requester("leak", Sender.of("leak", 1).client(), 1, true),
+                "n".repeat(9_999) + "\u20ac",
+                machine.nowMs);
+        assertTrue(probe.usage().all() > 20_000);
+    }
+
+    @Test
+    void a_flood_of_entries_refuses_no_transactional_id_of_another_user() {
+        machine.transactionalIds = BUDGET / 2;
+        run(HOUR, second -> {
+            atRate(second, 3 * BUDGET, () -> produce("leak", 1, one));
+            atRate(second, BUDGET / 220.0, () -> assertTrue(newTransactionalId("flink")));
+        });
+        assertEquals(1, lines("Tollgate refuses new producers").size());
+        assertNoLastResort();
+    }
+}

@@ -1,0 +1,73 @@
+package io.tollgate.kafka.heap.steps;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tollgate.kafka.heap.policy.Amounts;
+import io.tollgate.kafka.heap.policy.Kind;
+import io.tollgate.kafka.heap.policy.Ledger;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.Requester;
+import io.tollgate.kafka.heap.sim.Simulation;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.report.TopClients;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Whom the warnings about packing, forgetting and refusing name. */
+class StepMessagesTest {
+    private static final Plan PLAN = Plan.of(Policy.OFF, new Usage().snapshot());
+    private final Ledger ledger = new Ledger();
+
+    private void add(String user, int addresses, long bytesEach) {
+        for (int address = 0; address < addresses; address++) {
+            ledger.charge(
+                    new Requester(user, null, address, false),
+                    null,
+                    Amounts.NONE.plus(Kind.PACKED, bytesEach),
+                    PLAN,
+                    0);
+        }
+    }
+
+    private String culprits() {
+        return StepMessages.culprits(
+                ledger.bytesByUser(Kind.PACKED, PLAN.policy(), 0),
+                0,
+                user -> user == TopClients.ALL_USERS ? "clients of all" : "clients of " + user);
+    }
+
+    @Test
+    void a_user_with_a_small_share_is_not_named_beside_a_flood() {
+        add("flood", 10_000, 9);
+        add("billing", 1, 9_500);
+        assertEquals("Top source by bytes: user flood (90 %; clients of flood).", culprits());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"enforce, Only packing and forgetting go on", "pack, Only packing goes on", "observe, Nothing is packed"
+    })
+    void without_the_engine_the_line_promises_only_what_the_mode_does(String mode, String promise) {
+        Policy policy = Simulation.policy(Simulation.settings(Map.of("producer.id.quota.mode", mode)), 1 << 30, 0);
+        assertEquals(promise, StepMessages.withoutEngine(policy.allowed(), "").split(" \\(")[0]);
+    }
+
+    @Test
+    void if_each_pod_has_a_user_the_line_names_their_application() {
+        add("billing", 1, 40);
+        for (int pod = 0; pod < 2_000; pod++) {
+            add("pod-" + pod, 1, 1);
+        }
+        assertEquals("Of 2001 users, none stands out. By bytes: clients of all.", culprits());
+    }
+
+    @Test
+    void a_flood_that_finds_no_account_is_not_blamed_on_those_who_have_one() {
+        add("billing", Ledger.ACCOUNTS / 2, 1);
+        add("search", Ledger.ACCOUNTS / 2, 1);
+        add("flood", 1, 1_000_000);
+        assertEquals("Of at least 3 users, none is known to stand out. By bytes: clients of all.", culprits());
+    }
+}
