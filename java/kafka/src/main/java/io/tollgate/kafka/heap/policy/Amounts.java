@@ -3,7 +3,13 @@ package io.tollgate.kafka.heap.policy;
 import io.tollgate.kafka.heap.policy.Kind.Remedy;
 import java.util.function.ToLongFunction;
 
-/** Bytes of each {@link Kind}. It never changes. */
+/**
+ * A number of bytes for each {@link Kind} of state. Immutable.
+ *
+ * <p><i>Transaction state</i> is what can be neither packed nor evicted: open transactions,
+ * verifications and transactional IDs. <i>Incompressible</i> state is what packing makes no
+ * smaller: packed entries and transaction state.
+ */
 public final class Amounts {
     public static final Amounts NONE = new Amounts(new long[Kind.ALL.size()]);
 
@@ -42,7 +48,7 @@ public final class Amounts {
         return sum;
     }
 
-    /** The largest kind of the producer state that packing makes no smaller. */
+    /** Returns the kind of incompressible state that takes the most bytes. */
     public Kind largestIncompressible() {
         Kind largest = Kind.PACKED;
         for (Kind kind : Kind.ALL) {
@@ -53,7 +59,7 @@ public final class Amounts {
         return largest;
     }
 
-    /** State that can be neither packed nor forgotten. */
+    /** Returns the bytes of open transactions, verifications and transactional IDs. */
     long transactionState() {
         long sum = 0;
         for (Kind kind : Kind.ALL) {
@@ -62,12 +68,12 @@ public final class Amounts {
         return sum;
     }
 
-    /** Producer state that packing makes no smaller. */
+    /** Returns the bytes of packed entries and transaction state together. */
     long incompressible() {
         return of(Kind.PACKED) + transactionState();
     }
 
-    /** All producer state, so without the sensors. */
+    /** Returns the bytes of all entries and transaction state. Sensors are not included. */
     public long all() {
         return of(Kind.UNPACKED) + incompressible();
     }

@@ -8,32 +8,57 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Which packed entries of a log go: the oldest of each kind, up to a rank.
+ * The choice of the packed entries that one log loses in an eviction: all up to a rank.
  *
- * @param nonTransactionalUpTo the rank of the youngest entry without transactions that goes
- * @param transactionalUpTo the same for entries of transactional producers
+ * <p>An entry's <i>rank</i> ({@link PackedEntry#rank}) tells how recently it was written, so the
+ * lowest ranks have been idle longest. It is the last offset of a non-transactional entry, and the
+ * last timestamp of a transactional one. So each of the two has its own cutoff.
+ *
+ * <p>An entry is <i>idle</i> after {@code producer.id.quota.min.idle.ms} without a write.
+ *
+ * @param nonTransactionalUpTo the highest rank of a non-transactional entry that is evicted
+ * @param transactionalUpTo the highest rank of a transactional entry that is evicted
  */
 public record EvictionCutoff(long nonTransactionalUpTo, long transactionalUpTo) {
     private static final long NONE = Long.MIN_VALUE;
 
-    /** Which packed entries may go, in the order of harm. Each includes those before it. */
+    /**
+     * The packed entries that may be evicted, least harmful first. Each scope includes the scopes
+     * before it.
+     */
     public enum Scope {
-        /** Kafka itself checks only every ten minutes, and never while it replays a log. */
+        /**
+         * Entries that are older than {@code producer.id.expiration.ms}. Kafka looks for them only
+         * every ten minutes, and never while it replays a log.
+         */
         EXPIRED,
-        /** Idle ones without transactions, unless their topic is compacted. */
+        /** Idle entries of non-transactional producers, except in compacted topics. */
         IDLE_NON_TRANSACTIONAL,
-        /** All that the broker has measured as idle. Transactional producers go last. */
+        /**
+         * All entries that this broker has observed to be idle. Those of transactional producers
+         * are evicted last.
+         */
         IDLE_MEASURED,
-        /** Also the history of a replica that was behind, whose timestamps suggest it is idle. */
+        /**
+         * All idle entries, including those that only their record timestamps show to be idle. The
+         * timestamps count for entries that a replica already had when it caught up with its
+         * leader.
+         */
         IDLE,
         /**
-         * Active ones, too. The kind with more entries pays. Otherwise a flood of transactional
-         * producers would cost every other producer its entry, however busy it is.
+         * All entries, including active ones. Transactional and non-transactional entries are two
+         * groups, and the larger group loses entries first. Otherwise a flood of transactional
+         * producers would evict all other producers, however busy those are.
          */
         ACTIVE
     }
 
-    /** It rests on a sample of the blocks and on their mean size, so it frees about these bytes. */
+    /**
+     * Returns the cutoff that frees about this many bytes from the blocks. The result is
+     * approximate, because it uses a sample of the blocks and the mean size of an entry.
+     *
+     * @param evictable whether an entry may be evicted
+     */
     public static EvictionCutoff of(Scope scope, List<Block> blocks, Predicate<PackedEntry> evictable, long bytes) {
         double fraction =
                 (double) bytes / blocks.stream().mapToLong(Block::heapBytes).sum();
@@ -44,7 +69,7 @@ public record EvictionCutoff(long nonTransactionalUpTo, long transactionalUpTo) 
         long[] transactional = ranks.transactional();
         long excess = (entries + ranks.stride() - 1) / ranks.stride();
         if (excess >= nonTransactional.length + transactional.length) {
-            // Also those that the sample has missed.
+            // Evict every evictable entry, including those that the sample has missed.
             return new EvictionCutoff(Long.MAX_VALUE, Long.MAX_VALUE);
         }
         long ofNonTransactional = Math.min(excess, nonTransactional.length);
@@ -58,14 +83,16 @@ public record EvictionCutoff(long nonTransactionalUpTo, long transactionalUpTo) 
     }
 
     private static long upTo(long[] ranks, long count) {
-        // A client can give a record the lowest time, and so an entry the rank NONE.
+        // A client can choose the lowest possible timestamp, and so give an entry the rank NONE.
         return count <= 0 ? NONE : Math.max(NONE + 1, ranks[(int) count - 1]);
     }
 
+    /** Whether a block or a page of entries may have an entry up to this cutoff. */
     public boolean mayMatch(Summary part) {
         return part.hasNonTransactionalUpTo(nonTransactionalUpTo) || part.hasTransactionalUpTo(transactionalUpTo);
     }
 
+    /** Whether the entry's rank is at or below this cutoff. */
     public boolean matches(PackedEntry entry) {
         long upTo = entry.isTransactional() ? transactionalUpTo : nonTransactionalUpTo;
         return upTo != NONE && entry.rank() <= upTo;

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap.policy;
 
+import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.report.ClientBytes;
 import io.tollgate.kafka.report.Member;
 import java.util.Comparator;
@@ -10,43 +11,57 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Counts what each user and address holds, which is what it added within each kind's window. While
- * the {@link Plan} limits some kinds, only those count, and all of them share one reserve:
+ * Decides which clients must wait while the {@link Plan} rate-limits new state, and records what
+ * each user and IP address has recently added.
+ *
+ * <p>Each user and address has an <i>account</i>. It has the bytes that were <i>charged</i> to the
+ * client within the <i>window</i> of each {@link Kind} of state: the time for which new state
+ * cannot be freed without harm. A client is <i>light</i> if those bytes are few, and otherwise
+ * <i>heavy</i>. Only rate-limited kinds count for that.
+ *
+ * <p>New state comes out of the <i>headroom</i>, the memory between the refusal threshold and the
+ * last resort. It is divided into four <i>pools</i> ({@link AdmissionPools}), tried in this order:
  *
  * <ol>
- *   <li>A user passes if it holds little, compared with what is left of the users' pool.
- *   <li>An address of another user passes by the same rule, from the pool of addresses. That pool
- *       is larger for the first few kB of each address.
- *   <li>A transactional producer passes while a third pool lasts, because it can lose most.
- *   <li>All others take turns, at the rate that uses up a fourth pool in one window.
+ *   <li>A user passes if it is light, compared with the free bytes of the users' pool.
+ *   <li>An address of a heavy user passes by the same rule, from the addresses' pool.
+ *   <li>A transactional producer passes while a third pool lasts, because a refusal harms it most.
+ *   <li>All other clients are <i>rate-limited</i>: they are admitted one after the other, at the
+ *       rate that uses up the fourth pool in one window.
  * </ol>
  *
- * <p>The first two rules are the dynamic thresholds with which network switches share a buffer.
- * Those who hold most stop first, however many they are, and some room always stays for those who
- * hold less. Only admissions use up the pools. State from other leaders or a start does not.
- *
- * <p>Bounded: {@value #ACCOUNTS} users and addresses, and half of that for one user. Further users
- * share one account, and so do further addresses of a user. Each call takes one lock.
+ * <p>The first two rules are the dynamic thresholds with which network switches share a buffer. The
+ * heaviest clients stop first, however many they are, and some memory always remains for lighter
+ * ones. Only admissions use up the pools. Replicated and loaded state does not.
  *
  * <p>A pool gets its bytes back when they can be freed without harm. So the pools never hand out
- * more than the reserve, whatever the mix of floods. Even the first bytes of addresses have a cap.
- * Without it, a client with enough addresses could force the last resort on everybody.
+ * more than the headroom, whatever the mix of floods. Even new addresses have a cap. Without it, a
+ * client with enough addresses could force the last resort on everybody.
+ *
+ * <p>Bounded: {@value #ACCOUNTS} accounts, of which one user's addresses may take half. Further
+ * users share one <i>overflow account</i>, and so do the further addresses of each user.
+ * Thread-safe: one lock guards all accounts.
  */
 public final class Ledger {
     public static final int ACCOUNTS = 16_384;
 
     /**
-     * A pool counts what it has spent as a fraction of its size, and this number stands for all of
-     * it. A setting, a further replica or a full heap can make a pool smaller. If it counted bytes,
-     * it could then be overdrawn, and would refuse bystanders.
+     * The fixed-point number that stands for 100 % of a pool. A pool counts what it has spent as a
+     * fraction of its size, because a setting, a further replica or a full heap can shrink it. A
+     * pool that counted bytes could then be overdrawn, and would refuse light clients.
      */
     private static final double WHOLE_POOL = 1L << 48;
 
-    /** A user and what it holds. The user is null for all those that share one account. */
+    /**
+     * The bytes that were recently charged to one user.
+     *
+     * @param user the user's name, or null for all users that share the overflow account
+     */
     public record UserBytes(String user, long bytes) {}
 
     private static final class Account {
-        /** By kind; null until it has some of that kind. */
+        /** The recent charges, by {@link Kind#ordinal}. An item is null until its first charge. */
+        @GuardedBy("Ledger.this")
         private final SlidingSum[] sums = new SlidingSum[Kind.ALL.size()];
 
         void add(Amounts amounts, List<Kind> kinds, ToLongFunction<Kind> windowMs, long nowMs) {
@@ -72,28 +87,58 @@ public final class Ledger {
 
     private static final class User {
         private final Account account = new Account();
+
+        @GuardedBy("Ledger.this")
         private final Map<Long, Account> addresses = new HashMap<>(2);
+
         private final Account overflowAddresses = new Account();
     }
 
+    @GuardedBy("this")
     private final Map<String, User> users = new HashMap<>();
+
+    @GuardedBy("this")
     private final User overflowUsers = new User();
+
+    @GuardedBy("this")
     private final Account poolOfUsers = new Account();
+
+    @GuardedBy("this")
     private final Account poolOfAddresses = new Account();
+
+    @GuardedBy("this")
     private final Account poolOfTransactions = new Account();
-    /** By kind. One turn for a transactional ID can take hours, and must hold up no entry. */
+    /**
+     * The earliest time at which a rate-limited client is admitted, by {@link Kind#ordinal}. Each
+     * kind has its own time, because one transactional ID can delay the next by hours, and must not
+     * delay entries.
+     */
+    @GuardedBy("this")
     private final double[] nextAdmissionMs = new double[Kind.ALL.size()];
 
+    @GuardedBy("this")
     private final SlidingSum nonTransactionalBytes = new SlidingSum();
 
-    /** Only for the log. Clients choose their IDs, so no refusal depends on those. */
+    /**
+     * The bytes that each client application has added, for log messages and JMX. Clients choose
+     * their own client IDs, so no refusal depends on these counts.
+     */
+    @GuardedBy("this")
     private final ClientBytes clients = new ClientBytes();
 
+    @GuardedBy("this")
     private boolean hasHeavyTransactionalProducer;
+
+    @GuardedBy("this")
     private int accounts;
+
+    @GuardedBy("this")
     private long sharedAccountUses;
 
-    /** @return 0 if the client may add that now; otherwise the time to its turn */
+    /**
+     * Returns how many milliseconds the client must wait before it may add these amounts, or 0 if
+     * it may add them now.
+     */
     public long waitMs(Requester requester, Amounts amounts, Plan plan, long nowMs) {
         return amounts.of(plan.rateLimitedKinds()) == 0 ? 0 : waitMsIfLimited(requester, amounts, plan, nowMs);
     }
@@ -111,7 +156,12 @@ public final class Ledger {
         return (long) Math.ceil(waitMs);
     }
 
-    /** @param client null if it is no longer known */
+    /**
+     * Charges admitted state to the accounts of its user and address. If that state is
+     * rate-limited, this also takes it out of a pool.
+     *
+     * @param client the client application, or null if it is no longer known
+     */
     public synchronized void charge(Requester requester, Member client, Amounts amounts, Plan plan, long nowMs) {
         if (amounts.of(plan.rateLimitedKinds()) > 0) {
             Account pool = poolFor(requester, amounts, plan, nowMs);
@@ -136,13 +186,16 @@ public final class Ledger {
         }
     }
 
-    /** @return null if the client needs a turn */
+    /**
+     * Returns the pool from which the client passes at once, or null if the client is rate-limited.
+     */
     private Account poolFor(Requester requester, Amounts amounts, Plan plan, long nowMs) {
         Account pool = poolIfLight(requester, amounts, plan, nowMs);
         if (pool != null || !requester.isTransactional()) {
             return pool;
         }
-        // A heavy producer lowers two rungs, so no estimate may make it one.
+        // A heavy transactional producer lowers the limits of two eviction tiers. Estimates must
+        // never cause an eviction, so decide without them whether it is heavy.
         Plan exact = Plan.of(plan.policy(), plan.usage().withoutEstimates());
         hasHeavyTransactionalProducer |= poolIfLight(requester, amounts, exact, nowMs) == null;
         long spent = spent(poolOfTransactions, plan, nowMs);
@@ -164,7 +217,10 @@ public final class Ledger {
         return account.recentBytes(limited, plan.policy()::windowMs, nowMs) + amounts.of(limited);
     }
 
-    /** Of all kinds. One that is limited again later would otherwise find its part given away. */
+    /**
+     * Returns the bytes that a pool has handed out and not yet got back. That includes kinds of
+     * state that are not rate-limited now, because they may be again soon.
+     */
     private static long spent(Account pool, Plan plan, long nowMs) {
         return (long) (pool.recentBytes(Kind.ALL, plan.pools()::refillMs, nowMs)
                 / WHOLE_POOL
@@ -190,19 +246,27 @@ public final class Ledger {
         }
     }
 
-    /** Within a window, all that was added in turns has gone, however much it was. */
+    /**
+     * Returns the earliest time at which a rate-limited client may add this kind of state. It is at
+     * most one window away, because all earlier admissions can be freed by then.
+     */
     private double nextAdmissionMs(Kind kind, Plan plan, long nowMs) {
         nextAdmissionMs[kind.ordinal()] =
                 Math.min(nextAdmissionMs[kind.ordinal()], nowMs + plan.pools().refillMs(kind));
         return nextAdmissionMs[kind.ordinal()];
     }
 
-    /** See {@link UsageSnapshot}. */
+    /**
+     * Returns the packed size in bytes of the non-transactional entries that were charged within
+     * their window.
+     */
     public synchronized long admittedEntryBytes(Policy policy, long nowMs) {
         return nonTransactionalBytes.get(nowMs, policy.windowMs());
     }
 
-    /** Whether a transactional producer that holds much has asked since the last call. */
+    /**
+     * Returns whether a heavy transactional producer has asked for admission since the last call.
+     */
     public synchronized boolean takeHasHeavyTransactionalProducer() {
         boolean hasHad = hasHeavyTransactionalProducer;
         hasHeavyTransactionalProducer = false;
@@ -227,7 +291,10 @@ public final class Ledger {
         return address == null ? user.overflowAddresses : address;
     }
 
-    /** Counts a new account, or that there is no room for it. */
+    /**
+     * Reserves a new account if the limit allows it. Otherwise counts a use of an overflow account,
+     * and returns false.
+     */
     private boolean tryOpenAccount(boolean isAllowed) {
         if (isAllowed && accounts < ACCOUNTS) {
             accounts++;
@@ -237,7 +304,7 @@ public final class Ledger {
         return false;
     }
 
-    /** Removes the accounts that hold nothing. */
+    /** Removes the accounts that have no charge left within their windows. */
     public synchronized void sweep(Policy policy, long nowMs) {
         clients.sweep(nowMs);
         users.values().removeIf(user -> user.account.recentBytes(Kind.ALL, policy::windowMs, nowMs) == 0);
@@ -248,7 +315,7 @@ public final class Ledger {
         }
     }
 
-    /** What each user holds of a kind, the heaviest first. */
+    /** Returns the recent charges of each user for one kind of state, the largest first. */
     public synchronized List<UserBytes> bytesByUser(Kind kind, Policy policy, long nowMs) {
         List<Kind> kinds = List.of(kind);
         Stream<UserBytes> named = users.entrySet().stream()
@@ -263,12 +330,15 @@ public final class Ledger {
                 .toList();
     }
 
-    /** See {@link ClientBytes#describe}. */
+    /**
+     * Returns a description of the user's client application that has added most of this kind, or
+     * an empty string if none is known.
+     */
     public synchronized String clients(Kind kind, String user, long nowMs) {
         return clients.describe(kind.name(), user, nowMs);
     }
 
-    /** Times that a user or an address had to share an account. */
+    /** Returns how often a user or an address had to use an overflow account. */
     public synchronized long sharedAccountUses() {
         return sharedAccountUses;
     }

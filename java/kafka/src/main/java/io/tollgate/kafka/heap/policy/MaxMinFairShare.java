@@ -2,12 +2,16 @@ package io.tollgate.kafka.heap.policy;
 
 import java.util.Arrays;
 
-/** Shares room fairly: those who hold most are cut to one level, and all others lose nothing. */
+/**
+ * Divides a capacity by max-min fairness: the largest demands are lowered to one common level, and
+ * all smaller demands are met in full.
+ */
 public final class MaxMinFairShare {
     private MaxMinFairShare() {}
 
     /**
-     * The highest level at which all fit into the room; {@link Long#MAX_VALUE} if they fit uncut.
+     * Returns the highest level at which the demands, each capped at that level, fit into the
+     * capacity. Returns {@link Long#MAX_VALUE} if all demands fit in full.
      */
     public static long of(long[] demands, long capacity) {
         long[] sorted = demands.clone();

@@ -10,11 +10,18 @@ import io.tollgate.kafka.config.Settings;
 import java.util.Set;
 
 /**
- * The settings in force, and what they allow, for one heap and one {@link Phase}.
+ * The settings in force, and the thresholds and permissions that follow from them, for one heap.
+ * Logs that are loading and logs that are open can have different policies ({@link Phase}).
  *
- * @param evictionLimits the same as {@code limits}, except during startup
- * @param maxUnpackedBytes the highest that the limit of unpacked entries may be. It is the refusal
- *     threshold, but lower during startup if that would leave too little of the heap free
+ * <p>The <i>thresholds</i> ({@link Limits}) are the sizes at which the agent packs, refuses, and
+ * evicts active entries. They follow from the <i>share</i>, the setting {@code
+ * producer.id.quota.heap.share}.
+ *
+ * @param evictionLimits the thresholds for eviction. They equal {@code limits}, except during
+ *     startup
+ * @param maxUnpackedBytes the size to which unpacked entries may bring producer state. It is the
+ *     refusal threshold, or less during startup if too little of the heap would stay free
+ * @param minIdleMs the time without a write after which an entry is idle
  */
 public record Policy(
         Limits limits,
@@ -33,8 +40,8 @@ public record Policy(
 
     public static Policy of(Settings settings, Conditions conditions, Phase phase, long heapBytes, long workingBytes) {
         Set<Capability> allowed = Capability.allowed(conditions, phase);
-        // In the modes pack, observe and off, a start forgets only to fit into the heap. So a small
-        // share must not make it forget more.
+        // In the modes pack, observe and off, a load evicts only to fit into the heap. So a small
+        // share must not make it evict more.
         Limits limits = allowed.equals(Capability.allowed(conditions, Phase.RUNNING))
                 ? limitsOf(settings.decimal(Setting.HEAP_SHARE), settings, heapBytes, workingBytes)
                 : limitsForLoads(settings, heapBytes, workingBytes);
@@ -52,8 +59,9 @@ public record Policy(
     }
 
     /**
-     * What a start can hold. Kafka's snapshots keep within these limits, too. A small share does
-     * not lower them, because it does not change what a broker without the agent can load.
+     * Returns the thresholds for loading logs and for sizing Kafka's producer snapshots. They use a
+     * share of at least 25 %, because a smaller share does not change what a broker without the
+     * agent can load.
      */
     public static Limits limitsForLoads(Settings settings, long heapBytes, long workingBytes) {
         double share = Math.max(settings.decimal(Setting.HEAP_SHARE), MIN_SHARE_FOR_LOADS);
@@ -65,8 +73,9 @@ public record Policy(
     }
 
     /**
-     * This policy, with two changes for startup. It forgets only what does not fit into the heap,
-     * because a dynamic config may yet forbid forgetting. And it packs earlier in a small heap.
+     * Returns this policy with two changes for startup. Eviction uses a share of at least 25 %,
+     * because a dynamic config that has not arrived yet may forbid it. And in a small heap, packing
+     * begins earlier.
      */
     public Policy duringStartup(Settings settings, long heapBytes, long workingBytes) {
         Limits forLoads = limitsForLoads(settings, heapBytes, workingBytes);
@@ -82,22 +91,31 @@ public record Policy(
         return limits.budget() > 0;
     }
 
-    /** For how long a new entry takes room that cannot be freed. */
+    /**
+     * Returns for how many milliseconds a new entry cannot be evicted without harm: the time until
+     * it is idle, but at least a second.
+     */
     public long windowMs() {
         return Math.max(minIdleMs, MIN_WINDOW_MS);
     }
 
-    /** The same for any kind of state. */
+    /** Returns for how many milliseconds new state of this kind cannot be freed without harm. */
     public long windowMs(Kind kind) {
         return kind.windowMs.applyAsLong(this);
     }
 
-    /** For how long Kafka may need a verification: its request waits, and is then under way. */
+    /**
+     * Returns for how many milliseconds Kafka may need a transaction's verification entry. That is
+     * two request timeouts: one in a queue, and one in flight.
+     */
     public long verificationMs() {
         return 2 * kafka.requestMs();
     }
 
-    /** The time between two marks of an {@code IdleClock}. */
+    /**
+     * Returns the milliseconds between two samples of each log's end offset, from which the agent
+     * tells how long entries have been idle.
+     */
     public long sampleIntervalMs() {
         return windowMs() / SAMPLES_PER_WINDOW;
     }

@@ -8,34 +8,46 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Asks the {@link Plan} what it would do with the state of a later time. So a forecast has no
- * thresholds of its own. It covers steps 1 and 2, because refusals then change the pace.
+ * Predicts when the broker begins its next harmful <i>step</i>: step 1 evicts idle entries, and
+ * step 2 refuses new state. These are the numbers of the JMX attribute {@code HeapStep}.
  *
- * @param growths in bytes, after a takeover: those of packed entries and of each kind of fixed state
+ * <p>It asks {@link Plan} what it would do with the state of a later time, so the forecast has no
+ * thresholds of its own. It does not predict the last resort, because refusals change the growth
+ * rate before that.
+ *
+ * @param growths the growth in bytes of packed entries and of each kind of transaction state,
+ *     including what a coordinator failover would add
  * @param recentBytes the packed size of the entries that are too young to be idle
  */
 public record Projection(Plan plan, Map<Kind, Growth> growths, long recentBytes) {
     private static final long HORIZON_MS = 14 * 86_400_000L;
 
-    /** @param kind the one that grows most, by so many bytes */
+    /**
+     * The prediction that a step will begin in {@code inMs} milliseconds.
+     *
+     * @param kind the kind of state that grows most
+     * @param bytesPerMs the growth rate of that kind
+     */
     public record Forecast(int step, long inMs, Kind kind, double bytesPerMs) {}
 
     /**
+     * Returns the next step that will begin within two weeks. The result is empty if there is none,
+     * or if no state grows.
+     *
      * @param underWay the step that has begun already, or 0
-     * @return empty if nothing grows, or no further step begins within the horizon
      */
     public Optional<Forecast> nextStep(int underWay) {
         Kind fastest = growths.keySet().stream()
                 .max(Comparator.comparingDouble(kind -> growths.get(kind).within(HORIZON_MS)))
                 .orElseThrow();
-        // Beyond that, step 1 is due and finds nothing to forget.
+        // Far above its limit, step 1 is due already, even if it finds nothing to evict.
         int reached = Math.max(underWay, packed() > plan.idleLimit().assistAbove() ? 1 : 0);
         if (growths.get(fastest).within(HORIZON_MS) == 0 || stepAt(HORIZON_MS, reached) <= reached) {
             return Optional.empty();
         }
         long beforeMs = 0;
         long atMs = stepAt(0, reached) > reached ? 0 : HORIZON_MS;
-        // To a second, or to one per cent.
+        // Binary search, to a precision of one second or one per cent.
         while (atMs - beforeMs > Math.max(1_000, atMs / 100)) {
             long middleMs = (beforeMs + atMs) / 2;
             if (stepAt(middleMs, reached) > reached) {
@@ -59,7 +71,10 @@ public record Projection(Plan plan, Map<Kind, Growth> growths, long recentBytes)
         return Gauge.dueStep(later);
     }
 
-    /** Step 1 spares some entries, and mode pack spares all. */
+    /**
+     * Whether evicting idle entries keeps packed entries near their limit. That fails in mode pack,
+     * and if most entries are spared, such as those of compacted topics.
+     */
     private boolean forgetsEnough() {
         SizeLimit limit = plan.idleLimit();
         long slack = limit.assistAbove() - limit.bytes();

@@ -3,8 +3,9 @@ package io.tollgate.kafka.heap.policy;
 import java.util.Arrays;
 
 /**
- * A sum over a window of time. An amount counts for the whole window, and for at most an eighth of
- * it longer. The window may change between calls. Not thread-safe.
+ * The sum of the amounts that were added within a sliding time window. An amount counts for the
+ * whole window, and for at most an eighth of a window longer. The window may change between calls.
+ * Not thread-safe.
  */
 public final class SlidingSum {
     private static final int PARTS = 8;
@@ -14,7 +15,7 @@ public final class SlidingSum {
     private long currentSinceMs;
     private long sum;
 
-    /** No amount counts for longer. */
+    /** Returns the longest time for which an amount can count, in milliseconds. */
     static long longestMs(long windowMs) {
         return (PARTS + 1) * Math.max(1, windowMs / PARTS);
     }

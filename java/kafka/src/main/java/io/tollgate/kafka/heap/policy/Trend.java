@@ -1,23 +1,34 @@
 package io.tollgate.kafka.heap.policy;
 
 /**
- * The history of one amount, and how fast it grows. It compares whole days, so the time of day is
- * no trend. The tool has the same {@link #rate}, and tests/vectors/pace.csv holds both to it.
+ * The history of one amount, such as the bytes of packed entries, and its growth rate. It compares
+ * whole days, so that a daily cycle does not look like growth.
  *
- * <p>Ages are in samples, and paces are per millisecond. Bounded: 60 hours of samples. Not
- * thread-safe.
+ * <p>The history has one <i>sample</i> every 30 seconds. An <i>age</i> is a number of samples
+ * before the latest one. Rates are per millisecond. The operator's tool computes the same {@link
+ * #rate}, and tests/vectors/pace.csv checks both.
+ *
+ * <p>Bounded: 60 hours of samples. Not thread-safe.
  */
 public final class Trend {
     public static final long SAMPLE_MS = 30_000;
 
+    /** One hour, as a number of samples. */
     private static final int HOUR = 120;
+
     private static final int DAY = 24 * HOUR;
-    /** If a job runs only once, for under twelve hours, 60 hours have a whole day without it. */
+    /**
+     * The number of samples that are kept: 60 hours. If a job runs once, for less than twelve
+     * hours, that history has a whole day without it.
+     */
     private static final int SAMPLES = 60 * HOUR + 1;
-    /** Kafka removes expired state in batches. So small a part of the amount may be one batch. */
+    /**
+     * A rise of at most a sixteenth of the amount is noise, because Kafka removes expired state in
+     * batches.
+     */
     private static final int NOISE_DIVISOR = 16;
 
-    /** A steady growth, which ends when the amount has grown by {@code most}. */
+    /** Growth at a steady rate, which ends when the amount has grown by {@code max}. */
     public record Growth(double perMs, double max) {
         double within(long ms) {
             return Math.min(max, perMs * ms);
@@ -28,19 +39,33 @@ public final class Trend {
     private final long startupSamples;
     private long count;
 
-    /** @param startupMs what comes within this time is no part of a day's growth */
+    /**
+     * Creates an empty history.
+     *
+     * @param startupMs the time after the first sample whose growth does not count for daily rates
+     */
     public Trend(long startupMs) {
         this.startupSamples = startupMs / SAMPLE_MS;
     }
 
-    /** @param samples how many times {@link #SAMPLE_MS} has passed since the last call */
+    /**
+     * Appends the current amount to the history.
+     *
+     * @param samples how many sample intervals have passed since the last call. Each gets this
+     *     amount
+     */
     public void add(long amount, long samples) {
         for (long i = 0; i < Math.min(samples, SAMPLES); i++) {
             ring[(int) (count++ % SAMPLES)] = amount;
         }
     }
 
-    /** The growth that comes day after day. It levels off when Kafka expires as much as comes. */
+    /**
+     * Returns only the growth that has come on every day of the history. It ends when Kafka expires
+     * as much state as clients add.
+     *
+     * @param expirationMs the age at which Kafka removes this state
+     */
     public Growth lasting(long expirationMs) {
         double slowest = dailyRate(0);
         for (int age = HOUR; age + DAY < SAMPLES && slowest > 0; age += HOUR) {
@@ -49,26 +74,35 @@ public final class Trend {
         return new Growth(dailyRate(0), Math.max(0, slowest * expirationMs - at(0)));
     }
 
-    /** Any growth, as if it had only just begun. */
+    /**
+     * Returns the fastest growth that the history supports, even if it began only recently. It
+     * assumes that the growth lasts for a whole expiration time.
+     */
     public Growth atWorst(long expirationMs) {
         double rate = rate();
         return new Growth(rate, rate * expirationMs);
     }
 
-    /** The pace of the last day, or that of a newer leak if it is faster. */
+    /** Returns the growth rate of the last day, or that of a more recent leak if it is higher. */
     double rate() {
         return Math.max(dailyRate(0), recentRate());
     }
 
-    /** A shorter history is not scaled up, because its hours may be the busy ones. */
+    /**
+     * Returns the mean growth rate of the day that ended at this age. A history of less than a day
+     * is not scaled up, because it may have only the busy hours.
+     */
     private double dailyRate(int age) {
         long begin = Math.min(age + DAY, count - 1 - startupSamples);
         return begin <= age ? 0 : perMs(at(age) - at(begin), DAY);
     }
 
     /**
-     * Splits the time in which the latest half of today's rise came into two spans. The slower one
-     * counts, so a burst has no pace, and neither has a leak that is over.
+     * Returns the growth rate of a leak that is still going on, or 0.
+     *
+     * <p>It finds the time in which the second half of the last day's rise came, and splits that
+     * time in two. The slower part counts, so a single burst has no rate, and neither has a leak
+     * that is over.
      */
     private double recentRate() {
         long lowest = at(0);
@@ -92,7 +126,10 @@ public final class Trend {
         return Math.max(0.0, growth) / (samples * SAMPLE_MS);
     }
 
-    /** The first sample stands for all time before it. */
+    /**
+     * Returns the amount at this age. For an age before the history began, it returns the first
+     * sample.
+     */
     private long at(long age) {
         return ring[(int) (Math.max(0, count - 1 - age) % SAMPLES)];
     }

@@ -1,14 +1,22 @@
 package io.tollgate.kafka.heap.policy;
 
 /**
- * One count of all state. It is all that the {@link Plan} knows of the broker.
+ * The size of all producer state at one moment. It is all that {@link Plan} knows about the broker.
  *
- * @param afterFailover what is held, and what the broker would load if it took over from the other
- *     coordinators. That is a guess, so it may lead to packing and refusals, but not to forgetting
- * @param recentUnpacks the look-ups that had to unpack an entry, within {@link Plan#WORKING_SET_WINDOW_MS}
- * @param admittedEntryBytes what producers without transactions have added here within the window
- * @param maxReplicas the most that a partition has which this broker leads; at least 1
- * @param hasHeavyTransactionalProducer whether a transactional producer that holds much has just asked
+ * <p>Two values are <i>estimates</i>: {@code afterFailover} and {@code isHeapNearlyFull}. They may
+ * cause packing and refusals, but never an eviction.
+ *
+ * @param current the bytes that the broker holds now
+ * @param afterFailover those bytes, plus the transaction state that this broker would load if other
+ *     coordinators failed
+ * @param recentUnpacks how many lookups had to unpack an entry within {@link
+ *     Plan#WORKING_SET_WINDOW_MS}
+ * @param admittedEntryBytes the packed size of the non-transactional entries that this broker has
+ *     admitted within the idle time
+ * @param maxReplicas the largest replica count of the partitions that this broker leads; at least 1
+ * @param isHeapNearlyFull whether the garbage collector reports a heap that stays nearly full
+ * @param hasHeavyTransactionalProducer whether a transactional producer that has recently added
+ *     much state has just asked to add more
  */
 public record UsageSnapshot(
         Amounts current,
@@ -19,12 +27,17 @@ public record UsageSnapshot(
         boolean isHeapNearlyFull,
         boolean hasHeavyTransactionalProducer) {
 
-    /** What a coordinator failover would add. */
+    /**
+     * Returns the bytes of transaction state that a coordinator failover would add to this broker.
+     */
     public long failoverBytes() {
         return Math.max(0, afterFailover.all() - current.all());
     }
 
-    /** Without a failover and the collector's reading. Only this may decide what is forgotten. */
+    /**
+     * Returns this usage without a coordinator failover and without a nearly full heap. Only such a
+     * usage may decide what is evicted.
+     */
     UsageSnapshot withoutEstimates() {
         return new UsageSnapshot(
                 current, current, recentUnpacks, admittedEntryBytes, maxReplicas, false, hasHeavyTransactionalProducer);

@@ -1,5 +1,8 @@
 /**
- * Decides, and touches no log, disk or clock. {@link Plan} follows from the settings and a {@link
- * UsageSnapshot} of each {@link Kind} of state. The {@link Ledger} says which client has to wait.
+ * Decides what to pack, evict and refuse. Nothing here touches a log, a disk or a clock.
+ *
+ * <p>Start with {@link Plan}, which defines the terms. A plan follows from the settings ({@link
+ * Policy}) and the size of each {@link Kind} of state ({@link UsageSnapshot}). {@link Ledger}
+ * decides which client must wait. {@link Gauge} and {@link Projection} only report.
  */
 package io.tollgate.kafka.heap.policy;
