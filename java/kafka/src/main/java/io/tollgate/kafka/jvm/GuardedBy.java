@@ -22,7 +22,10 @@ import java.lang.annotation.Target;
 @Target(ElementType.FIELD)
 @Retention(RetentionPolicy.SOURCE)
 public @interface GuardedBy {
-    /** The lock of Kafka's {@code UnifiedLog}, which each append holds. */
+    /**
+     * The lock of Kafka's {@code UnifiedLog}, which each append holds. A log that is still loading
+     * has no lock yet, and only the thread that loads it may use the field.
+     */
     String LOG_LOCK = "UnifiedLog.lock";
 
     String value();

@@ -8,10 +8,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 
 /**
- * The guarded brokers that share this JVM's heap. There is one, except in tests that embed several.
+ * The brokers that share this JVM's heap budget. There is one, except in tests that embed several.
  */
 public final class Brokers {
-    /** @param newIds says how many new producer IDs a user has brought, for the log */
+    /**
+     * One broker that uses the heap budget.
+     *
+     * @param newIds describes how many new producer IDs a user has created, for log messages
+     */
     public record GuardedBroker(HeapAdapter adapter, UnaryOperator<String> newIds) {}
 
     private final List<GuardedBroker> all = new CopyOnWriteArrayList<>();
@@ -28,7 +32,10 @@ public final class Brokers {
         return all.isEmpty();
     }
 
-    /** Whether dynamic configs may be missing. With ZooKeeper, logs load before a broker joins. */
+    /**
+     * Whether a broker is still starting, so that its dynamic configs may be missing. That includes
+     * the time before any broker has joined, because with ZooKeeper the logs load first.
+     */
     public boolean isStarting() {
         return all.isEmpty() || all.stream().anyMatch(broker -> broker.adapter.isStarting());
     }
@@ -57,7 +64,10 @@ public final class Brokers {
         return all.stream().anyMatch(broker -> broker.adapter.mayLead(log));
     }
 
-    /** See {@link HeapAdapter#coordinatorReplicas}. All brokers of a cluster say the same. */
+    /**
+     * Returns the broker IDs that are assigned to each partition of {@code __transaction_state}, or
+     * an empty list if they are unknown. All brokers of a cluster give the same answer.
+     */
     List<List<Integer>> coordinatorReplicas() {
         return all.stream()
                 .map(broker -> broker.adapter.coordinatorReplicas())
@@ -69,7 +79,10 @@ public final class Brokers {
         return all.stream().map(broker -> broker.adapter.coordinator()).toList();
     }
 
-    /** See {@link HeapAdapter#unbounded}. */
+    /**
+     * Returns Kafka's counts of the state that the agent does not bound, such as connections, as
+     * text for a log message.
+     */
     public String unbounded() {
         return all.stream()
                 .map(broker -> broker.adapter.unbounded())

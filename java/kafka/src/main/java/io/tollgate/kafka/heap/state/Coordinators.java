@@ -14,14 +14,24 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts what the transaction coordinators keep. Clients choose names and partitions, so no sample
- * can be trusted, and each ID is measured. That takes time, so a pause follows. The pause is short
- * if there is news: the state may have changed by a step of the {@link Plan}.
+ * Measures the heap that the transaction coordinators take for transactional IDs and open
+ * transactions.
+ *
+ * <p>Clients choose the names and the partitions, so no sample can be trusted, and a
+ * <i>measurement</i> visits each ID. That takes time, so a pause follows, which grows with the
+ * number of IDs. The pause is short if the state may have changed by enough to need a new {@link
+ * Plan}.
  */
 public final class Coordinators {
-    /** With this pause, the measurements take about a thousandth of a core. */
+    /**
+     * The number of transactional IDs that add one millisecond to the normal pause between two
+     * measurements. The measurements then take about a thousandth of a core.
+     */
     private static final int IDS_PER_PAUSE_MS = 10;
-    /** The same with news: about a tenth of a core. */
+    /**
+     * The number of transactional IDs that add one millisecond to the short pause between two
+     * measurements. The measurements then take about a tenth of a core.
+     */
     private static final int IDS_PER_SHORT_PAUSE_MS = 1_000;
 
     private final Brokers brokers;
@@ -29,10 +39,10 @@ public final class Coordinators {
     private final Usage usage;
     private final Runnable wakeBackgroundThread;
     private final Parts parts;
-    /** What requests may have added since the latest measurement. */
+    /** The bytes that admitted requests may have added since the latest measurement. */
     private final AtomicLong announcedBytes = new AtomicLong();
 
-    // Only for the thread that ticks:
+    // Only the background thread uses these fields.
     private long ids;
     private long measuredIds;
     private long measuredMs = Long.MIN_VALUE / 2;
@@ -47,29 +57,36 @@ public final class Coordinators {
         this.parts = parts;
     }
 
-    /** A request for a new transactional ID has passed. Any thread may call it. */
+    /**
+     * Counts the bytes of a new transactional ID whose request was admitted. Any thread may call
+     * it.
+     */
     public void expectId(Plan plan, long bytes) {
         usage.addTransactionalId(bytes);
         announce(plan, bytes);
     }
 
-    /** The same for partitions. Kafka has not checked their request yet, so they do not count. */
+    /**
+     * Notes that an admitted request may add this many partitions to transactions. Kafka has not
+     * validated the request yet, so they only bring the next measurement forward.
+     */
     public void expectPartitions(Plan plan, int count) {
         announce(plan, (long) count * ObjectSizes.HERE.partition());
     }
 
     private void announce(Plan plan, long bytes) {
         long before = announcedBytes.getAndAdd(bytes);
-        // Only once. Then the budget's thread knows, and asks when the measurement is due.
+        // Wake the background thread only once. After that, it asks when the measurement is due.
         if (before <= plan.replanBytes() && before + bytes > plan.replanBytes()) {
             wakeBackgroundThread.run();
         }
     }
 
     /**
-     * Nothing counts if this Kafka keeps it in an unknown way. The rest of the budget works.
+     * Measures the coordinators' state if that is due. If this Kafka version keeps that state in an
+     * unknown form, it counts as zero, and the rest of the budget still works.
      *
-     * @return by which factor the state would grow in a takeover
+     * @return the factor by which that state would grow if other coordinators failed
      */
     public double update(Plan plan, long nowMs) {
         List<Coordinator> all = hasFailed ? List.of() : brokers.coordinators();
@@ -83,7 +100,8 @@ public final class Coordinators {
                 measure(all, plan.policy().allows(Capability.PACK) && plan.isOverBudget());
                 measuredIds = ids;
                 measuredMs = nowMs;
-                // Of the same moment, or a leader move would seem to double the state.
+                // Compute the factor together with the bytes. Otherwise a leader change would seem
+                // to double the state.
                 measuredFactor = ids == 0 ? 1 : failoverFactor(count.partitions());
             }
             return measuredFactor;
@@ -94,7 +112,10 @@ public final class Coordinators {
         }
     }
 
-    /** The milliseconds until news leads to a measurement. */
+    /**
+     * Returns the milliseconds until the short pause ends, or {@link Long#MAX_VALUE} if the state
+     * has changed too little for an early measurement.
+     */
     public long dueInMs(Plan plan, long nowMs) {
         long changedBytes = announcedBytes.get() + Math.abs(ids - measuredIds) * ObjectSizes.HERE.transactionalId();
         if (changedBytes <= plan.replanBytes()) {
@@ -113,12 +134,17 @@ public final class Coordinators {
     }
 
     /**
-     * A follower keeps no IDs, but it loads them all when it becomes the leader. A broker or a rack
-     * that fails takes one replica of each partition, so only the second replica takes over. IDs
-     * spread evenly, so each such partition is taken to have as many as those that are led here.
+     * Returns the factor by which the coordinator's state would grow in a failover.
      *
-     * <p>That holds only if all coordinators refuse at the same size of a partition. So each leaves
-     * room for the broker that may get most partitions, even if that is another one.
+     * <p>A follower keeps no IDs, but loads them all when it becomes the leader. A broker or a rack
+     * that fails takes one replica of each partition, so only the second replica takes over. IDs
+     * spread evenly, so each such partition is assumed to have as many as the partitions that this
+     * broker leads.
+     *
+     * <p>That holds only if all coordinators refuse at the same size of a partition. So each one
+     * plans for the broker that may get the most partitions, even if that is another broker.
+     *
+     * @param led the number of partitions of {@code __transaction_state} that this broker leads
      */
     private double failoverFactor(int led) {
         long here = logs.open().stream()
@@ -130,7 +156,10 @@ public final class Coordinators {
         return Math.max(1, (double) max / Math.max(1, led));
     }
 
-    /** The most partitions that have the same broker as their first or second replica. */
+    /**
+     * Returns the largest number of partitions that have one broker as their first or second
+     * replica.
+     */
     private static int maxOnOneBroker(List<List<Integer>> assignments) {
         Map<Integer, Integer> byBroker = new HashMap<>();
         for (List<Integer> replicas : assignments) {

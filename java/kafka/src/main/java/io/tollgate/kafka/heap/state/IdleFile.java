@@ -18,11 +18,11 @@ import java.util.zip.CRC32C;
  * <pre>
  *    4 bytes   "TGID"
  *    2         the version, 1
- *    2         the number of marks
+ *    2         the number of samples
  *    4         {@link LogIdentity#topicChecksum}
  *    4         {@link LogIdentity#leaderEpoch}
  *    8         {@link #forgotWallMs}
- *   64 x 24    the marks, oldest first, and then zeros. Each has an age in milliseconds, an end
+ *   64 x 24    the samples, oldest first, and then zeros. Each has an age in milliseconds, an end
  *              offset, and a time of the wall clock
  *    4         the CRC-32C of all earlier bytes
  * </pre>
@@ -30,9 +30,9 @@ import java.util.zip.CRC32C;
  * <p>The size is fixed, so a save overwrites the file in place and needs no free space. No save is
  * synced, because an old, torn or missing file only makes entries look younger.
  *
- * @param identity the log in which the marks' offsets are valid
- * @param forgotWallMs when the log last forgot an entry, by the wall clock
- * @param samples as {@link IdleClock#save} returns them
+ * @param identity the log in which the samples' offsets are valid
+ * @param forgotWallMs the wall clock's time of the log's latest eviction
+ * @param samples the samples of the log's end offset, from {@link IdleClock#save}
  */
 public record IdleFile(LogIdentity identity, long forgotWallMs, List<OffsetSample> samples) {
     public static final String NAME = "tollgate.idle";
@@ -43,7 +43,11 @@ public record IdleFile(LogIdentity identity, long forgotWallMs, List<OffsetSampl
     private static final int CHECKSUM_AT = HEADER_BYTES + IdleClock.MAX_SAMPLES * 3 * Long.BYTES;
     private static final int BYTES = CHECKSUM_AT + Integer.BYTES;
 
-    /** @throws IOException also if the file is damaged or from a newer release */
+    /**
+     * Reads and validates the file.
+     *
+     * @throws IOException if the file cannot be read, is damaged, or comes from a newer release
+     */
     public static IdleFile read(Path file) throws IOException {
         // Opening a pipe would block the broker's startup.
         if (!Files.isRegularFile(file)) {

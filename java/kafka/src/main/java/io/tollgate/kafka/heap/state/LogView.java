@@ -12,12 +12,19 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * One log's packed entries at one moment, and all that decides which may go. It never changes. Do
- * not keep it, because it holds blocks in the heap that the log has since replaced.
+ * An immutable view of one log's packed entries, with all that decides which of them may be
+ * evicted. Do not keep a view, because it retains blocks of entries that the log has since
+ * replaced.
  *
- * @param isCompacted the cleaner keeps a producer's last batch only while the producer has an entry
- * @param idle null if no mark is old enough
- * @param history null if the replica has never been behind
+ * <p>A {@link Scope} says which entries an eviction may take, such as only expired or idle ones.
+ *
+ * @param isCompacted whether the topic is compacted. The log cleaner keeps a producer's last batch
+ *     only while that producer has an entry
+ * @param expiredUpToMs the timestamp up to which Kafka considers entries expired
+ * @param idle the sample of the log's end offset below which entries are idle, or null if no sample
+ *     is old enough
+ * @param history the entries that are idle by their record timestamps, or null if the replica has
+ *     never been behind
  */
 public record LogView(
         String topic,
@@ -35,7 +42,10 @@ public record LogView(
         return idle != null && idle.covers(entry) || history != null && history.covers(entry);
     }
 
-    /** The newest entry stays, so that {@link ProducerMap#isEmpty} is right after a restart. */
+    /**
+     * Returns the test for the entries that may be evicted within this scope. The log's newest
+     * entry stays until it expires, so that {@link ProducerMap#isEmpty} is right after a restart.
+     */
     public Predicate<PackedEntry> evictable(Scope scope) {
         PackedEntry newest = packed.newest();
         return entry -> isExpired(entry) || isWithin(scope, entry) && !entry.equals(newest);
@@ -52,7 +62,10 @@ public record LogView(
         };
     }
 
-    /** If false, no entry of this block or page is {@link #evictable}. */
+    /**
+     * Whether a block or a page of entries may have one that is {@linkplain #evictable evictable}
+     * within this scope. If not, the caller can skip it without decoding.
+     */
     public boolean mayHaveEvictable(Scope scope, Summary part) {
         if (part.oldestTimeMs() <= expiredUpToMs) {
             return true;
@@ -67,9 +80,12 @@ public record LogView(
     }
 
     /**
-     * An upper bound, because a block counts in full if one of its entries may go. But it is 0 if
-     * no entry may go, or the ladder would never get past this rung. To find that out, it usually
-     * decodes one block. It decodes more only where old timestamps come with new offsets.
+     * Returns an upper bound on the bytes that an eviction within this scope can free. A block
+     * counts in full if any of its entries may be evicted.
+     *
+     * <p>The result is exactly 0 if no entry may be evicted. Otherwise eviction would never move on
+     * to a wider scope. That check usually decodes one block, and more only where new offsets have
+     * old timestamps.
      */
     public long evictableBytes(Scope scope) {
         Predicate<Summary> mayHave = part -> mayHaveEvictable(scope, part);

@@ -7,14 +7,19 @@ import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
+import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.function.UnaryOperator;
 
 /**
- * Keeps the {@link Conditions} of this JVM, and the {@link Plan} that follows from them for each
- * {@link Phase}. Each tick makes new plans. Between two ticks, so does the thread that first sees
- * the state a step away from their census, and it wakes the budget's thread if there is work. This
- * class takes no other lock while it holds its own.
+ * Keeps the current {@link Plan}, which says what to pack, evict and refuse. There is one plan for
+ * logs that are loading, and one for open logs ({@link Phase}).
+ *
+ * <p>The background thread renews the plans in each pass. Between two passes, so does the first
+ * thread that finds the usage changed by more than {@link Plan#replanBytes}. That thread also wakes
+ * the background thread if there is work.
+ *
+ * <p>This class takes no other lock while it holds its own.
  */
 public final class Planner {
     private final Jvm jvm;
@@ -23,14 +28,26 @@ public final class Planner {
     private final UnaryOperator<Plan> override;
     private final Runnable wakeBackgroundThread;
 
-    // They change only under this object's monitor.
+    @GuardedBy("this")
     private Settings settings;
+
+    @GuardedBy("this")
     private boolean isStarting = true;
+
+    @GuardedBy("this")
     private volatile Conditions conditions;
+
+    @GuardedBy("this")
     private volatile Plan running;
+
+    @GuardedBy("this")
     private volatile Plan loading;
 
-    /** @param override may replace each new plan */
+    /**
+     * Creates a planner whose plans do nothing until it gets a broker's settings.
+     *
+     * @param override may replace each new plan, for tests
+     */
     public Planner(Jvm jvm, Usage usage, Parts parts, UnaryOperator<Plan> override, Runnable wakeBackgroundThread) {
         this.jvm = jvm;
         this.usage = usage;
@@ -42,12 +59,18 @@ public final class Planner {
                 Conditions.of(Settings.DEFAULTS, parts, false, false).withoutGuard());
     }
 
-    /** The settings of a broker that packing fits. They hold at once, before the next tick. */
+    /**
+     * Applies the settings of a broker whose Kafka version supports packing. The plans change at
+     * once.
+     */
     public synchronized void guard(Settings next) {
         use(next, Conditions.of(next, parts, true, conditions.hasPacked()));
     }
 
-    /** Those of a broker without a budget. Its logs may have packed entries all the same. */
+    /**
+     * Applies the settings of a broker that runs without a heap budget. Its logs may still have
+     * packed entries from an earlier run.
+     */
     public synchronized void standBy(Settings next) {
         use(
                 next,
@@ -55,12 +78,18 @@ public final class Planner {
                         .withoutGuard());
     }
 
-    /** Call it only if packing fits this Kafka. */
+    /**
+     * Notes that the disks have held packed entries, so that loads stay within the heap in every
+     * mode. Call it only if this Kafka version supports packing.
+     */
     public synchronized void foundPacked() {
         use(settings, conditions.withPackedDisks());
     }
 
-    /** See {@link Brokers#isStarting}. */
+    /**
+     * Sets whether a broker is still starting, so that its dynamic configs may be missing.
+     * Meanwhile the plans evict less.
+     */
     public synchronized void setStarting(boolean next) {
         if (next != isStarting) {
             isStarting = next;
@@ -75,7 +104,8 @@ public final class Planner {
     private void use(Settings nextSettings, Conditions nextConditions) {
         settings = nextSettings;
         plan(policyOf(nextConditions, Phase.RUNNING), policyOf(nextConditions, Phase.LOADING));
-        // Last, so that a thread that finds the disks packed also finds the plan for that.
+        // Publish the conditions last, so that a thread that sees packed disks also sees the plan
+        // for them.
         conditions = nextConditions;
     }
 
@@ -97,18 +127,18 @@ public final class Planner {
         return conditions;
     }
 
-    /** @return the plan for open logs */
+    /** Computes new plans from the current usage, and returns the plan for open logs. */
     public synchronized Plan renew() {
         plan(running.policy(), loading.policy());
         return running;
     }
 
-    /** Call it when the state has changed. */
+    /** Renews the plans if the usage has changed enough. Call it after adding state. */
     public void check() {
         current();
     }
 
-    /** A plan that fits the state as it is now. */
+    /** Returns the plan for this phase, after renewing it if the usage has changed enough. */
     public Plan current(Phase phase) {
         Plan latest = latest(phase);
         if (latest.policy().isOn() && usage.hasMoved(latest.usage(), latest.replanBytes()) && renew().hasWork()) {
@@ -117,12 +147,15 @@ public final class Planner {
         return latest(phase);
     }
 
-    /** Takes no lock and allocates nothing. */
+    /**
+     * Returns the plan for this phase without renewing it. This method takes no lock and allocates
+     * nothing.
+     */
     public Plan latest(Phase phase) {
         return phase == Phase.LOADING ? loading : running;
     }
 
-    // The same for open logs:
+    // The methods below are shorthands for the phase of open logs.
 
     public Plan current() {
         return current(Phase.RUNNING);

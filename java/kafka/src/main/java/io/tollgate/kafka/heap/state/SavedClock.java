@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap.state;
 
 import io.tollgate.kafka.heap.state.IdleClock.OffsetSample;
+import io.tollgate.kafka.jvm.GuardedBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,31 +9,39 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The copy of one log's {@link IdleClock} on disk, in an {@link IdleFile}.
+ * The copy on disk of one log's {@link IdleClock}, in an {@link IdleFile}. That clock has
+ * <i>samples</i> of the log's end offset, which tell how long each entry has been idle.
  *
- * <p>A log has that file from when it first forgets an entry, until Kafka has expired all that it
- * forgot. Other logs have none, so their entries count as active during startup, and outlast the
- * forgotten entries that a replay brings back.
+ * <p>A log has the file from its first eviction until Kafka would have expired all evicted entries.
+ * Other logs have none. So their entries count as active during startup, and outlast the evicted
+ * entries that a replay brings back.
  *
- * <p>Only the background thread and {@link #close} take this object's monitor, so no append waits
- * for the file.
+ * <p>Only the file thread ({@code tollgate-files}) and {@link #close} take this object's monitor,
+ * so no append waits for the file.
  */
 public final class SavedClock {
     private static final long NO_FILE = Long.MIN_VALUE;
 
-    /** Kafka renames a log's directory when its partition moves or is deleted. */
+    /**
+     * Returns the log's current directory. Kafka renames it when the partition moves or is deleted.
+     */
     private final Supplier<Path> directory;
 
     private final Supplier<List<OffsetSample>> samples;
 
-    /** When the log last forgot an entry, by the wall clock; or {@link #NO_FILE}. */
+    /** The wall clock's time of the log's latest eviction, or {@link #NO_FILE}. */
     private volatile long forgotWallMs = NO_FILE;
     /** Whether the clock has changed since the latest save. */
     private volatile boolean isDirty;
-    /** Guarded by this object's monitor. */
+
+    @GuardedBy("this")
     private boolean isClosed;
 
-    /** @param samples returns {@link IdleClock#save} of the log's clock */
+    /**
+     * Creates the copy for one log, without touching the disk.
+     *
+     * @param samples returns the samples to save, from {@link IdleClock#save}
+     */
     SavedClock(Supplier<Path> directory, Supplier<List<OffsetSample>> samples) {
         this.directory = directory;
         this.samples = samples;
@@ -42,7 +51,10 @@ public final class SavedClock {
         return directory.get().resolve(IdleFile.NAME);
     }
 
-    /** Returns the saved marks, lowered so that they cover no record that was written later. */
+    /**
+     * Returns the saved samples, capped so that they cover no record that was written after the
+     * save.
+     */
     List<OffsetSample> load() throws IOException {
         if (!Files.exists(file())) {
             return List.of();
@@ -68,20 +80,26 @@ public final class SavedClock {
         return isDirty && forgotWallMs != NO_FILE;
     }
 
-    /** Whether Kafka has expired the entries that the log has forgotten. */
+    /**
+     * Whether Kafka would have expired all evicted entries by now, so that the file is no longer
+     * needed.
+     */
     public boolean isExpired(long wallMs, long expirationMs) {
         return wallMs - forgotWallMs >= expirationMs;
     }
 
-    /** Call it before a save or a deletion, so that one that fails waits for the next change. */
+    /**
+     * Marks the clock as unchanged. Call it before a save or a deletion, so that a failed attempt
+     * is repeated only after the next change.
+     */
     public void clearDue() {
         isDirty = false;
     }
 
     public synchronized void save() throws IOException {
         Path folder = directory.get();
-        // Before the marks are read. An identity from after a truncation would make older marks
-        // valid for the new records.
+        // Read the identity before the samples. An identity from after a truncation would make
+        // older samples valid for the new records.
         LogIdentity identity = LogIdentity.of(folder);
         // After a rename, the old name may be that of a new topic's log.
         if (!isClosed && folder.equals(directory.get())) {
@@ -92,12 +110,15 @@ public final class SavedClock {
     public synchronized void delete() throws IOException {
         if (!isClosed) {
             Files.deleteIfExists(file());
-            // If the log has just forgotten again, its next eviction brings the file back.
+            // If the log has just evicted again, its next eviction brings the file back.
             forgotWallMs = NO_FILE;
         }
     }
 
-    /** Kafka may now delete the directory, and fails if another thread changes it meanwhile. */
+    /**
+     * Prevents further saves, and waits for one in progress. Kafka may then delete the directory,
+     * which fails if another thread changes it meanwhile.
+     */
     synchronized void close() {
         isClosed = true;
     }

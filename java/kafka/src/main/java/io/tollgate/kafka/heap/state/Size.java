@@ -6,9 +6,13 @@ import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.pack.PackedEntries;
 
 /**
- * What a log holds.
+ * The producer state of one log, as counts and bytes.
  *
- * @param unpackedEntries without open transactions
+ * <p>A <i>verification</i> is Kafka's {@code VerificationStateEntry}. A log keeps one for a
+ * transactional write from the check with its coordinator until the append.
+ *
+ * @param unpackedEntries the number of unpacked entries, without those that have an open
+ *     transaction
  */
 public record Size(
         long unpackedEntries, long packedEntries, long packedBytes, long openTransactions, long verifications) {
@@ -18,7 +22,12 @@ public record Size(
         return of(state, 0);
     }
 
-    /** @param reverified the agent's own notes about verifications, which count as further ones */
+    /**
+     * Returns the size of a log's state.
+     *
+     * @param reverified the number of verifications that were used again. The agent keeps a time
+     *     for each, which counts as one more verification
+     */
     static Size of(ProducerState state, int reverified) {
         int open = state.openTransactions();
         int unpacked = Math.max(0, state.producers().unpackedCount() - open);
@@ -34,7 +43,7 @@ public record Size(
         return unpackedEntries * Limits.ENTRY_BYTES;
     }
 
-    /** Open transactions and verifications, which cannot be packed. */
+    /** Returns the bytes of open transactions and verifications, which cannot be packed. */
     public long transactionBytes() {
         return openTransactions * ObjectSizes.HERE.openTransaction() + verifications * Limits.VERIFICATION_BYTES;
     }

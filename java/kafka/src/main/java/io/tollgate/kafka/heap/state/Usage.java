@@ -6,25 +6,33 @@ import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.state.TrackedLog.Packed;
+import io.tollgate.kafka.jvm.GuardedBy;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * The live sums of all state, from which any thread can take a {@link UsageSnapshot}. Each log reports its
- * size when the agent has changed it or heard of new state. Other changes, such as the end of a
- * transaction, show after the next tick.
+ * The running totals of all producer state in the JVM, in bytes for each {@link Kind}. Any thread
+ * can take a {@link UsageSnapshot} of them.
+ *
+ * <p>Each log reports its size when Kafka adds state to it, or when the agent changes it. Other
+ * changes, such as the end of a transaction, show after the next <i>tick</i>: a pass of the
+ * background thread.
  */
 public final class Usage {
-    /** Until the first measurement. */
+    /** The assumed size of a packed entry in bytes, until the first measurement. */
     private static final int INITIAL_BYTES_PER_ENTRY = 16;
-    /** Two blocks. Clients choose IDs and times, so older entries say little about new ones. */
+    /**
+     * The number of newly packed entries over which their mean size is measured. It is small,
+     * because clients choose IDs and timestamps, so older entries say little about new ones.
+     */
     private static final int ENTRIES_FOR_MEAN = 256;
 
     /**
-     * What only the tick finds out. {@link UsageSnapshot} explains it.
+     * The values that only the background thread determines, once in each tick. {@link
+     * UsageSnapshot} explains those that it passes on.
      *
-     * @param oldUnpacks those that no longer count
-     * @param failoverFactor by which the coordinator's state would grow in a takeover
+     * @param oldUnpacks the number of lookups that unpacked an entry too long ago to count
+     * @param failoverFactor the factor by which the coordinator's state would grow in a failover
      */
     public record TickReadings(
             long oldUnpacks,
@@ -35,7 +43,9 @@ public final class Usage {
             boolean hasHeavyTransactionalProducer) {}
 
     private final AtomicLongArray bytes = new AtomicLongArray(Kind.ALL.size());
-    /** On top of those. */
+    /**
+     * The transaction coordinator's bytes, by {@link Kind#ordinal}. They are not in {@link #bytes}.
+     */
     private final AtomicLongArray inCoordinator = new AtomicLongArray(Kind.ALL.size());
 
     private final AtomicLong packedEntries = new AtomicLong();
@@ -43,12 +53,14 @@ public final class Usage {
     private final AtomicLong unpacks = new AtomicLong();
     private volatile TickReadings readings = new TickReadings(0, 0, 1, 1, false, false);
 
-    /** Guarded by this. */
+    /** The entries and bytes that were packed since {@link #bytesPerEntry} was last measured. */
+    @GuardedBy("this")
     private Packed sinceMean = Packed.NOTHING;
 
+    @GuardedBy("this")
     private volatile long bytesPerEntry = INITIAL_BYTES_PER_ENTRY;
 
-    /** A log has changed. */
+    /** Replaces a log's old size by its new size in the totals. */
     void replace(Size before, Size after) {
         add(Kind.UNPACKED, after.unpackedBytes() - before.unpackedBytes());
         add(Kind.PACKED, after.packedBytes() - before.packedBytes());
@@ -58,14 +70,17 @@ public final class Usage {
         }
     }
 
-    /** All request threads share the sums, and most changes touch only one. */
+    /**
+     * Adds bytes to the total of one kind. It skips a difference of 0, because all request threads
+     * share the totals, and most changes affect only one kind.
+     */
     public void add(Kind kind, long difference) {
         if (difference != 0) {
             bytes.addAndGet(kind.ordinal(), difference);
         }
     }
 
-    /** Kafka has added or loaded entries. */
+    /** Counts entries that Kafka has added or loaded. */
     public void addEntries(long count) {
         addedEntries.addAndGet(count);
     }
@@ -73,13 +88,13 @@ public final class Usage {
     public synchronized void addPacked(Packed packed) {
         sinceMean = sinceMean.and(packed);
         if (sinceMean.entries() >= ENTRIES_FOR_MEAN) {
-            // Entries may have expired meanwhile, and made the log smaller.
+            // The growth can be negative, if entries have expired meanwhile.
             bytesPerEntry = 1 + Math.max(0, sinceMean.bytes()) / sinceMean.entries();
             sinceMean = Packed.NOTHING;
         }
     }
 
-    /** What a new entry will take when it is packed. */
+    /** Returns the bytes that a new entry is expected to take when it is packed. */
     public long bytesPerEntry() {
         return bytesPerEntry;
     }
@@ -113,7 +128,10 @@ public final class Usage {
                 latest.hasHeavyTransactionalProducer);
     }
 
-    /** Whether a kind has grown or shrunk by more than so many bytes. It allocates nothing. */
+    /**
+     * Whether any kind of state has grown or shrunk by more than {@code replanBytes} since the
+     * snapshot. This method allocates nothing.
+     */
     boolean hasMoved(UsageSnapshot since, long replanBytes) {
         for (int row = 0; row < Kind.ALL.size(); row++) {
             Kind kind = Kind.ALL.get(row);
@@ -140,12 +158,12 @@ public final class Usage {
         return current(Kind.PACKED);
     }
 
-    /** All producer state. */
+    /** Returns the bytes of all entries and transaction state. */
     public long all() {
         return Amounts.from(this::current).all();
     }
 
-    /** The same if nothing were packed. */
+    /** Returns the bytes that producer state would take if no entry were packed. */
     public long allAsUnpacked() {
         return all() - packed() + packedEntries() * Limits.ENTRY_BYTES;
     }
@@ -162,7 +180,7 @@ public final class Usage {
         return unpacks.get();
     }
 
-    /** Whether nothing is packed, and nothing has to be. */
+    /** Whether no entry is packed, and all producer state fits into the budget. */
     public boolean isBelowBudget(Limits limits) {
         return packedEntries() == 0 && all() <= limits.budget();
     }

@@ -5,17 +5,28 @@ import io.tollgate.kafka.heap.state.IdleClock.OffsetSample;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Removes the verifications of one log that no request needs any more. */
+/**
+ * Removes the verifications of one log that no request needs any more. A <i>verification</i> is
+ * Kafka's {@code VerificationStateEntry}. A log keeps one for a transactional write from the check
+ * with its coordinator until the append. If that write never succeeds, the verification stays until
+ * it expires.
+ */
 public final class Verifications {
     private final ProducerState state;
-    /** The time of the latest request, by producer ID. Kafka keeps only that of the first. */
+    /**
+     * The time of the latest request that reused a verification, by producer ID. Kafka keeps only
+     * the time of the first request.
+     */
     private final Map<Long, Long> reusedMs = new ConcurrentHashMap<>();
 
     Verifications(ProducerState state) {
         this.state = state;
     }
 
-    /** A request needs a verification that is there already. It holds the log's lock. */
+    /**
+     * Notes that a request uses a verification that an earlier request has left. The caller holds
+     * the log's lock.
+     */
     public void reuse(long producerId, long nowMs) {
         reusedMs.put(producerId, nowMs);
     }
@@ -28,7 +39,12 @@ public final class Verifications {
         reusedMs.values().removeIf(requestMs -> requestMs < timeMs);
     }
 
-    /** Needs the log's lock. Without a mark, nothing is idle. */
+    /**
+     * Removes the verifications that were created before a sample of the log's {@link IdleClock},
+     * unless a recent request has reused them. The caller holds the log's lock.
+     *
+     * @param sample null if no sample is old enough; nothing is removed then
+     */
     public void removeIdleSince(OffsetSample sample) {
         if (sample != null) {
             state.removeVerifications(sample.wallMs(), reusedMs::containsKey);

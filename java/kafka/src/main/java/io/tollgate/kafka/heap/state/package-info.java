@@ -1,5 +1,6 @@
 /**
- * What the broker holds. Each log is a {@link TrackedLog}, and changes only through that. {@link
- * Usage} has the live sums, and {@link Planner} keeps the plan that fits them in force.
+ * Tracks the producer state that the broker holds. Each of Kafka's logs has a {@link TrackedLog},
+ * which counts and packs its entries. {@link Usage} has the totals of all logs, and {@link Planner}
+ * keeps the current plan for those totals.
  */
 package io.tollgate.kafka.heap.state;
