@@ -3,15 +3,20 @@ package io.tollgate.kafka.heap.steps;
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.jvm.GuardedBy;
 
 /**
- * Remembers for which partitions a producer has paid. A producer has one transaction at a time, so
- * its next one in the same partition takes no further room. A busy client thus pays for what it
- * holds, and not for how often it commits.
+ * Remembers the partitions in which each producer was already charged for an open transaction. A
+ * <i>charge</i> counts against the producer's user and address in the {@link Ledger}.
  *
- * <p>Bounded: a table of hashes that grows with the budget, from 1,024 slots to a million. It is
- * emptied after each window, and when it is full. Every producer then pays once more. A flood pays
- * for each opening, too, so the {@link Ledger}'s pools limit how often it can fill the table.
+ * <p>A producer has one transaction at a time, so its next one in the same partition takes no
+ * further memory. A busy client is thus charged for the state that it holds, and not for how often
+ * it commits.
+ *
+ * <p>Bounded: an open-addressing table of hashes, with 1,024 to a million slots depending on the
+ * budget. It is emptied when it is full, and when its charges have left the ledger. Every producer
+ * is then charged once more. A flood is charged for each partition too, so the ledger's pools limit
+ * how often it can fill the table.
  */
 final class ChargedPartitions {
     private static final int BUDGET_BYTES_PER_SLOT = 256;
@@ -20,14 +25,20 @@ final class ChargedPartitions {
     private static final long ODD_MULTIPLIER = 0x9e37_79b9_7f4a_7c15L;
     private static final long EMPTY = 0;
 
-    /** Clients choose their producer IDs, and must not find two openings with one hash. */
+    /**
+     * The hash function's random seed. Clients choose their producer IDs, and must not be able to
+     * find two pairs of producer and partition with the same hash.
+     */
     private final long secret;
 
-    // Guarded by this:
-    /** Null until somebody pays. */
+    /** The table of hashes. Null while it is empty. */
+    @GuardedBy("this")
     private long[] hashes;
 
+    @GuardedBy("this")
     private int size;
+
+    @GuardedBy("this")
     private long sinceMs;
 
     ChargedPartitions(long secret) {
@@ -53,7 +64,7 @@ final class ChargedPartitions {
         }
     }
 
-    /** The slot that has the hash, or the empty one where it belongs. */
+    /** Returns the slot that has the hash, or else the empty slot where it belongs. */
     private int slotOf(long hash) {
         int slot = (int) (hash >>> Integer.SIZE) & (hashes.length - 1);
         while (hashes[slot] != EMPTY && hashes[slot] != hash) {
@@ -75,7 +86,10 @@ final class ChargedPartitions {
         return (product ^ product >>> 29) * ODD_MULTIPLIER;
     }
 
-    /** What was paid has left the accounts after a window, so it has to be paid again. */
+    /**
+     * Empties the table once it is {@code windowMs} old. The ledger drops charges after that time,
+     * so the partitions must be charged again.
+     */
     synchronized void sweep(long windowMs, long nowMs) {
         if (nowMs - sinceMs >= windowMs) {
             hashes = null;

@@ -12,25 +12,32 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * What one rung frees in one log.
+ * The bytes that one eviction tier frees in one log.
  *
- * @param scope the rung's, or a narrower one in a small topic
- * @param log an index into the views
- * @param viewedBytes what the log's view had
- * @param keptBytes what is left of that after this rung and the milder ones
+ * <p>A <i>tier</i> ({@link EvictionTier}) is a limit on all packed entries, with the scope of
+ * entries that may be evicted above it. Tiers are ordered from the least to the most harmful. A
+ * <i>view</i> ({@link LogView}) is an immutable copy of a log's packed entries.
+ *
+ * @param scope the tier's scope, or a narrower one in a small topic
+ * @param log the log's index in the list of views
+ * @param viewedBytes the packed bytes in the log's view
+ * @param keptBytes the packed bytes that the log keeps after this tier and the tiers before it
  */
 record Eviction(EvictionTier tier, Scope scope, int log, long viewedBytes, long keptBytes) {
     /**
-     * A pure function. It credits each rung with the most that it could free, so a harsher one gets
-     * only what the milder ones cannot free.
+     * Returns the evictions that bring the packed entries within the tiers' limits, least harmful
+     * first, and within a tier the fullest topics first.
      *
-     * <p>A rung that spares small topics cuts the fullest ones down to one level. The level depends
-     * only on what each topic holds, not on what is idle. So a quiet topic loses nothing, until its
-     * idle entries are all that stands between the flood and a greater harm.
+     * <p>This is a pure function. It credits each tier with the most that it could free, so a more
+     * harmful tier gets only what the earlier ones cannot free.
      *
-     * @param smallTopicBytes a rung that spares no topic takes from one with at most these bytes
-     *     only what was measured as idle. A mirror's active producers have old timestamps, too
-     * @return in the order of harm, and within a rung the fullest topics first
+     * <p>A tier that spares small topics lowers the fullest topics to one common size. That size
+     * depends only on what each topic holds, not on what is idle. So a quiet topic loses nothing
+     * until its idle entries are the only way to avoid a greater harm.
+     *
+     * @param smallTopicBytes the size up to which a topic is small. A tier that spares no topic
+     *     still evicts from a small one only entries that the broker has observed to be idle. Old
+     *     record timestamps are not enough, because the active producers of a mirror have them too
      */
     static List<Eviction> decide(List<LogView> views, List<EvictionTier> tiers, long smallTopicBytes) {
         long[] left =
@@ -44,7 +51,11 @@ record Eviction(EvictionTier tier, Scope scope, int log, long viewedBytes, long 
         return evictions;
     }
 
-    /** @param left the bytes of each log, from which this subtracts what the rung frees */
+    /**
+     * Returns the evictions of one tier.
+     *
+     * @param left the packed bytes of each log. This method subtracts what the tier frees
+     */
     private static List<Eviction> ofTier(EvictionTier tier, List<LogView> views, long[] left, long smallTopicBytes) {
         List<Topic> topics = fullestFirst(views, left);
         long[] topicBytes = topics.stream().mapToLong(Topic::bytes).toArray();
@@ -89,7 +100,10 @@ record Eviction(EvictionTier tier, Scope scope, int log, long viewedBytes, long 
                 .toList();
     }
 
-    /** What the log has lost since its view counts as freed. What it has gained adds nothing. */
+    /**
+     * Returns the bytes that are still to be freed, given a newer view of the log. What the log has
+     * lost since the decision counts as freed. What it has gained is ignored.
+     */
     long bytesToFree(LogView now) {
         return Math.min(viewedBytes, now.packed().heapBytes()) - keptBytes;
     }

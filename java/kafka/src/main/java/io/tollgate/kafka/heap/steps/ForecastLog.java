@@ -9,18 +9,27 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Writes a line when a step first comes within three days, a day and an hour. Not thread-safe. */
+/**
+ * Warns that the broker is expected to begin a harmful <i>step</i>: evicting idle entries, or
+ * refusing new producers. Each step gets three warnings: when it first comes within three days, a
+ * day, and an hour. Not thread-safe.
+ */
 final class ForecastLog {
     private static final long HOUR_MS = 3_600_000;
     private static final List<Long> WARNING_TIMES_MS = List.of(72 * HOUR_MS, 24 * HOUR_MS, HOUR_MS);
-    /** If a step was not in sight for so long, the next growth is news again. */
+    /** The milliseconds without a forecast of a step after which its warnings start over. */
     private static final long QUIET_MS = 24 * HOUR_MS;
 
-    /** @param warnings how many of them the latest line had passed */
+    /**
+     * The progress of the warnings about one step.
+     *
+     * @param warnings how many of the three warning times the forecast has passed
+     * @param seenMs the time of the latest forecast of that step
+     */
     private record Logged(long warnings, long seenMs) {}
 
     private final HeapDiagnostics diagnostics;
-    /** By step. */
+    /** The progress of the warnings, by the step's number. */
     private final Map<Integer, Logged> logged = new HashMap<>();
 
     ForecastLog(HeapDiagnostics diagnostics) {

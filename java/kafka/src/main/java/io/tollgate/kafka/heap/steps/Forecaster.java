@@ -18,15 +18,19 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Works out when the next step begins, for JMX and the log. Nothing is decided by that.
+ * Predicts when the next harmful <i>step</i> begins: step 1 evicts idle entries, and step 2 refuses
+ * new producers. The forecast is only for JMX and the log, and decides nothing.
  *
- * <p>In its first hours, a nightly job looks just like a flood. So while the gauge is low, only
- * growth counts that comes day after day. Near the limit, any growth counts.
+ * <p>In its first hours, a nightly job looks just like a flood. So while producer state is far from
+ * its limit, only growth that comes day after day counts. Near the limit, any growth counts.
  */
 public final class Forecaster {
-    /** Above two thirds. */
+    /** The percentage of its limit from which producer state counts as near that limit. */
     private static final int NEAR_PERCENT = 67;
-    /** After a restart, replicas catch up, and the coordinator gets its partitions back. */
+    /**
+     * The time after startup whose growth does not count for daily growth rates, in milliseconds.
+     * Meanwhile replicas catch up, and the coordinator gets its partitions back.
+     */
     private static final long STARTUP_MS = 30 * 60_000;
 
     private static final int REFUSING = 2;
@@ -39,7 +43,7 @@ public final class Forecaster {
     private final HeapDiagnostics diagnostics;
     private final StepReporter steps;
 
-    // Only for the thread that ticks:
+    // Only the background thread uses these three fields.
     private final Map<Kind, Trend> trends = new EnumMap<>(Kind.class);
 
     private final ForecastLog log;
@@ -78,7 +82,10 @@ public final class Forecaster {
         next.ifPresent(forecast -> log.report(forecast, plan, nowMs));
     }
 
-    /** Only when the broker serves, because a long recovery looks like a flood. */
+    /**
+     * Starts to record the history of the state, and returns true, once any partition has a leader.
+     * Before that, a long recovery would look like a flood.
+     */
     private boolean begin(long nowMs) {
         if (logs.open().stream().allMatch(one -> brokers.leaderEpoch(one.state()) == HeapAdapter.NO_LEADER)) {
             return false;
@@ -90,7 +97,10 @@ public final class Forecaster {
         return true;
     }
 
-    /** If the thread comes late, the samples that it has missed are all alike. */
+    /**
+     * Adds the current amounts to their histories. If the background thread is late, each sample
+     * that it has missed gets the same amounts.
+     */
     private void sample(Amounts afterFailover, long nowMs) {
         long due = 1 + (nowMs - nextSampleMs) / Trend.SAMPLE_MS;
         nextSampleMs += due * Trend.SAMPLE_MS;
@@ -109,12 +119,17 @@ public final class Forecaster {
         return new Projection(plan, growths, diagnostics.recentEntries() * usage.bytesPerEntry());
     }
 
-    /** 1 or 2, or 0 if none is in sight. */
+    /**
+     * Returns the number of the predicted step, 1 or 2, or 0 if none is expected within two weeks.
+     */
     public long nextStep() {
         return latest.step();
     }
 
-    /** -1 if none is in sight, and 0 while the broker refuses. */
+    /**
+     * Returns the seconds until the predicted step: -1 if none is expected, and 0 while the broker
+     * refuses.
+     */
     public long nextStepInSeconds() {
         return Math.floorDiv(latest.inMs(), 1_000L);
     }

@@ -27,26 +27,40 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Says for the log and JMX what the heap holds, and whose that is. It takes no log's lock. */
+/**
+ * Explains for log messages and JMX what fills the heap, which topic and client cause it, and what
+ * the fix is. This class takes no log's lock.
+ *
+ * <p>It <i>blames</i> (names) a user only if this broker's own clients have recently added enough
+ * state. Otherwise the cause lies with other leaders, or in the past. The <i>gauge</i> ({@link
+ * Gauge}) is the percentage of its nearest limit that producer state has reached.
+ */
 public final class HeapDiagnostics {
-    /** The log names no user unless all users together added this part of the budget, packed. */
+    /**
+     * The divisor of the budget that gives the packed bytes that all users together must have added
+     * recently before one is blamed.
+     */
     private static final int BLAME_BUDGET_DIVISOR = 30_000;
     /**
-     * Nor unless they added this part of the recent entries. Other leaders add some for each
-     * replica.
+     * The divisor of the broker's recent growth that gives the bytes that its own clients must have
+     * added before one is blamed. The rest of that growth is replicated from other leaders.
      */
     private static final int BLAME_GROWTH_DIVISOR = 30;
 
     /**
-     * Nor unless they added this part of what is held. Otherwise a deployment would be blamed for a
-     * leak that has paused. A leak that lasts a week on three replicas still adds more.
+     * The divisor of a kind's current size that gives the bytes that all users together must have
+     * added recently before one is blamed. Otherwise a new deployment would be blamed for a leak
+     * that has paused. A leak that has lasted a week on three replicas still adds more.
      */
     private static final int BLAME_STATE_DIVISOR = 3_000;
 
-    /** A forecast's growth counts as recent for so long. */
+    /** The milliseconds of a forecast's growth that count as the broker's recent growth. */
     private static final long GROWTH_MS = 15 * 60_000;
 
-    /** Below this, the gauge says little about what fills the heap: packing leaves it low. */
+    /**
+     * The gauge's percentage from which it shows what fills the heap. A lower gauge says little,
+     * because unpacked entries do not count in it.
+     */
     private static final int SIGNIFICANT_PERCENT = 25;
 
     private final Jvm jvm;
@@ -57,9 +71,9 @@ public final class HeapDiagnostics {
     private final Ledger ledger;
     private final Parts parts;
 
-    /** Only for the thread that ticks. */
+    /** The recent growth of the number of added entries. Only the background thread uses it. */
     private final RecentGrowth addedEntries = new RecentGrowth();
-    /** Those that were added or loaded within the window, by anybody. */
+    /** The number of entries that were added, replicated or loaded too recently to be idle. */
     private volatile long recentEntries;
 
     public HeapDiagnostics(
@@ -81,12 +95,13 @@ public final class HeapDiagnostics {
         return recentEntries;
     }
 
-    /** With the state of this moment, of which the latest plan may lack a little. */
+    /** Returns the gauge for the usage at this moment, which may be newer than the latest plan. */
     public Gauge gauge() {
         return Gauge.of(Plan.of(planner.policy(), usage.snapshot()));
     }
 
-    // For JMX. Each is empty if there is nothing to name.
+    // The next four methods are JMX attributes. Each returns an empty string if there is nothing to
+    // name.
 
     public String topKind() {
         return top().map(StepMessages::nameOf).orElse("");
@@ -114,7 +129,8 @@ public final class HeapDiagnostics {
     }
 
     /**
-     * Entries are counted and not weighed, because those of a leak are packed, and others are not.
+     * Returns how much of this kind of state each topic holds. Transactions are measured in bytes.
+     * Entries are counted instead, because those of a leak are packed, and would look too small.
      */
     private Map<String, Long> amountByTopic(Kind kind) {
         Map<String, Long> amounts = new HashMap<>();
@@ -145,8 +161,10 @@ public final class HeapDiagnostics {
     }
 
     /**
-     * The advice of the log and of JMX. A leak's producers never write again, but that does not
-     * show yet when packing begins. Beside a high gauge there may be a leak in any case.
+     * Returns the advice for an operator whose heap fills with this kind of state.
+     *
+     * <p>When packing begins, the agent cannot yet tell a leak of entries from many healthy
+     * producers. So for entries, the advice assumes a leak only if the gauge is high.
      */
     String fix(Kind kind) {
         if (kind != Kind.PACKED || gauge().percent() >= SIGNIFICANT_PERCENT) {
@@ -163,7 +181,7 @@ public final class HeapDiagnostics {
         return brokers.isStarting();
     }
 
-    /** The kind of state that has led to a step. */
+    /** Returns the kind of state that has made an action necessary, such as packing or refusing. */
     Kind causeOf(Step step) {
         Amounts state = usage.snapshot().afterFailover();
         return switch (step) {
@@ -178,12 +196,15 @@ public final class HeapDiagnostics {
         };
     }
 
-    /** Where a kind of state is, and who adds it. */
+    /** Returns sentences that say where this kind of state is, and which user adds it. */
     String origin(Kind kind, Policy policy) {
         return where(kind) + " " + culprits(kind, recentEntries * usage.bytesPerEntry(), policy);
     }
 
-    /** Who causes the growth in a forecast. What a start has loaded is no part of it. */
+    /**
+     * Returns a sentence that names the user who causes the growth in a forecast. Entries that were
+     * loaded at startup are not part of that growth.
+     */
     String origin(Forecast forecast, Policy policy) {
         return culprits(forecast.kind(), (long) (forecast.bytesPerMs() * GROWTH_MS), policy);
     }
@@ -196,12 +217,20 @@ public final class HeapDiagnostics {
         };
     }
 
-    /** All entries count as packed ones here, as they do in the ledger. */
+    /**
+     * Returns the largest kind of producer state. Unpacked and packed entries count together, as
+     * {@link Kind#PACKED}.
+     */
     private static Kind largest(Amounts state) {
         return state.plus(Kind.PACKED, state.of(Kind.UNPACKED)).largestIncompressible();
     }
 
-    /** @param grownBytes what anybody has added lately */
+    /**
+     * Returns a sentence that names the user who has recently added most of this kind of state, or
+     * says why none is named.
+     *
+     * @param grownBytes the broker's recent growth in this kind, including replicated state
+     */
     private String culprits(Kind kind, long grownBytes, Policy policy) {
         if (parts.isOff(Part.ENGINE)) {
             return "Without its native library, Tollgate cannot tell which clients added it.";
@@ -216,7 +245,10 @@ public final class HeapDiagnostics {
         return Math.max(ofState, grownBytes / BLAME_GROWTH_DIVISOR);
     }
 
-    /** The ledger counts clients for a limited number of users. */
+    /**
+     * Returns a description of the user's client applications. The ledger has that only for a
+     * limited number of users, so the fallback is the user's count of new producer IDs.
+     */
     private String clients(Kind kind, String user) {
         String clients = ledger.clients(kind, user, jvm.nowMs());
         return clients.isEmpty() ? brokers.newIds(user) : clients;

@@ -14,7 +14,12 @@ import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.StepReporter.Step;
 import io.tollgate.kafka.jvm.Jvm;
 
-/** Packs the entries for which the {@link Plan} has no room. */
+/**
+ * Packs entries when the unpacked ones exceed their limit in the {@link Plan}.
+ *
+ * <p>The background thread normally does that. If it falls behind, or cannot reach a log that is
+ * still loading, the thread that adds the entries <i>assists</i>: it packs entries of its own log.
+ */
 public final class Packer {
     private final Jvm jvm;
     private final Planner planner;
@@ -31,7 +36,8 @@ public final class Packer {
     }
 
     /**
-     * Cuts the logs with most unpacked entries down to one level. The caller holds no log's lock.
+     * Packs entries on the background thread. It lowers the logs with the most unpacked entries to
+     * one common number. The caller holds no log's lock.
      */
     public void tick(Plan plan) {
         if (usage.current(Kind.UNPACKED) <= plan.unpackedLimit().bytes()) {
@@ -48,7 +54,10 @@ public final class Packer {
         report(usage.all(), packDownTo(level));
     }
 
-    /** @return how many entries it packed */
+    /**
+     * Packs each open log down to this number of unpacked entries, and returns how many entries it
+     * packed.
+     */
     public long packDownTo(long entriesInEachLog) {
         Packed packed = Packed.NOTHING;
         for (TrackedLog log : logs.open()) {
@@ -60,10 +69,10 @@ public final class Packer {
     }
 
     /**
-     * A thread that adds entries packs a slice of its own log, if the budget's thread lags behind
-     * or cannot reach that log. A load waits until it has a whole slice, which is much faster.
+     * Packs up to {@link TrackedLog#SLICE} entries of the caller's log, if the unpacked entries are
+     * far above their limit. A loading log waits until it has that many, which is much faster.
      *
-     * @return by how many bytes the packed entries have grown
+     * @return the bytes by which the packed entries have grown
      */
     public long assist(Plan plan, TrackedLog own) {
         long entries = own.size().unpackedEntries();
@@ -71,7 +80,11 @@ public final class Packer {
         return waits ? 0 : assist(plan, own, Math.max(0, entries - TrackedLog.SLICE));
     }
 
-    /** The same for a log that has just been loaded. A start may load thousands of small ones. */
+    /**
+     * Packs all entries of a log that has just been loaded, if the unpacked entries are far above
+     * their limit. A startup may load thousands of logs that are too small to assist while they
+     * load.
+     */
     public void assistAfterLoad(Plan plan, TrackedLog own) {
         assist(plan, own, 0);
     }
@@ -87,7 +100,10 @@ public final class Packer {
         return packed.bytes();
     }
 
-    /** Whether these bytes would take the unpacked entries over their limit, if it may pack. */
+    /**
+     * Whether these further bytes would take the unpacked entries over their limit. It is false in
+     * a mode that does not pack.
+     */
     public boolean isTooMuchAtOnce(TrackedLog log, long furtherBytes) {
         Plan plan = planner.current(log.phase());
         long bytes = usage.current(Kind.UNPACKED) + furtherBytes;
@@ -95,10 +111,14 @@ public final class Packer {
                 && bytes > plan.unpackedLimit().bytes();
     }
 
-    /** @param usedBytes the producer state before these entries were packed */
+    /**
+     * Reports packed entries to the log and JMX.
+     *
+     * @param usedBytes the size of producer state before these entries were packed
+     */
     public void report(long usedBytes, long entries) {
         Policy policy = planner.policy();
-        // If only a start packs, its own lines say so.
+        // If the mode packs only while logs load, the messages about those loads say so.
         if (entries > 0 && policy.allows(Capability.PACK)) {
             steps.needed(Step.PACK, policy, usedBytes, entries, jvm.nowMs());
         }

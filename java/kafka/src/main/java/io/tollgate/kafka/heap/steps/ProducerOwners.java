@@ -1,15 +1,17 @@
 package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.heap.policy.Requester;
+import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.report.RecentClients.Handle;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * The clients of the latest new producers. Kafka's entries do not name a user, and a producer adds
- * most of its entries after it is known, one partition after the other.
+ * Maps the IDs of recently admitted producers to their clients, so that later entries can be
+ * <i>charged</i> to the right user and address. Kafka's entries do not name a user, and a producer
+ * adds most of its entries after its admission, one partition after the other.
  *
- * <p>Bounded: {@value #SLOTS} slots, in which a newer producer replaces an older one. What that one
- * adds later counts against the budget, but for no user.
+ * <p>Bounded: {@value #SLOTS} slots, in which a newer producer replaces an older one. What the
+ * older one adds later counts against the budget, but is charged to no user.
  */
 final class ProducerOwners {
     static final int SLOTS = 1 << 15;
@@ -18,7 +20,11 @@ final class ProducerOwners {
         private final long producerId;
         final Requester requester;
         final Handle client;
-        /** Charged at its admission, and not yet added. Guarded by this. */
+        /**
+         * The number of entries that were charged at the admission, and that Kafka has not added
+         * yet.
+         */
+        @GuardedBy("this")
         private int prepaidEntries;
 
         Owner(long producerId, Requester requester, Handle client, int prepaidEntries) {
@@ -28,7 +34,10 @@ final class ProducerOwners {
             this.prepaidEntries = prepaidEntries;
         }
 
-        /** @return whether one more entry has been paid for */
+        /**
+         * Uses up one of the entries that were charged at the admission. Returns false if none is
+         * left.
+         */
         synchronized boolean takePrepaid() {
             if (prepaidEntries == 0) {
                 return false;
@@ -44,13 +53,19 @@ final class ProducerOwners {
         slots.set(slot(owner.producerId), owner);
     }
 
-    /** @return null if the producer has none */
+    /**
+     * Returns the producer's owner, or null if the producer was not admitted here or has been
+     * replaced.
+     */
     Owner get(long producerId) {
         Owner owner = slots.get(slot(producerId));
         return owner != null && owner.producerId == producerId ? owner : null;
     }
 
-    /** Producer IDs are sequential, so neighbours fall into different slots. */
+    /**
+     * Returns the slot of a producer ID. IDs are sequential, so recent producers get different
+     * slots.
+     */
     private static int slot(long producerId) {
         return (int) producerId & (SLOTS - 1);
     }

@@ -21,9 +21,12 @@ import io.tollgate.kafka.report.RecentClients;
 import java.util.List;
 
 /**
- * Works out what a request would add of each {@link Kind}, asks the {@link Ledger} whether its
- * client has to wait for that, and charges what passes. Each method that asks returns 0, or the
- * time to wait.
+ * Decides whether a request may add producer state. It computes the bytes that the request would
+ * add of each {@link Kind}, and asks the {@link Ledger} whether its client must wait.
+ *
+ * <p>Admitted state is <i>charged</i> to the client's user and address, so that the clients that
+ * add most are refused first. An <i>opening</i> is a partition in which a producer begins a
+ * transaction.
  */
 public final class Refuser {
     private final Jvm jvm;
@@ -46,19 +49,29 @@ public final class Refuser {
         this.charged = new ChargedPartitions(jvm.secret());
     }
 
-    /** For a new producer with so many entries. */
+    /**
+     * Returns the milliseconds that a new producer must wait before it adds this many entries, or
+     * 0.
+     */
     public long waitMs(Requester requester, int entries, long nowMs) {
         return waitMs(requester, ofEntries(requester, entries).plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
     }
 
-    /** Its first entries count at once, because Kafka may add them much later. */
+    /**
+     * Charges a new producer for its first entries, and remembers its client for later ones. The
+     * charge comes at once, because Kafka may add those entries much later.
+     */
     public void admit(Requester requester, long producerId, int entries, long nowMs) {
         Member client = Member.of(requester.client());
         charge(requester, client, ofEntries(requester, entries).plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
         owners.put(new Owner(producerId, requester, clients.handleOf(client), entries));
     }
 
-    /** Its producer is known afterwards, so that needs room, too. */
+    /**
+     * Returns the milliseconds that a client must wait before it creates a transactional ID, or 0.
+     * The ID's producer will pass as known afterwards, so its first entry and transaction count
+     * too.
+     */
     public long waitMsForTransactionalId(Requester requester, long idBytes, long nowMs) {
         Amounts ofId = Amounts.NONE
                 .plus(Kind.TRANSACTIONAL_IDS, idBytes)
@@ -73,20 +86,25 @@ public final class Refuser {
     }
 
     /**
-     * Whether each transaction pays for its partitions in {@link #openInLogs}. Otherwise only a new
-     * producer pays for them, with its entries and verifications.
+     * Whether open transactions are rate-limited, so that each opening is charged in {@link
+     * #openInLogs}. Otherwise only new producers are charged for transactions, together with their
+     * entries and verifications.
      */
     public boolean limitsOpenings() {
         return planner.latest().rateLimitedKinds().contains(Kind.TRANSACTIONS);
     }
 
-    /** Asks for room for transactions in further partitions, and takes it if there is some. */
+    /**
+     * Charges these openings in this broker's logs, and returns 0. If the client must wait, it
+     * charges nothing, and returns the milliseconds to wait.
+     */
     public long openInLogs(Requester requester, List<Opening> openings, long nowMs) {
         return open(requester, openings, ObjectSizes.HERE.openTransaction(), nowMs);
     }
 
     public long openInCoordinator(Requester requester, List<Opening> openings, long nowMs) {
-        // A partition is paid apart here and in its log. No log has a negative number.
+        // A partition is charged twice: at the coordinator, and in its log. Negative partition
+        // numbers keep the two apart.
         List<Opening> apart = openings.stream()
                 .map(one -> new Opening(one.producerId(), one.topic(), ~one.partition()))
                 .toList();
@@ -106,8 +124,8 @@ public final class Refuser {
     }
 
     /**
-     * Charges a new entry to the client whose producer was admitted here lately. Its entries in the
-     * partitions of other leaders are charged there.
+     * Charges a new entry to its client, if this broker has recently admitted its producer and
+     * leads the partition. Other leaders charge the entries in their partitions.
      */
     public void chargeEntry(TrackedLog log, long producerId) {
         Owner owner = log.isLoading() ? null : owners.get(producerId);
@@ -116,7 +134,11 @@ public final class Refuser {
         }
     }
 
-    /** A producer with an entry has paid for this partition, however many transactions follow. */
+    /**
+     * Charges Kafka's verification entry for a transactional write to the client of a recently
+     * admitted producer. A producer that has an entry in the log was already charged for this
+     * partition, however many transactions follow.
+     */
     public void chargeVerification(TrackedLog log, long producerId) {
         Owner owner = owners.get(producerId);
         if (owner != null && !limitsOpenings() && !log.state().producers().containsKey(producerId)) {
@@ -124,7 +146,10 @@ public final class Refuser {
         }
     }
 
-    /** Nobody knows yet whether a transaction will stay open, so each counts as if it did. */
+    /**
+     * Returns the bytes to charge for new entries. Each entry of a transactional producer also
+     * counts as an open transaction, because nobody knows yet whether that will end.
+     */
     private Amounts ofEntries(Requester requester, long entries) {
         long openings = requester.isTransactional() && !limitsOpenings() ? entries : 0;
         return Amounts.NONE

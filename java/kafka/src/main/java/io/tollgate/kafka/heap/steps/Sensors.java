@@ -17,14 +17,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts the sensors of Kafka's client quotas. Beyond their room in the {@link Plan}, it removes
- * idle ones sooner than Kafka would. The others still throttle their clients, so they stay.
+ * Bounds the <i>sensors</i>: the metrics that Kafka keeps for each client that has a quota.
+ *
+ * <p>Above their limit in the {@link Plan}, it removes idle sensors sooner than Kafka would. Active
+ * sensors still throttle their clients, so they stay. A <i>round</i> visits all sensors once,
+ * spread over several passes (<i>ticks</i>) of the background thread.
  */
 public final class Sensors {
-    /** The budget's thread looks at so many at once, and then sees to its other work. */
+    /**
+     * The most sensors that one tick visits, so that the background thread's other work does not
+     * wait long.
+     */
     private static final int MAX_VISITED_PER_TICK = 2_048;
 
-    /** A round that frees too little is not repeated at once. */
+    /**
+     * The minimum pause between two rounds, in milliseconds. Without it, a round that frees too
+     * little would be repeated at once.
+     */
     private static final long ROUND_PAUSE_MS = 500;
 
     private final Usage usage;
@@ -35,7 +44,7 @@ public final class Sensors {
     private final List<QuotaSensors> watched = new CopyOnWriteArrayList<>();
     private final AtomicLong expired = new AtomicLong();
 
-    // Only for the thread that ticks:
+    // Only the background thread uses these fields.
     private boolean isInRound;
     private long nextRoundMs = Long.MIN_VALUE;
 
@@ -74,7 +83,7 @@ public final class Sensors {
         watched.forEach(sensors -> sensors.setOverShare(isOver));
 
         boolean isDue = isInRound ? usedBytes > plan.sensorLimit().target() : isOver && jvm.nowMs() >= nextRoundMs;
-        // A round that fails is over.
+        // Reset the flag first, so that an exception ends the round.
         isInRound = false;
         long removed = isDue && policy.allows(Capability.PACK) ? continueRound() : 0;
         if (removed > 0 || isOver && !policy.allows(Capability.PACK)) {
@@ -82,7 +91,7 @@ public final class Sensors {
         }
     }
 
-    /** @return how many sensors have gone */
+    /** Visits the round's next sensors, and returns how many of them it has removed. */
     private long continueRound() {
         nextRoundMs = jvm.nowMs() + ROUND_PAUSE_MS;
         long removed = 0;
@@ -99,7 +108,7 @@ public final class Sensors {
         return removed;
     }
 
-    /** If so, the next tick is due at once. */
+    /** Whether a round is unfinished. If so, the next tick is due at once. */
     public boolean isInRound() {
         return isInRound;
     }

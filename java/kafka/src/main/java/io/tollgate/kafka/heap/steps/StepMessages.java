@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** The parts of the lines about the heap. */
+/** Formats the parts of the log messages about the heap. */
 public final class StepMessages {
     private StepMessages() {}
 
@@ -25,7 +25,7 @@ public final class StepMessages {
         return minutes < 120 ? minutes + " min" : Math.round(minutes / 60.0) + " h";
     }
 
-    /** In the unit of the JVM's option -Xmx. */
+    /** Formats bytes as megabytes of 2<sup>20</sup> bytes, as in the JVM's option {@code -Xmx}. */
     public static String megabytes(long bytes) {
         double megabytes = bytes / (double) (1 << 20);
         return String.format(Locale.ROOT, megabytes < 10 ? "%.1f MB" : "%.0f MB", megabytes);
@@ -55,8 +55,8 @@ public final class StepMessages {
     }
 
     /**
-     * Returns the topic that holds most, if that is enough to blame it. Beside a leak that spreads
-     * over many topics, the fullest one is often healthy.
+     * Returns the topic with the largest amount, if it has at least a quarter of the total. If a
+     * leak spreads over many topics, the fullest one is often healthy, and must not be blamed.
      */
     static Optional<String> heaviest(Map<String, Long> amountByTopic) {
         long all = sum(amountByTopic);
@@ -74,7 +74,9 @@ public final class StepMessages {
         return user.user() != null && Portion.exact(user.bytes(), all).explainsEnough();
     }
 
-    /** What is left of the heap's protection without the native library. */
+    /**
+     * Returns the sentences that say what protection remains if the native library does not load.
+     */
     public static String withoutEngine(Set<Capability> allowed, String details) {
         if (allowed.contains(Capability.FORGET)) {
             return "Only packing and forgetting go on (" + details + "). Nobody is refused, so transactions can fill"
@@ -84,12 +86,18 @@ public final class StepMessages {
         return left + " (" + details + "). Producer state can fill the heap";
     }
 
-    /** The first figure of each warning. */
+    /**
+     * Returns the phrase that opens each warning: the percentage of its limit that producer state
+     * has reached.
+     */
     public static String gauge(long percent) {
         return "producer state is at " + percent + " % of its limit";
     }
 
-    /** Returns a sentence that names the topic with most of a kind, or says that it is spread. */
+    /**
+     * Returns a sentence that names the topic with most of this kind of state, or says that the
+     * state is spread over many topics.
+     */
     static String holder(Kind kind, Map<String, Long> amountByTopic) {
         long all = sum(amountByTopic);
         long topics =
@@ -102,13 +110,14 @@ public final class StepMessages {
     }
 
     /**
-     * The user that added most. A user is named only if this broker's clients caused a good part
-     * of the growth. Otherwise a follower would blame whoever started a producer lately. If no
-     * user has a large share, it names the top application of all users, because each pod may have
-     * a user.
+     * Returns a sentence that names the user who has recently added the most state.
      *
-     * @param users the heaviest first
-     * @param minBytes what all users together must have added
+     * <p>A user is named only if this broker's clients caused a good part of the growth. Otherwise
+     * a follower would blame whoever started a producer lately. If no user stands out, the sentence
+     * names the top application of all users, because each pod may have its own user.
+     *
+     * @param users the bytes that each user has added, the largest first
+     * @param minBytes the bytes that all users together must have added before one is named
      * @param clients describes the clients of a user, or of {@link TopClients#ALL_USERS}
      */
     public static String culprits(List<UserBytes> users, long minBytes, UnaryOperator<String> clients) {

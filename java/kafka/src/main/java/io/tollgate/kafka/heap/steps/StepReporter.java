@@ -6,6 +6,7 @@ import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.log.AgentLog;
 import java.util.EnumMap;
 import java.util.List;
@@ -13,14 +14,21 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Writes one line when a step begins, and one when it ends. A step ends when it has not been needed
- * for the least idle time, so a flood that comes in waves gets no more lines than a steady one.
+ * Logs one message when a step begins, and one when it ends. A <i>step</i> is an action that
+ * protects the heap: packing, removing sensors, evicting idle entries, refusing, or evicting active
+ * entries.
  *
- * <p>The steps that the agent takes, and those that its mode only announces, are kept apart. JMX
- * shows the same two as the log.
+ * <p>A step ends when it has not been needed for {@code producer.id.quota.min.idle.ms}, but at
+ * least ten seconds. So a flood that comes in waves gets no more messages than a steady one.
+ *
+ * <p>A step is <i>taken</i> if the mode allows it. Otherwise it is only <i>announced</i>: the
+ * message says what mode enforce would do. JMX shows the same steps as the log.
  */
 public final class StepReporter {
-    /** Each has its value of the JMX attribute HeapStep. Those that harm nobody have 0. */
+    /**
+     * The steps, each with its value of the JMX attribute {@code HeapStep}. The harmless steps have
+     * 0.
+     */
     enum Step {
         PACK(0, Capability.PACK, "pack", "producers", "entry", "entries"),
         EXPIRE_SENSORS(0, Capability.PACK, "expire", "idle sensors of client quotas", "sensor", "sensors"),
@@ -47,15 +55,22 @@ public final class StepReporter {
 
     private static final long MIN_QUIET_MS = 10_000;
 
+    /** A step that has begun and not ended yet. */
     private static final class ActiveStep {
         private final Step step;
-        /** Null if the step is really taken. Otherwise the mode that only announces it. */
+        /** The mode that only announces this step, or null if the step is taken. */
         private final Mode heldBackBy;
 
         private final long usedBytes;
         private final long sinceMs;
+
+        @GuardedBy("StepReporter.this")
         private long neededMs;
+
+        @GuardedBy("StepReporter.this")
         private long count;
+
+        @GuardedBy("StepReporter.this")
         private boolean isLogged;
 
         ActiveStep(Step step, Mode heldBackBy, long usedBytes, long sinceMs) {
@@ -65,7 +80,11 @@ public final class StepReporter {
             this.sinceMs = sinceMs;
         }
 
-        /** A change of the mode ends it at once. Only what was forgotten stays a risk. */
+        /**
+         * Whether this step continues under a policy. A change of the mode ends a step at once. But
+         * a taken eviction continues while the budget is on, because its risk of duplicates
+         * remains.
+         */
         boolean outlasts(Policy policy) {
             if (heldBackBy != null) {
                 return policy.mode() == heldBackBy;
@@ -76,11 +95,20 @@ public final class StepReporter {
 
     private final Planner planner;
     private final HeapDiagnostics diagnostics;
+
+    @GuardedBy("this")
     private final Map<Step, ActiveStep> taken = new EnumMap<>(Step.class);
+
+    @GuardedBy("this")
     private final Map<Step, ActiveStep> announced = new EnumMap<>(Step.class);
+
+    @GuardedBy("this")
     private final List<Map<Step, ActiveStep>> both = List.of(taken, announced);
-    // The idle time in the latest line about forgetting, and when that was written.
+    // The idle time that the latest message about evictions named, and the time of that message.
+    @GuardedBy("this")
     private long loggedIdleMs;
+
+    @GuardedBy("this")
     private long loggedMs;
 
     public StepReporter(Planner planner, HeapDiagnostics diagnostics) {
@@ -89,8 +117,10 @@ public final class StepReporter {
     }
 
     /**
-     * @param usedBytes the producer state before the step, or the sensors
-     * @param count the entries that were packed or forgotten, or the requests that were refused
+     * Notes that a step was needed just now, and logs its beginning if it is new.
+     *
+     * @param usedBytes the size of producer state before the step, or that of the sensors
+     * @param count the number of entries, sensors or requests that the step affected
      */
     synchronized void needed(Step step, Policy policy, long usedBytes, long count, long nowMs) {
         endThose(active -> !active.outlasts(policy), policy);
@@ -107,9 +137,10 @@ public final class StepReporter {
     }
 
     /**
-     * As {@link #needed}. A further line follows if the idle time has doubled or halved.
+     * Notes that idle entries were evicted. Beside the step's beginning, it logs a message whenever
+     * their idle time has doubled or halved.
      *
-     * @param idleMs of the youngest entry that was forgotten
+     * @param idleMs the shortest idle time among the evicted entries
      */
     synchronized void forgotIdle(Policy policy, long usedBytes, long count, long idleMs, long nowMs) {
         boolean isFirst = !taken.containsKey(Step.FORGET_IDLE);
@@ -125,7 +156,10 @@ public final class StepReporter {
         needed(Step.FORGET_IDLE, policy, usedBytes, count, nowMs);
     }
 
-    /** Packing can wait until all logs have loaded. The first ones may be those of a bystander. */
+    /**
+     * Logs a step's beginning, once. The message about packing waits until startup is over, because
+     * it would otherwise blame whichever topic loads first.
+     */
     private void logBeginning(ActiveStep active, Policy policy) {
         if (!active.isLogged && !(active.step == Step.PACK && diagnostics.isStarting())) {
             active.isLogged = true;
@@ -133,11 +167,15 @@ public final class StepReporter {
         }
     }
 
-    /** What happens, the risk, who causes it, and the fix. */
+    /**
+     * Returns the message for a step's beginning: what happens, the risk, who causes it, and the
+     * fix.
+     */
     private String beginning(Step step, Policy policy, long usedBytes) {
         boolean isTaken = policy.allows(step.needs);
         String what = isTaken ? "Tollgate " + step.verb + "s" : policy.mode().would() + " " + step.verb;
-        // Forgetting has lowered the gauge again by now.
+        // A harmful step began at 100 %, although an eviction has lowered the percentage again by
+        // now.
         long percent = step.number > 0 ? 100 : diagnostics.gauge().percent();
         String risk = isTaken ? riskOf(step, usedBytes) : "In this mode, it can fill the heap.";
         Kind cause = diagnostics.causeOf(step);
@@ -156,7 +194,11 @@ public final class StepReporter {
         };
     }
 
-    /** Mode enforce could harm clients at once, and only mode pack can tell. */
+    /**
+     * Returns a further piece of advice for a step's message, or an empty string. Mode observe is
+     * advised to switch to pack, because enforce could harm clients at once, and only pack shows
+     * whether it would.
+     */
     private static String otherFix(Step step, Policy policy) {
         if (!policy.allows(Capability.PACK)) {
             return ". Set " + Setting.MODE.key + " = pack";
@@ -165,7 +207,7 @@ public final class StepReporter {
         return hasForgottenActive ? ". Give all brokers the agent and the same heap" : "";
     }
 
-    /** Ends the steps that are no longer needed. */
+    /** Ends the steps that are no longer needed, and logs the beginnings that had to wait. */
     public synchronized void tick(Policy policy, long nowMs) {
         endThose(active -> !active.outlasts(policy), policy);
         both.forEach(steps -> steps.values().forEach(active -> logBeginning(active, policy)));
@@ -182,7 +224,10 @@ public final class StepReporter {
         }
     }
 
-    /** With the gauge, because the end of a step is no all-clear. */
+    /**
+     * Logs the end of a step. The message says how close producer state is to its limit, because
+     * the step may soon be needed again.
+     */
     private void end(Step step, ActiveStep active, Policy policy) {
         if (!active.isLogged) {
             return;
@@ -200,12 +245,15 @@ public final class StepReporter {
         return Math.max(policy.minIdleMs(), MIN_QUIET_MS);
     }
 
-    /** The number of the highest step that the agent has really taken lately, or 0. */
+    /** Returns the {@code HeapStep} number of the most harmful step that is being taken, or 0. */
     public long highestTaken() {
         return highestOf(taken, planner.policy());
     }
 
-    /** The same in mode enforce. In the other modes, the highest that enforce would take. */
+    /**
+     * Returns the {@code HeapStep} number of the most harmful step that mode enforce takes or would
+     * take now, or 0.
+     */
     public long highest() {
         Policy policy = planner.policy();
         return highestOf(policy.mode() == Mode.ENFORCE ? taken : announced, policy);

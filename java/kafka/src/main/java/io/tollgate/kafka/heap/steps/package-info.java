@@ -1,5 +1,6 @@
 /**
- * Carries the plan out: {@link Packer}, {@link Sensors}, {@link Forgetter} and {@link Refuser}.
- * {@link StepReporter} says in the log when each of them begins and ends.
+ * Carries out the plan: {@link Packer} packs entries, {@link Sensors} removes idle sensors, {@link
+ * Forgetter} evicts, and {@link Refuser} refuses. {@link StepReporter} logs when each of these
+ * actions begins and ends, and {@link Forecaster} predicts the next one.
  */
 package io.tollgate.kafka.heap.steps;
