@@ -13,26 +13,31 @@ import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Decides whether the agent may begin a file. Kafka's files come first: if a snapshot finds no room
- * in a recovery, Kafka 4 deletes that segment and all later ones.
+ * Decides whether a disk has enough free space for one of the agent's files. Kafka's files come
+ * first: if a producer snapshot does not fit during a recovery, Kafka 4 deletes that segment and
+ * all later ones.
  *
- * <p>Kafka's <i>headroom</i> is a further snapshot of each log, and one for each segment that a
- * running recovery has yet to read. Log directories may share a disk, so the logs and the
- * unfinished files of all directories count against each.
+ * <p>So the agent leaves <i>disk headroom</i> for Kafka: one more snapshot of each log, and one for
+ * each segment that a running recovery has yet to read. A <i>claim</i> reserves the space of a file
+ * while it is written. Log directories may share a disk, so the logs and the claims of all
+ * directories count against each directory.
  */
 public final class DiskSpace {
-    /** Even the smallest file takes so much of a disk. */
+    /** The disk space that even the smallest file takes, in bytes. */
     static final int BLOCK_BYTES = 4_096;
-    /** For Kafka's indexes and checkpoints. */
+    /** The minimum disk headroom in bytes, for Kafka's indexes and checkpoints. */
     private static final long MIN_HEADROOM_BYTES = 1 << 20;
-    /** With this part of the free space for each, 32 threads still leave half of it. */
+    /**
+     * The divisor of the free space that gives the largest file that {@link #borrow} allows without
+     * a claim. Even 32 threads together then leave half of the space free.
+     */
     private static final int LOAN_DIVISOR = 64;
 
     private final Jvm jvm;
     private final TrackedLogs logs;
     private final Usage usage;
     private final SnapshotShares shares;
-    /** The sizes that the unfinished files will have. */
+    /** The total bytes of all open claims. */
     private final AtomicLong claimed = new AtomicLong();
 
     public DiskSpace(Jvm jvm, TrackedLogs logs, Usage usage, SnapshotShares shares) {
@@ -43,17 +48,18 @@ public final class DiskSpace {
     }
 
     /**
-     * Close the claim when the file is written or deleted.
+     * Claims disk space for a file. Close the claim when the file is written or deleted.
      *
-     * @throws IOException if so many bytes would cut into Kafka's headroom
+     * @throws IOException if the file would cut into Kafka's disk headroom
      */
     public Closeable claim(Path directory, long bytes) throws IOException {
         return claim(directory, bytes, headroom());
     }
 
     /**
-     * A claim for the snapshot of an open log. Kafka loses nothing to files that take the place of
-     * its own snapshot, if that would fit and they are no larger. They leave the least headroom.
+     * Claims disk space for the files of an open log's snapshot. If Kafka's own snapshot would fit,
+     * and these files are no larger, they cost Kafka nothing. Then they need to leave only the
+     * minimum headroom, and that of running recoveries.
      *
      * @param stockBytes the size of the snapshot that Kafka would write without the agent
      */
@@ -65,7 +71,8 @@ public final class DiskSpace {
     }
 
     private Closeable claim(Path directory, long bytes, long headroom) throws IOException {
-        // Before the look at the disk, so that each earlier file counts here or there.
+        // Claim before reading the free space, so that each earlier file counts either as a claim
+        // or as used space.
         long ofOthers = claimed.getAndAdd(bytes);
         long free = jvm.freeBytes(directory) - ofOthers;
         if (free - bytes < headroom) {
@@ -77,25 +84,28 @@ public final class DiskSpace {
     }
 
     /**
-     * A claim for a file that replaces others. A small one may use the headroom for a moment,
-     * because otherwise a nearly full disk would never get the room of those others back.
+     * Claims disk space for a file that replaces other files. A small file may use Kafka's headroom
+     * for a moment, because otherwise a nearly full disk could never free the replaced files.
      */
     public Closeable borrow(Path directory, long bytes) throws IOException {
         return bytes <= jvm.freeBytes(directory) / LOAN_DIVISOR ? () -> {} : claim(directory, bytes);
     }
 
-    /** If not, all logs can write a file at once, because their entries fit into the heap. */
+    /**
+     * Whether the free space beyond Kafka's headroom is smaller than the heap. If not, all logs can
+     * write their files at once, because all their entries fit into the heap.
+     */
     boolean isShort(Path directory) {
         return jvm.freeBytes(directory) - headroom() < jvm.heapBytes();
     }
 
     /**
-     * How many entries a snapshot may have, so that all snapshots of this log's recovery fit on the
-     * disk. They leave {@link #MIN_HEADROOM_BYTES} free, because the broker stops if it cannot
-     * write a checkpoint.
+     * Returns the most entries that a snapshot may have, so that all snapshots of this log's
+     * recovery fit on the disk. They leave {@link #MIN_HEADROOM_BYTES} free, because the broker
+     * stops if it cannot write a checkpoint.
      *
-     * <p>A log without packed entries may use those bytes if its whole snapshots then fit. A stock
-     * broker would write the same files, and smaller ones would forget producers that it keeps.
+     * <p>A log without packed entries may use those bytes too, if its full snapshots then fit. A
+     * stock broker would write the same files, and smaller ones would lose producers that it keeps.
      */
     long maxEntriesInLoad(TrackedLog log) {
         long ofOthers = logs.loading().stream()
@@ -114,7 +124,8 @@ public final class DiskSpace {
     }
 
     private long headroom() {
-        // The snapshots keep within the first. In mode observe, they may have all state.
+        // Snapshots normally stay below the refusal threshold. In mode observe, they may have all
+        // producer state.
         long entries = Math.max(shares.limits().refusalThreshold(), usage.all()) / Limits.ENTRY_BYTES;
         long forEachLog = Math.max(MIN_HEADROOM_BYTES, SplitSnapshot.bytesFor(entries));
         return forEachLog + bytesOfRecoveries();

@@ -20,14 +20,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Looks after the agent's files while no snapshot is written or read. It syncs them, keeps them
- * small, and marks the disks of a broker that has packed. No error of a disk gets past it: each
- * kind is one line in the log.
+ * Maintains the agent's files of packed entries between two snapshots. It syncs them, and
+ * <i>cleans</i> them: it shrinks or deletes the files that no snapshot needs in full. Slow work
+ * runs on the <i>file thread</i> ({@code tollgate-files}).
  *
- * <p>Bounded: one waiting task for each log, and one name for each disk.
+ * <p>It also puts a <i>flag file</i> on each disk of a broker that has packed. The next startup
+ * then knows, in any mode, that the logs may hold more entries than fit into the heap.
+ *
+ * <p>No disk error gets past this class. It logs one warning for each kind of error. Bounded: one
+ * waiting task for each log, and one name for each disk.
  */
 public final class Disks {
-    /** An empty file in each of Kafka's log directories. */
+    /** The name of the flag file, an empty file in each of Kafka's {@code log.dirs}. */
     private static final String FLAG_FILE = "tollgate.packed";
 
     private static final String CHECK_THE_DISK =
@@ -50,7 +54,11 @@ public final class Disks {
     private final Lasting unmoved = new Lasting();
     private final Lasting unflagged = new Lasting();
 
-    /** @param canPack whether all hooks that packing needs fit this Kafka */
+    /**
+     * Creates the JVM's one instance.
+     *
+     * @param canPack whether this Kafka version supports all hooks that packing needs
+     */
     public Disks(
             Jvm jvm,
             Planner planner,
@@ -66,12 +74,18 @@ public final class Disks {
         this.faults = faults;
     }
 
-    /** Whether these disks have held packed entries, which a load may then meet in any mode. */
+    /**
+     * Whether this broker's disks have held packed entries. If so, a load may find them in any
+     * mode.
+     */
     boolean hasPacked() {
         return planner.conditions().hasPacked();
     }
 
-    /** @return false if this Kafka cannot work with packed entries */
+    /**
+     * Notes that the disks have held packed entries. Returns false if this Kafka version cannot use
+     * them.
+     */
     public boolean foundPacked() {
         if (!hasPacked() && canPack.getAsBoolean()) {
             planner.foundPacked();
@@ -80,8 +94,9 @@ public final class Disks {
     }
 
     /**
-     * Kafka begins to load the log in this directory. After a crash, a flood may be in its open
-     * segment alone, so no packed file would tell of it.
+     * Prepares for Kafka's load of the log in this directory. It looks for the flag file, because
+     * after a crash a flood may be in the active segment alone, and have no packed file yet. It
+     * also protects the packed files of an interrupted segment swap.
      */
     public void willLoad(Path directory) {
         if (!hasPacked() && Files.exists(directory.resolveSibling(FLAG_FILE))) {
@@ -97,7 +112,10 @@ public final class Disks {
         }
     }
 
-    /** Entries are packed. All disks get the marker, because any of them may load first. */
+    /**
+     * Creates the flag file on each disk that lacks it. All disks get one, because any of them may
+     * load first.
+     */
     void setPackedFlag() {
         for (TrackedLog log : logs.all()) {
             String disk = log.state().disk();
@@ -114,7 +132,7 @@ public final class Disks {
                 directory.force(true);
             }
         } catch (FileAlreadyExistsException e) {
-            // An earlier run has packed, too.
+            // An earlier run has created the file.
         } catch (IOException e) {
             flagged.remove(disk);
             warn(
@@ -124,7 +142,10 @@ public final class Disks {
         }
     }
 
-    /** The thread that has loaded a log calls it. */
+    /**
+     * Finds the packed files of a log that has just been loaded, and schedules their cleaning. The
+     * thread that has loaded the log calls it.
+     */
     public void opened(TrackedLog log) {
         try {
             if (log.folder().findFiles()) {
@@ -136,7 +157,10 @@ public final class Disks {
         }
     }
 
-    /** Kafka is about to sync a log, and then to move its recovery point to the offset. */
+    /**
+     * Syncs a log's packed files. Call it before Kafka flushes the log and moves its recovery point
+     * to this offset.
+     */
     public void flush(TrackedLog log, long offset) {
         try {
             if (log.isOpen() && log.folder().sync(offset)) {
@@ -151,16 +175,22 @@ public final class Disks {
         }
     }
 
-    /** Kafka has deleted a snapshot, or let entries expire. */
+    /**
+     * Schedules the cleaning of a log's packed files on the file thread. Call it when Kafka has
+     * deleted a snapshot or expired entries.
+     */
     public void cleanLater(TrackedLog log) {
         if (log.isOpen() && log.folder().mayHaveFiles() && waiting.add(log)) {
             inBackground(() -> cleanNow(log));
         }
     }
 
-    /** Only for the background, or for the thread that loads the log. */
+    /**
+     * Cleans a log's packed files. Only the file thread may call it, or the thread that loads the
+     * log.
+     */
     void cleanNow(TrackedLog log) {
-        // Before the round, so that a change during it asks for a further one.
+        // Remove the log first, so that a change during the cleaning schedules another one.
         waiting.remove(log);
         try {
             PackedFileCleaner.run(

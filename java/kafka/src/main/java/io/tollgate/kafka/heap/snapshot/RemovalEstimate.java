@@ -11,16 +11,26 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells what a clean stop and a start without the agent would forget: for how long the youngest of
- * those producers has been idle. In doubt it says less.
+ * Estimates what removing the agent would cost. After a clean shutdown, a broker without the agent
+ * loads only the entries that fit into Kafka's own snapshots, and loses the others.
+ *
+ * <p>The estimate is the shortest idle time among those lost entries. In doubt, it is too short.
+ * JMX shows it as {@code RemovalIdleSeconds}.
  */
 public final class RemovalEstimate {
     public static final long FORGETS_NOBODY = -1;
 
-    /** An estimate walks a log's unpacked entries with its lock, so a large log gets fewer. */
+    /**
+     * The number of unpacked entries that add one millisecond to the pause between two estimates
+     * for a log. An estimate visits those entries under the log's lock, so a large log gets fewer
+     * estimates.
+     */
     private static final int ENTRIES_PER_PAUSE_MS = 10;
 
-    /** Its idle time does not grow, because a leak may push out younger entries meanwhile. */
+    /**
+     * The estimate for one log, and the time when it is due again. Its idle time does not grow
+     * meanwhile, because a leak may push younger entries out of the snapshot.
+     */
     private record Estimate(long idleMs, long dueMs) {}
 
     private final Planner planner;
@@ -28,10 +38,15 @@ public final class RemovalEstimate {
     private final SnapshotShares shares;
     private final Snapshots snapshots;
 
-    /** Only for the thread that ticks. */
+    /**
+     * The latest estimate for each log that would lose entries. Only the background thread uses it.
+     */
     private Map<TrackedLog, Estimate> estimates = Map.of();
 
-    /** 0 until an estimate has been made since the state outgrew the budget. */
+    /**
+     * The shortest idle time of all logs in milliseconds, or {@link #FORGETS_NOBODY}. It is 0 until
+     * the first estimate after producer state has outgrown the budget.
+     */
     private volatile long idleMs;
 
     public RemovalEstimate(Planner planner, TrackedLogs logs, SnapshotShares shares, Snapshots snapshots) {
@@ -41,7 +56,7 @@ public final class RemovalEstimate {
         this.snapshots = snapshots;
     }
 
-    /** Call it after the logs' idle clocks have got a mark. */
+    /** Renews the estimates that are due. Call it after the logs' idle clocks have advanced. */
     public void update(long nowMs) {
         Map<TrackedLog, Estimate> next = new HashMap<>();
         long minMs = Long.MAX_VALUE;
@@ -78,7 +93,7 @@ public final class RemovalEstimate {
         if (snapshots.keepsAll()) {
             return FORGETS_NOBODY;
         }
-        // Without a budget, no clock runs.
+        // The idle clocks stand still while the budget is off.
         return planner.policy().isOn() ? idleMs : 0;
     }
 }

@@ -4,28 +4,33 @@ import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.Packer;
+import io.tollgate.kafka.jvm.GuardedBy;
 import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The heap that threads take while they read snapshots, and that the {@link Usage} does not show.
- * Kafka loads logs in many threads, and they must share one budget.
- *
- * <p>Bounded: one item for each thread that reads. It takes no log's lock.
+ * Reserves the heap that threads take while they read producer snapshots, and that {@link Usage}
+ * does not show. Kafka loads logs in many threads, and all of them must share one budget.
  *
  * <p>Threads that replay a log ignore these reservations, so loads can briefly take two budgets.
+ *
+ * <p>Bounded: one item for each thread that reads. This class takes no log's lock.
  */
 final class Reservations {
-    /** The first thread may always take this part of the budget to sort a snapshot. */
+    /** The divisor of the budget that gives the smallest sort buffer of the first thread. */
     private static final int MIN_BUFFER_DIVISOR = 16;
 
     private final Usage usage;
     private final Packer packer;
 
-    // Guarded by this:
-    /** The entries of each snapshot that Kafka reads. It reads them all before it adds one. */
+    /**
+     * The number of entries in each snapshot that Kafka's own code is reading. Kafka reads them all
+     * before it adds any to the log.
+     */
+    @GuardedBy("this")
     private final Map<TrackedLog, Long> readByKafka = new HashMap<>();
-    /** The bytes with which the agent sorts each snapshot that it reads. */
+    /** The size in bytes of the sort buffer for each snapshot that the agent is reading. */
+    @GuardedBy("this")
     private final Map<TrackedLog, Long> buffers = new HashMap<>();
 
     Reservations(Usage usage, Packer packer) {
@@ -36,7 +41,7 @@ final class Reservations {
     /**
      * Reserves the heap that Kafka's own code needs to read a snapshot with this many entries.
      *
-     * @return false if they do not fit. The agent then has to read the snapshot, and pack it
+     * @return false if the entries do not fit. The agent must then read the snapshot, and pack it
      */
     synchronized boolean reserveForKafka(TrackedLog log, long entries) {
         if (packer.isTooMuchAtOnce(log, reservedBytes() + entries * Limits.ENTRY_BYTES)) {
@@ -67,8 +72,9 @@ final class Reservations {
     }
 
     /**
-     * Entries that Kafka has added are in the usage already. Call this before you read the usage,
-     * so that an entry that is added in between counts twice rather than not at all.
+     * Returns the reserved bytes, without the entries that Kafka has already added to the usage.
+     * Call this before reading the usage, so that an entry that is added in between counts twice
+     * rather than not at all.
      */
     private long reservedBytes() {
         long entries = readByKafka.entrySet().stream()

@@ -14,11 +14,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Loads the {@link SavedClock} of each log, and saves it in the background. After a crash, Kafka
- * replays a log and so brings back the entries that were forgotten. Only the saved clock tells that
- * they are idle.
+ * Loads and saves the idle times of each log's entries ({@link SavedClock}). After a crash, Kafka
+ * replays a log, and so brings evicted entries back. Only the saved clock tells that they are idle.
  *
- * <p>No error of a disk gets past this class. Bounded: one waiting task for all logs.
+ * <p>No disk error gets past this class. Bounded: one waiting task for all logs.
  */
 public final class SavedClocks {
     private final Jvm jvm;
@@ -47,12 +46,12 @@ public final class SavedClocks {
                         + " Further such errors are not logged");
             }
         } catch (RuntimeException e) {
-            // The log must get its map all the same.
+            // The log must still get its map of entries.
             faults.accept(e);
         }
     }
 
-    /** Lets the background thread save the clocks that have changed. */
+    /** Schedules a save of the clocks that have changed, on the thread {@code tollgate-files}. */
     public void tick() {
         boolean isAnyDue = logs.open().stream().anyMatch(log -> log.savedClock().isDue());
         if (isAnyDue && isTaskWaiting.compareAndSet(false, true)) {
@@ -77,7 +76,7 @@ public final class SavedClocks {
             if (clock.isExpired(jvm.wallMs(), log.state().expirationMs())) {
                 clock.delete();
             } else if (file.toFile().length() > 0) {
-                // The file has its space already.
+                // A save overwrites the file in place, so it needs no claim on disk space.
                 clock.save();
             } else {
                 Closeable claim = space.claim(file.getParent(), DiskSpace.BLOCK_BYTES);

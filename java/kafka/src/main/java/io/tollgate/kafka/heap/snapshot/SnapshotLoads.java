@@ -21,17 +21,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Loads the snapshots that are split or too large for Kafka's own code, in each mode. Kafka calls
- * it with the log's lock, unless it is still loading the log.
+ * Loads the producer snapshots that Kafka's own code cannot load, in every mode: those that are too
+ * large for the heap, and split ones. A <i>split</i> snapshot has some entries in Kafka's file, and
+ * the others in a <i>packed file</i> of the agent. The caller holds the log's lock, unless the log
+ * is still loading.
  *
- * <p>Kafka's intact snapshot always loads, also without its packed file. A replay from an older one
- * is no way to get those entries back: it can reopen a transaction whose marker was compacted away.
+ * <p>An intact snapshot of Kafka always loads, even without its packed file. Replaying from an
+ * older snapshot is no way to get those entries back: that can reopen a transaction whose marker
+ * was compacted away. Nor may Kafka delete such a snapshot, because tiered storage needs one for
+ * each segment.
  *
- * <p>Nor may Kafka drop such a snapshot, because tiered storage needs one for each segment.
+ * <p>Entries are added to the log in small <i>parts</i>, so that eviction can keep up with the
+ * load.
  */
 public final class SnapshotLoads {
     /**
-     * So many entries are packed at once. More would change too many blocks if their IDs scatter.
+     * The most single entries in one part. A larger part would rewrite too many blocks of packed
+     * entries at once if its producer IDs are scattered.
      */
     private static final int ENTRIES_IN_PART = 4_096;
 
@@ -46,10 +52,17 @@ public final class SnapshotLoads {
     private final OldProducers oldProducers;
     private final Runnable afterPart;
     private final Reservations reservations;
-    /** A recovery may load one snapshot several times in a row, and loses its entries only once. */
+    /**
+     * The latest snapshot whose packed entries this thread has reported as lost during startup. A
+     * recovery may load one snapshot several times in a row, and the loss must count only once.
+     */
     private final ThreadLocal<SplitSnapshot> lostAtStart = new ThreadLocal<>();
 
-    /** @param afterPart runs each time that a log has got a part of a snapshot */
+    /**
+     * Creates the JVM's one instance.
+     *
+     * @param afterPart runs each time that a part of a snapshot was added to a log
+     */
     public SnapshotLoads(
             TrackedLogs logs,
             Usage usage,
@@ -70,12 +83,19 @@ public final class SnapshotLoads {
         this.reservations = new Reservations(usage, packer);
     }
 
-    /** @param nowMs entries that have expired by then are left out */
+    /**
+     * Begins Kafka's search for a snapshot of this log that loads.
+     *
+     * @param nowMs the time by which entries count as expired, and are left out
+     */
     public Search begin(TrackedLog log, long nowMs) {
         return new Search(log, nowMs);
     }
 
-    /** Kafka tries a log's snapshots, the latest first, until one of them loads. */
+    /**
+     * One search for a usable snapshot. Kafka tries a log's snapshots, the latest first, until one
+     * of them loads.
+     */
     public final class Search {
         private final TrackedLog log;
         private final long nowMs;
@@ -86,16 +106,17 @@ public final class SnapshotLoads {
         }
 
         /**
-         * Loads a snapshot into the log's empty map, as packed entries. If it throws, the map is
-         * empty.
+         * Loads a snapshot into the log's empty map, as packed entries. After an exception, the map
+         * is empty again.
          *
-         * @return the entries with an open transaction, which Kafka has to add. Null if Kafka is to
-         *     read the snapshot
+         * @return the entries with an open transaction, which Kafka must add itself. Null if
+         *     Kafka's own code is to read the snapshot
          * @throws DamagedException if Kafka's own file is corrupt
-         * @throws IOException only from Kafka's own file
+         * @throws IOException if Kafka's own file cannot be read. An error in a packed file is only
+         *     logged
          */
         public List<PackedEntry> read(Path file) throws IOException {
-            // Kafka may have failed to read a newer snapshot.
+            // Kafka may have failed to read a newer snapshot, whose reservation is still there.
             reservations.release(log);
             SplitSnapshot snapshot = SplitSnapshot.open(file);
             if (snapshot == null) {
@@ -143,7 +164,10 @@ public final class SnapshotLoads {
             }
         }
 
-        /** Kafka has loaded a snapshot, or found none. */
+        /**
+         * Ends the search, and releases its reserved heap. Call it when Kafka has loaded a
+         * snapshot, or found none.
+         */
         public void end() {
             reservations.release(log);
             ProducerState state = log.state();
@@ -180,7 +204,7 @@ public final class SnapshotLoads {
                 + " sends a batch again, it may be stored twice. The snapshot is that of offset " + snapshot.offset());
     }
 
-    /** Collects entries, and adds them to a log in parts. */
+    /** Collects the entries of a snapshot, and adds them to a log in parts. */
     private final class Load implements Chains.Sink {
         private final TrackedLog log;
         private final long nowMs;
@@ -188,7 +212,10 @@ public final class SnapshotLoads {
         private final List<PackedEntry> open = new ArrayList<>();
         private final List<PackedEntry> part = new ArrayList<>();
         private final List<Block> blocks = new ArrayList<>();
-        /** A newer file has brought an entry for these IDs, which this snapshot does not have. */
+        /**
+         * The producer IDs to remove from the log with the next part. An earlier part has added an
+         * entry for each, which this snapshot replaces by a tombstone or an expired entry.
+         */
         private final List<Long> hidden = new ArrayList<>();
 
         Load(TrackedLog log, long nowMs) {
@@ -217,7 +244,8 @@ public final class SnapshotLoads {
                 hide(entry.producerId());
             } else if (entry.isExpired(nowMs, expirationMs)) {
                 if (log.isLoading()) {
-                    // Its producer may be running, although the time of its record is old.
+                    // The producer may be running although its record timestamp is old, so remember
+                    // it as known.
                     oldProducers.record(log, entry.producerId());
                 }
                 hide(entry.producerId());

@@ -5,6 +5,7 @@ import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.MaxMinFairShare;
 import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.jvm.GuardedBy;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
@@ -12,54 +13,86 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Keeps the latest snapshots of all logs within what a broker without the agent can load. Each log
- * writes its snapshot at a time of its own, so this class keeps an account of what each one holds.
- * After a crash, the logs that load first find no accounts, and may add about one budget too much.
+ * Limits the entries in Kafka's producer snapshots, so that a broker without the agent can load the
+ * latest snapshots of all logs together.
  *
- * <p>Bounded: one account for each log. The limits stay when the budget is switched off,
- * because Kafka writes its last snapshots after that.
+ * <p>Each log gets a <i>grant</i>: the number of entries that its next snapshot may have. A log
+ * with more entries writes a <i>split</i> snapshot, whose other entries are in a file of the agent.
+ * Logs write their snapshots at different times, so this class keeps an <i>account</i> of each
+ * log's latest one. After a crash, the logs that load first find no accounts, and may add about one
+ * budget too much.
+ *
+ * <p>Bounded: one account for each log. The limits stay when the budget is switched off, because
+ * Kafka writes its last snapshots after that.
  */
 public final class SnapshotShares {
-    /** A stop writes a split snapshot anew if it can get this many times its entries. */
+    /**
+     * The factor by which a log's grant must exceed its latest split snapshot before a shutdown
+     * rewrites that snapshot.
+     */
     static final int ENLARGE_FACTOR = 2;
 
     /**
-     * A split snapshot takes at most this part of what is free, so that some is left for others.
+     * The divisor of the free capacity that gives the largest grant for a split snapshot. The rest
+     * is left for other logs.
      */
     private static final int FREE_DIVISOR = 4;
-    /** The same while logs load, of one budget. Nobody knows yet how many will follow. */
+    /**
+     * The divisor of the unused budget that gives the largest new grant while logs load. It is
+     * large, because nobody knows yet how many logs will follow.
+     */
     private static final int FREE_DIVISOR_AT_LOAD = 64;
 
-    /** DescribeProducers shows no more packed entries of a partition. */
+    /** The most packed entries that DescribeProducers lists for one partition. */
     private static final int MAX_LISTED = 10_000;
-    /** All partitions together show this part of what their snapshots may hold. */
+    /**
+     * The divisor of {@link #maxEntriesPerLog} that gives the packed entries that DescribeProducers
+     * lists for a partition. So one response for all partitions stays well within the budget.
+     */
     private static final int LISTED_DIVISOR = 4;
 
-    /** A partition that moves to another disk has a log on each. */
+    /**
+     * The key of an account. It includes the disk, because a partition that moves to another disk
+     * has a log on each.
+     */
     private record Partition(String topic, int number, String disk) {
         static Partition of(ProducerState state) {
             return new Partition(state.topic(), state.partition(), state.disk());
         }
     }
 
-    /** A log's latest snapshot. Kafka would load so many entries from it. */
+    /**
+     * The offset of a log's latest snapshot, and the number of entries that Kafka would load from
+     * it.
+     */
     private record Latest(long offset, long entries) {
         static final Latest NONE = new Latest(-1, 0);
     }
 
-    // Guarded by this:
+    @GuardedBy("this")
     private final Map<Partition, Latest> accounts = new HashMap<>();
+
+    @GuardedBy("this")
     private long totalEntries;
+    /** The most entries that the latest snapshots of all logs may have together. */
+    @GuardedBy("this")
     private long capacity = Long.MAX_VALUE;
+    /** The number of unpacked entries that fit into the budget. */
+    @GuardedBy("this")
     private long budgetEntries = Long.MAX_VALUE;
 
+    @GuardedBy("this")
     private volatile Limits limits;
-    /** The logs with most entries each get so many. */
+    /**
+     * The largest grant for a split snapshot: the fair share of the budget, in entries, for each of
+     * the largest logs.
+     */
     private volatile long maxEntriesPerLog = Long.MAX_VALUE;
 
     /**
-     * The budget counts more for an entry than Kafka needs for one that it has loaded. The
-     * difference is what Kafka takes while it reads the file.
+     * Sets the capacity of all snapshots together to the entries that fit below the refusal
+     * threshold. The agent counts more bytes for an entry than a loaded one takes, which covers
+     * Kafka's memory for reading the file.
      */
     public synchronized void configure(Limits limits) {
         this.limits = limits;
@@ -82,9 +115,9 @@ public final class SnapshotShares {
         return budgetEntries;
     }
 
-    /** Closes the accounts of partitions that have left this broker. */
+    /** Removes the accounts of the partitions that have left this broker. */
     void sweep(Collection<TrackedLog> logs) {
-        // Each log gets an account when it loads.
+        // Each log gets an account when it loads, so equal counts mean that none has left.
         if (accountCount() == logs.size()) {
             return;
         }
@@ -100,15 +133,16 @@ public final class SnapshotShares {
         return accounts.size();
     }
 
-    /** How many packed entries of a partition DescribeProducers shows. */
+    /** Returns the most packed entries that DescribeProducers lists for one partition. */
     public int maxListed() {
         return (int) Math.min(MAX_LISTED, maxEntriesPerLog / LISTED_DIVISOR);
     }
 
     /**
-     * @param isLoading whether this is a start that has to pack. The logs that will follow have
-     *     snapshots, and no account yet
-     * @return how many entries the log's next snapshot may have
+     * Returns how many entries the log's next snapshot may have, and records that in its account.
+     *
+     * @param isLoading whether this is a startup that has to pack. The logs that load later have
+     *     snapshots too, but no account yet
      */
     synchronized long grant(ProducerState state, boolean isLoading) {
         Size size = Size.of(state);
@@ -128,8 +162,9 @@ public final class SnapshotShares {
     }
 
     /**
-     * How many entries the last snapshots get at least if the broker stops now, in whichever order
-     * its logs close. It leaves out the logs whose snapshots will be whole.
+     * Returns the smallest grant that each log would get if the broker shut down now, whatever the
+     * order in which its logs close. It leaves out the logs whose snapshots would have all their
+     * entries.
      *
      * @param maySplitUnpacked whether a log without packed entries may get a split snapshot
      */
@@ -145,7 +180,7 @@ public final class SnapshotShares {
             boolean isWhole = size.packedEntries() == 0 && (!maySplitUnpacked || size.entries() <= free);
             long granted = isWhole ? size.entries() : Math.min(maxEntriesPerLog, free / FREE_DIVISOR);
             Latest latest = latestOf(log.state());
-            // Kafka takes no further snapshot of a log that has had no write.
+            // Kafka takes no new snapshot of a log that has had no write since its latest one.
             if (latest.offset == log.state().endOffset() && granted < size.entries()) {
                 granted = Math.min(granted, Math.max(latest.entries, granted / ENLARGE_FACTOR));
             }
@@ -164,7 +199,7 @@ public final class SnapshotShares {
         return Math.max(wanted, latestOf(log.state()).entries);
     }
 
-    /** Those of the log's latest snapshot. */
+    /** Returns the number of entries in the log's latest snapshot. */
     synchronized long entriesOf(ProducerState state) {
         return latestOf(state).entries;
     }
@@ -173,13 +208,18 @@ public final class SnapshotShares {
         return accounts.getOrDefault(Partition.of(state), Latest.NONE);
     }
 
-    /** Kafka would load so many entries from the log's latest snapshot, which has this offset. */
+    /**
+     * Records the offset of a log's latest snapshot, and how many entries Kafka would load from it.
+     */
     public synchronized void set(ProducerState state, long offset, long entries) {
         totalEntries += entries - latestOf(state).entries;
         accounts.put(Partition.of(state), new Latest(offset, entries));
     }
 
-    /** Kafka skips what has expired, so the snapshot now counts for no more than the log has. */
+    /**
+     * Lowers a log's account to the entries that have not expired, because Kafka skips the others
+     * when it loads the snapshot.
+     */
     public synchronized void expired(ProducerState state, long entriesLeft) {
         Latest latest = latestOf(state);
         set(state, latest.offset, Math.min(entriesLeft, latest.entries));

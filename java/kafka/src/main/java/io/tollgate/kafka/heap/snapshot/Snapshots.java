@@ -21,8 +21,12 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Saves the entries of logs that are too large for Kafka's own code. Kafka calls it with the log's
- * lock, unless it is still loading the log. {@link SnapshotLoads} reads them again.
+ * Writes the producer snapshots of logs that have packed entries, or more entries than a broker
+ * without the agent could load. {@link SnapshotLoads} reads them again.
+ *
+ * <p>Such a snapshot is <i>split</i>: Kafka's file gets as many entries as {@link SnapshotShares}
+ * <i>grants</i>, and a <i>packed file</i> of the agent gets the others. Kafka calls this class with
+ * the log's lock, unless the log is still loading.
  */
 public final class Snapshots {
     private final Jvm jvm;
@@ -32,12 +36,17 @@ public final class Snapshots {
     private final SnapshotShares shares;
     private final Disks disks;
     private final DiskSpace space;
-    /** Loads hold it while they write to a disk that is short of room. */
+    /** The lock that lets only one loading thread at a time write to a nearly full disk. */
     private final Object fullDiskLock = new Object();
 
-    /** Null while a broker runs. Then the logs close one by one, so the usage no longer tells. */
+    /**
+     * The result of {@link #fitsUnpacked} when the last broker began to shut down, or null while a
+     * broker runs. The logs then close one by one, so the usage no longer shows their total.
+     */
     private volatile Boolean fittedAtStop;
-    /** Only for the thread that ticks. */
+    /**
+     * Whether the disks were flagged as having packed entries. Only the background thread uses it.
+     */
     private boolean isFlagged;
 
     public Snapshots(
@@ -57,40 +66,46 @@ public final class Snapshots {
         this.space = space;
     }
 
-    /** A broker runs. */
+    /** Notes that a broker is running, so that the current usage decides about splitting again. */
     public void resume() {
         fittedAtStop = null;
     }
 
-    /** The last broker's guard has stopped. */
+    /**
+     * Notes that the last broker begins to shut down, and remembers whether its state fitted into
+     * the budget.
+     */
     public void stop() {
         fittedAtStop = fitsUnpacked();
     }
 
-    /** Whether the log has packed entries, or can get some before the settings change. */
+    /** Whether the log has packed entries, or the current mode may pack some. */
     public boolean mayBePacked(TrackedLog log) {
         return planner.policy().allows(Capability.PACK)
                 || !log.state().producers().packed().isEmpty();
     }
 
-    /** Whether nothing is packed, and a broker without the agent could load all state. */
+    /** Whether no entry is packed, and a broker without the agent could load all producer state. */
     private boolean fitsUnpacked() {
         Boolean atStop = fittedAtStop;
         return atStop != null ? atStop : usage.isBelowBudget(shares.limits());
     }
 
-    /** Whether each snapshot that is taken now has all entries of its log. */
+    /** Whether each snapshot that is taken now has all entries of its log in Kafka's own file. */
     boolean keepsAll() {
         return usage.packedEntries() == 0 && !maySplitUnpacked(Phase.RUNNING);
     }
 
-    /** Whether a log without packed entries may get a split snapshot. */
+    /**
+     * Whether a log without packed entries may get a split snapshot, because all logs together are
+     * too large.
+     */
     boolean maySplitUnpacked(Phase phase) {
         return planner.latest(phase).policy().allows(Capability.PACK) && !fitsUnpacked();
     }
 
     public void tick(Policy policy) {
-        // Below the budget each snapshot is whole, so there is nothing to share.
+        // Below the budget no snapshot is split, so the logs need no fair shares.
         shares.update(usage.isBelowBudget(policy.limits()) ? List.of() : logs.all());
         if (!isFlagged) {
             flagDisks();
@@ -109,16 +124,19 @@ public final class Snapshots {
         }
     }
 
-    /** See {@link SnapshotShares#maxListed}. */
+    /** Returns the most packed entries that DescribeProducers lists for one partition. */
     public int maxListed() {
         return shares.maxListed();
     }
 
     /**
-     * @param sync if false, {@link Disks#flush} has to follow
+     * Writes a log's snapshot, unless Kafka's own code can do that.
+     *
+     * @param sync whether to sync the files now. If false, {@link Disks#flush} must follow
      * @return false if Kafka is to write the snapshot
-     * @throws IOException only if not even Kafka's part of a split snapshot can be written. Kafka
-     *     takes it for its own: it fails the log's directory, or in a recovery it empties a segment
+     * @throws IOException only if not even Kafka's file of a split snapshot can be written. Kafka
+     *     treats that as its own error: it fails the log directory, or in a recovery it empties a
+     *     segment
      */
     public boolean write(TrackedLog log, Path file, boolean sync) throws IOException {
         ProducerState state = log.state();
@@ -134,10 +152,10 @@ public final class Snapshots {
                 disks.cleanLater(log);
             }
         } else if (stage != Stage.LOADING) {
-            // Nobody will flush a log that is closed.
+            // Sync now, because nobody will flush a closed log.
             writeSplit(log, new PackedFolder(state::directory), file, maxEntries, true);
         } else if (space.isShort(file.getParent())) {
-            // Each load gives its room back, so one after the other they may all find enough.
+            // Each load frees its old files, so one after the other they may all find enough space.
             synchronized (fullDiskLock) {
                 writeInLoad(log, file, maxEntries);
             }
@@ -148,8 +166,9 @@ public final class Snapshots {
     }
 
     /**
-     * A recovery deletes the snapshots after its recovery point, and writes one for each segment.
-     * The log is not open yet, so this thread has to keep the files small.
+     * Writes a snapshot of a log that is loading, and deletes the packed files that are no longer
+     * needed. A recovery writes a snapshot for each segment. The log is not open yet, so no other
+     * thread keeps its files small.
      */
     private void writeInLoad(TrackedLog log, Path file, long maxEntries) throws IOException {
         disks.cleanNow(log);
@@ -162,7 +181,7 @@ public final class Snapshots {
         ImmutableEntries entries = log.state().producers().freeze();
         Selection selection = new Selection(entries, maxEntries);
         if (selection.leftOut() == 0) {
-            // It is the very file that Kafka would write.
+            // All entries fit, so this is the very file that Kafka would write.
             folder.write(file, selection, 0, sync);
             return;
         }
@@ -176,7 +195,10 @@ public final class Snapshots {
         }
     }
 
-    /** At startup and shutdown, the snapshots of all other logs follow, and need the headroom. */
+    /**
+     * Reserves disk space for a snapshot's files. At startup and shutdown it leaves more space
+     * free, because the snapshots of all other logs follow.
+     */
     private Closeable claim(TrackedLog log, Path file, long bytes, ImmutableEntries entries) throws IOException {
         return log.isOpen()
                 ? space.claimAtRoll(file.getParent(), bytes, SplitSnapshot.bytesFor(entries.count()))
@@ -184,8 +206,9 @@ public final class Snapshots {
     }
 
     /**
-     * On a broker that packs, a recovery's snapshots may be larger than those that it has deleted.
-     * If the disk has no room for that, it is better to forget entries than to lose the segments.
+     * Returns how many entries the snapshot of a loading log may have. On a broker that packs, a
+     * recovery's snapshots may be larger than those that it has deleted. If they do not fit on the
+     * disk, it is better to lose entries than segments.
      */
     private long grantInLoad(TrackedLog log) {
         long granted = grant(log.state(), Phase.LOADING);
@@ -225,9 +248,12 @@ public final class Snapshots {
     }
 
     /**
-     * Kafka is about to close a log, and takes no further snapshot unless it has had a write. Its
-     * latest one may have got little room, in a flood or at a start. A start without the agent
-     * would then forget more than it must.
+     * Rewrites a log's latest snapshot with more entries in Kafka's file, if the log can now get a
+     * much larger grant. Call it before Kafka closes the log.
+     *
+     * <p>Kafka takes no new snapshot of a log without new writes. The latest one may have had a
+     * small grant, in a flood or at startup. A broker without the agent would then lose more
+     * entries than it must.
      */
     public void closing(TrackedLog log) {
         if (!log.isOpen() || !log.folder().mayHaveFiles()) {
