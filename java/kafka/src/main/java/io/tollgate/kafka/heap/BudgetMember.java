@@ -15,19 +15,22 @@ import io.tollgate.kafka.report.Context;
 import java.util.function.UnaryOperator;
 
 /**
- * One broker's place in the JVM's {@link HeapBudget}, from its start to its stop. It passes the
- * broker's settings on, and shows the budget in the broker's JMX.
+ * One broker's membership in the JVM's {@link HeapBudget}, from its startup to its shutdown. It
+ * passes the broker's settings to the budget, and publishes the budget's JMX attributes.
  */
 public final class BudgetMember implements AutoCloseable {
     private final HeapBudget budget;
-    /** Null if this Kafka lacks what the budget needs. */
+    /** The broker, or null if its Kafka version does not support the heap budget. */
     private final GuardedBroker broker;
 
     private final HeapGuard guard;
 
     /**
-     * @param adapter null if this Kafka lacks what the budget needs; everything passes then
-     * @param newIds says how many new producer IDs a user has brought, for the log
+     * Registers the JMX attributes. The broker joins the budget only in {@link #start}.
+     *
+     * @param adapter the access to the broker, or null if its Kafka version does not support the
+     *     heap budget. All requests then pass
+     * @param newIds describes how many new producer IDs a user has created, for log messages
      */
     public BudgetMember(Context context, HeapBudget budget, HeapAdapter adapter, UnaryOperator<String> newIds) {
         this.budget = budget;
@@ -68,12 +71,15 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("ExpiredClientSensors", budget.sensors::expired);
     }
 
-    /** Without a budget, nobody keeps the counts up to date. */
+    /**
+     * Returns the current usage for JMX. It is all zeros while the budget is off, because nothing
+     * updates the counts then.
+     */
     private UsageSnapshot snapshot() {
         return (budget.planner.policy().isOn() ? budget.usage : new Usage()).snapshot();
     }
 
-    /** For the broker's requests. */
+    /** Returns the guard that this broker's requests ask before they add producer state. */
     public HeapGuard guard() {
         return guard;
     }
@@ -115,7 +121,7 @@ public final class BudgetMember implements AutoCloseable {
         }
     }
 
-    /** Internal errors outside of requests. */
+    /** Returns the number of the budget's internal errors, without those in request handlers. */
     public long faults() {
         return budget.faults.count();
     }

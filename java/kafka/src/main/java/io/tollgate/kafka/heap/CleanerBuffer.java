@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.KafkaLimits;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
@@ -12,43 +13,59 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Takes the log cleaner's buffers while a flood loads, and hands them to the cleaner. Kafka would
- * ask for them afterwards, each in one piece. By then a small heap may have no such piece left,
- * although most of it is free, because G1 does not move large objects.
+ * Allocates the log cleaner's deduplication buffers early, while a flood of entries loads, and
+ * later hands them to the cleaner.
  *
- * <p>It takes nothing while the state would fit into the heap budget unpacked. A recovery of large
- * messages needs that room, and has it on a stock broker.
+ * <p>Kafka allocates them after the logs have loaded, each in one piece. By then a small heap may
+ * have no such piece left although most of it is free, because G1 does not move large objects.
  *
- * <p>The references are soft. So a load that needs the room gets it, and a buffer that no cleaner
- * takes does not stay. But G1 also clears them when garbage fills the heap. So during startup the
- * buffers have strong references too, if the heap budget fits beside them.
+ * <p>Nothing is allocated while producer state would fit into the heap budget unpacked. The
+ * recovery of a log with large messages needs that memory, and has it on a stock broker.
+ *
+ * <p>The references are soft. So a load that needs the memory gets it, and a buffer that no cleaner
+ * takes does not stay. But G1 also clears soft references when garbage fills the heap. So during
+ * startup the buffers are <i>pinned</i> by strong references too, if the budget fits beside them.
  */
 public final class CleanerBuffer {
     private final Jvm jvm;
     private final Supplier<Policy> policyInForce;
     private final LongSupplier stockBytes;
 
-    // Guarded by this:
+    @GuardedBy("this")
     private final Deque<Reference<ByteBuffer>> held = new ArrayDeque<>();
-    /** Strong references to the same buffers, or none. */
+    /** Strong references to the allocated buffers. Empty if they are not pinned. */
+    @GuardedBy("this")
     private final Deque<ByteBuffer> pinned = new ArrayDeque<>();
 
+    @GuardedBy("this")
     private boolean isExpected;
+    /** Whether the time to allocate buffers is over. */
+    @GuardedBy("this")
     private boolean isSettled;
 
-    /** @param stockBytes what the producer state would take if nothing were packed */
+    /**
+     * Creates an instance that has no buffers yet.
+     *
+     * @param stockBytes returns the bytes that producer state would take if nothing were packed
+     */
     CleanerBuffer(Jvm jvm, Supplier<Policy> policyInForce, LongSupplier stockBytes) {
         this.jvm = jvm;
         this.policyInForce = policyInForce;
         this.stockBytes = stockBytes;
     }
 
-    /** The cleaner of this Kafka will call {@link #take}. */
+    /**
+     * Notes that this Kafka version's cleaner is hooked, and will call {@link #take}. Without that,
+     * no buffer is allocated.
+     */
     public synchronized void expectCleaner() {
         isExpected = true;
     }
 
-    /** A log that is loading has got further entries. */
+    /**
+     * Allocates the buffers once the loaded entries would exceed the budget unpacked. Call it
+     * whenever a loading log has gained entries.
+     */
     synchronized void hold() {
         Policy policy = policyInForce.get();
         boolean mayHold = isExpected && !isSettled && policy.allows(Capability.PACK);
@@ -66,11 +83,14 @@ public final class CleanerBuffer {
                 }
             }
         }
-        // The collector drops a soft reference that nobody has used for a while.
+        // Touch each buffer, because the collector clears a soft reference that is not used.
         held.forEach(Reference::get);
     }
 
-    /** @return null if the cleaner has to allocate its buffer itself */
+    /**
+     * Hands one buffer of this size to the cleaner. Returns null if there is none, and the cleaner
+     * must allocate its own.
+     */
     public synchronized ByteBuffer take(int bytes) {
         isSettled = true;
         ByteBuffer buffer = held.isEmpty() ? null : held.remove().get();
@@ -83,7 +103,10 @@ public final class CleanerBuffer {
         return buffer;
     }
 
-    /** The broker has started, so the collector may have any buffer that no cleaner has taken. */
+    /**
+     * Drops the strong references after startup, so that the collector may free any buffer that no
+     * cleaner has taken.
+     */
     synchronized void unpin() {
         pinned.clear();
     }

@@ -4,11 +4,12 @@ import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 
 /**
- * Lets tests on real brokers pack entries without a flood. It overrides the plan and the time of
- * the next tick, and changes neither unless its system property is set.
+ * Lets tests on real brokers pack entries without a flood. If its system property is set, it
+ * overrides the limit on unpacked entries, and runs the background thread more often. Otherwise it
+ * changes nothing.
  */
 final class ForcedPacking {
-    /** Null, or the bytes that stay unpacked whatever the budget. */
+    /** The bytes of entries that may stay unpacked, whatever the budget. Null outside tests. */
     private static final Long UNPACKED_BYTES = Long.getLong("tollgate.test.unpacked.bytes");
 
     private static final long TICK_MS = 20;

@@ -4,11 +4,15 @@ import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Lasting;
 import java.util.function.Supplier;
 
-/** Says once that the heap stays nearly full of something that the agent does not bound. */
+/** Warns that the heap stays nearly full of something other than producer state. */
 final class FullHeapLog {
     private final Lasting full = new Lasting();
 
-    /** For one thread, each time that it finds the heap so. */
+    /**
+     * Logs the warning, unless the heap was also found full within the last hour.
+     *
+     * @param diagnostics describes what the heap holds
+     */
     void report(Supplier<String> diagnostics, long nowMs) {
         if (full.isNews(nowMs)) {
             AgentLog.warn("Tollgate cannot free this heap: " + diagnostics.get()

@@ -26,6 +26,7 @@ import io.tollgate.kafka.heap.steps.Refuser;
 import io.tollgate.kafka.heap.steps.Sensors;
 import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.heap.steps.StepReporter;
+import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.jvm.Ticker;
 import io.tollgate.kafka.log.Faults;
@@ -33,12 +34,15 @@ import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.BooleanSupplier;
 
 /**
- * The budget of one JVM's heap. It puts the parts together, and runs its thread from the first
- * broker's settings until the last broker has left. So it leaves tools alone. It has no rule of its
- * own, and no part knows it.
+ * The root object of the heap budget, of which each JVM has one. It creates and connects the
+ * components, and has no rule of its own. No component refers back to it.
+ *
+ * <p>It runs the <i>background thread</i> ({@code tollgate-heap}), which counts, packs and evicts.
+ * That thread runs from the first broker's startup to the last broker's shutdown. So Kafka's
+ * command line tools, which may load the agent too, get no thread.
  */
 public final class HeapBudget {
-    // For BudgetMember and for tests:
+    // These fields are package-private for BudgetMember and for tests.
     final Jvm jvm;
     final Faults faults = new Faults();
     final Usage usage = new Usage();
@@ -65,11 +69,15 @@ public final class HeapBudget {
     private final SnapshotLoads loads;
     private final CleanerBuffer cleanerBuffer;
 
+    @GuardedBy("this")
     private volatile Ticker ticker;
 
     /**
-     * @param oldProducers is shown the logs, and each entry that is added or forgotten
-     * @param canPack whether all hooks that packing needs fit this Kafka
+     * Creates a budget that is off until {@link #configure} is called.
+     *
+     * @param oldProducers remembers which producers this broker has seen. It is told of each log,
+     *     and of each entry that is added or evicted
+     * @param canPack whether this Kafka version supports all hooks that packing needs
      */
     public HeapBudget(Jvm jvm, Parts parts, OldProducers oldProducers, BooleanSupplier canPack) {
         this.jvm = jvm;
@@ -128,15 +136,18 @@ public final class HeapBudget {
         configured(Settings.DEFAULTS);
     }
 
-    /** If a JVM has several brokers, the settings that came last hold for all. */
+    /**
+     * Applies a broker's settings. If a JVM has several brokers, the latest settings hold for all.
+     */
     public synchronized void configure(Settings settings) {
         planner.guard(settings);
         configured(settings);
     }
 
     /**
-     * Call it for a broker that runs without the budget. Unless another broker uses the budget, it
-     * then acts only in loads, and only if the disks have held packed entries.
+     * Applies the settings of a broker that runs without the budget. Unless another broker uses the
+     * budget, the agent then acts only while logs load, and only if their disks have held packed
+     * entries.
      */
     public synchronized void standBy(Settings settings) {
         if (brokers.isEmpty()) {
@@ -159,7 +170,7 @@ public final class HeapBudget {
         }
     }
 
-    /** The clocks and threads of this budget, for the guards that use it. */
+    /** Returns the clocks and threads of this budget, which the request guards use too. */
     public Jvm jvm() {
         return jvm;
     }
@@ -182,7 +193,10 @@ public final class HeapBudget {
         }
     }
 
-    /** The policy stays, because Kafka writes its last snapshots after this. */
+    /**
+     * Stops the background thread. The limits stay in force, because Kafka writes its last producer
+     * snapshots afterwards.
+     */
     synchronized void stop() {
         snapshots.stop();
         stopThread();
@@ -202,9 +216,12 @@ public final class HeapBudget {
         }
     }
 
-    // What the hooks call:
+    // The hooks in Kafka's classes call the methods below.
 
-    /** Whether packing is known to work on this Kafka. Only then does it hear of entries. */
+    /**
+     * Whether packing is known to work on this Kafka version. If not, the hooks report no entries
+     * to the budget.
+     */
     public boolean isPackingCompatible() {
         return planner.conditions().fits();
     }
@@ -229,12 +246,12 @@ public final class HeapBudget {
         return cleanerBuffer;
     }
 
-    /** Counts a failure of a call from Kafka. */
+    /** Counts an internal error that a hook has caught. */
     public void addFault(Throwable cause) {
         faults.add(cause);
     }
 
-    /** For the line at the broker's start. */
+    /** Returns the size of the budget as text, for the log message at the broker's startup. */
     @Override
     public String toString() {
         Policy policy = planner.policy();

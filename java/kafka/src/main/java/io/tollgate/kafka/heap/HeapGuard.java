@@ -16,22 +16,28 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Where one broker's requests ask for room in the heap. The {@link Refuser} decides, and this class
- * turns its answer into a throttle time. A known producer asks only while open transactions
- * are limited.
+ * The entry point where one broker's requests ask whether they may add producer state. {@link
+ * Refuser} decides, and this class turns its answer into a throttle time.
+ *
+ * <p>A new producer always asks. A known producer asks only for <i>openings</i>, and only while
+ * open transactions are rate-limited. An opening is a partition in which a producer begins a
+ * transaction. Admitted state is <i>charged</i> to the client's user and IP address, so that the
+ * clients that add most are refused first.
  */
 public final class HeapGuard {
-    /** Turns may come much faster. But a client that has few retries would use them up. */
+    /**
+     * The minimum throttle time. The rate limit may allow a much earlier retry, but a client with
+     * few retries would then use them up.
+     */
     private static final long MIN_WAIT_MS = 1_000;
 
     private final Planner planner;
     private final Coordinators coordinators;
     private final Refuser refuser;
-    /** Null if this Kafka lacks what the budget needs. */
+    /** The access to the broker, or null if its Kafka version does not support the heap budget. */
     private final HeapAdapter adapter;
 
     private final long maxThrottleMs;
-    /** With those that the mode lets pass. */
     private final AtomicLong refusalsDecided = new AtomicLong();
 
     private final AtomicLong refusalsSent = new AtomicLong();
@@ -44,23 +50,30 @@ public final class HeapGuard {
         this.maxThrottleMs = maxThrottleMs;
     }
 
-    /** @param source the number of the client's address, as in the quota */
+    /**
+     * Returns the description of a request's client that the other methods of this class take.
+     *
+     * @param source the number that identifies the client's IP address
+     */
     public Requester requester(Object request, String user, Client client, long source, boolean isTransactional) {
         int sensorBytes = adapter == null ? 0 : adapter.sensors().bytesAddedBy(request);
         return new Requester(user, client, source, isTransactional, sensorBytes);
     }
 
     /**
-     * Asks for room for a new producer's entries. Counts a refusal.
+     * Asks whether a new producer may add this many entries, and counts a refusal.
      *
-     * @return 0 if the producer may pass; otherwise how long its client has to wait, in
-     *     milliseconds
+     * @return 0 if the producer may pass, and otherwise the throttle time in milliseconds
      */
     public int waitMs(Requester requester, int entries, long nowMs) {
         return throttleMs(refuser.waitMs(requester, entries, nowMs));
     }
 
-    /** The same for a new transactional ID. */
+    /**
+     * Asks whether a client may create a new transactional ID, and counts a refusal.
+     *
+     * @return 0 if the request may pass, and otherwise the throttle time in milliseconds
+     */
     public int waitMsForTransactionalId(Requester requester, String id, long nowMs) {
         return throttleMs(refuser.waitMsForTransactionalId(requester, bytesOf(id), nowMs));
     }
@@ -69,26 +82,38 @@ public final class HeapGuard {
         return ObjectSizes.HERE.transactionalId() + ObjectSizes.ofText(transactionalId);
     }
 
-    /** Whether known producers need room to open a transaction, too. It allocates nothing. */
+    /**
+     * Whether known producers must ask before they begin a transaction in a partition, too. This
+     * method allocates nothing.
+     */
     public boolean limitsOpenings() {
         return refuser.limitsOpenings();
     }
 
     /**
-     * Asks for room for transactions in further partitions of this broker, and takes it.
+     * Asks whether producers may begin transactions in these partitions of this broker, and charges
+     * them if so.
      *
-     * @return as {@link #waitMs}
+     * @return 0 if the request may pass, and otherwise the throttle time in milliseconds
      */
     public int openInLogs(Requester requester, List<Opening> openings, long nowMs) {
         return throttleMs(refuser.openInLogs(requester, openings, nowMs));
     }
 
-    /** The same for partitions that a client adds to its transaction at this coordinator. */
+    /**
+     * Asks whether producers may add these partitions to their transactions at this coordinator,
+     * and charges them if so.
+     *
+     * @return 0 if the request may pass, and otherwise the throttle time in milliseconds
+     */
     public int openInCoordinator(Requester requester, List<Opening> openings, long nowMs) {
         return throttleMs(refuser.openInCoordinator(requester, openings, nowMs));
     }
 
-    /** The modes pack and observe count a refusal, and let the request pass. */
+    /**
+     * Turns a wait into a throttle time in milliseconds, and counts the refusal. The modes pack and
+     * observe count it too, but return 0, so the request passes.
+     */
     private int throttleMs(long waitMs) {
         if (waitMs == 0) {
             return 0;
@@ -102,9 +127,10 @@ public final class HeapGuard {
     }
 
     /**
-     * A producer passes. Its user and source answer for the entries that it adds from now on.
+     * Admits a new producer. From now on, the entries that it adds are charged to its user and IP
+     * address.
      *
-     * @param entries those that its request would add
+     * @param entries the number of entries that its current request adds
      */
     public void admit(Requester requester, long producerId, int entries, long nowMs) {
         refuser.admit(requester, producerId, entries, nowMs);
@@ -118,7 +144,10 @@ public final class HeapGuard {
         }
     }
 
-    /** A request has passed that may add so many partitions to transactions at this coordinator. */
+    /**
+     * Notes that an admitted request may add this many partitions to transactions at this
+     * coordinator.
+     */
     public void expectPartitions(int count) {
         Plan plan = planner.latest();
         if (plan.policy().isOn()) {
@@ -126,7 +155,7 @@ public final class HeapGuard {
         }
     }
 
-    /** The gauge as a warning gives it. */
+    /** Returns how close producer state is to its limit, as a phrase for a warning. */
     public String describeGauge() {
         return StepMessages.gauge(Gauge.of(planner.latest()).percent());
     }

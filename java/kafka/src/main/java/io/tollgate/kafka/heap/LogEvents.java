@@ -27,11 +27,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * What Kafka's logs tell the budget, on Kafka's own threads. Each event is counted at once, and
- * may bring a new plan.
+ * Receives the events of Kafka's logs, such as a new entry or a truncation, on Kafka's own threads.
+ * Each event updates the usage at once, and may trigger a new {@link Plan}.
  *
- * <p>The budget's thread does nearly all the work. But a log that is being loaded or replicated can
- * fill the heap faster than that. Then the thread that adds the entries helps.
+ * <p>The background thread does nearly all packing and eviction. But a log that is being loaded or
+ * replicated can fill the heap faster than that thread frees it. Then the thread that adds the
+ * entries <i>assists</i>: it packs and evicts too.
  */
 public final class LogEvents implements TrackedLog.Listener {
     private final Jvm jvm;
@@ -49,9 +50,9 @@ public final class LogEvents implements TrackedLog.Listener {
     private final CleanerBuffer cleanerBuffer;
     private final Runnable wakeBackgroundThread;
     private final Faults faults;
-    /** The packed entries in the latest line about a load. */
+    /** The broker's number of packed entries at the latest log message about a loaded log. */
     private final AtomicLong loggedEntries = new AtomicLong();
-    /** Set while a thread answers DescribeProducers. */
+    /** True while the current thread answers a DescribeProducers request, and otherwise unset. */
     private final ThreadLocal<Boolean> describes = new ThreadLocal<>();
 
     LogEvents(
@@ -87,16 +88,25 @@ public final class LogEvents implements TrackedLog.Listener {
         this.faults = faults;
     }
 
-    /** @param newState makes the log's map for its owner, and reads Kafka's state around it */
+    /**
+     * Begins to track a log whose {@code ProducerStateManager} Kafka has just created.
+     *
+     * @param newState installs the agent's map of entries in that manager, and returns the access
+     *     to it
+     */
     public TrackedLog created(Function<ProducerMap.Owner, ProducerState> newState) {
         TrackedLog log = logs.create(newState, this);
         clocks.load(log);
         return log;
     }
 
-    /** Kafka has loaded a log's state, and guards it with this lock from now on. */
+    /**
+     * Handles a log whose producer state Kafka has finished loading.
+     *
+     * @param lock the lock with which Kafka guards that state from now on
+     */
     public void opened(TrackedLog log, Object lock, BooleanSupplier isCompacted) {
-        // A constructor that calls another constructor gets here twice.
+        // If one constructor of the log calls another, the hook runs twice.
         if (log.isOpen()) {
             return;
         }
@@ -110,7 +120,10 @@ public final class LogEvents implements TrackedLog.Listener {
         }
     }
 
-    /** A broker has thousands of partitions, so only a tenfold growth gets a further line. */
+    /**
+     * Logs that a log was loaded with packed entries. A broker has thousands of partitions, so the
+     * next message comes only when the broker's total has grown tenfold.
+     */
     private void reportLoad(TrackedLog log) {
         long logged = loggedEntries.get();
         long all = usage.packedEntries();
@@ -126,7 +139,7 @@ public final class LogEvents implements TrackedLog.Listener {
         oldProducers.closed(log);
     }
 
-    /** Kafka has truncated a log. It holds the log's lock. */
+    /** Handles the truncation of a log. The caller holds the log's lock. */
     public void truncated(TrackedLog log, long endOffset) {
         if (log.isOpen()) {
             log.truncated(endOffset);
@@ -134,12 +147,15 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Kafka has added an entry. It holds the log's lock, unless it is still loading the log.
-     * Packing is safe only if Kafka holds that lock from its look-up of an entry to its change.
+     * Counts an entry that Kafka has added, charges its client, and assists if that is due.
+     *
+     * <p>The caller holds the log's lock, unless the log is still loading. Packing is safe only if
+     * Kafka holds that lock from its lookup of an entry until it has changed the entry.
      */
     public void added(TrackedLog log, long producerId) {
         assert log.mayChange();
-        // Also in mode off, or a later mode would take a day of copied producers for active ones.
+        // Do this in mode off too. Otherwise a later mode would take a day of replicated entries
+        // for active ones.
         if (log.isOpen()) {
             log.observeSyncIfDue(brokers, jvm);
         }
@@ -162,7 +178,12 @@ public final class LogEvents implements TrackedLog.Listener {
         }
     }
 
-    /** Kafka looks up a packed entry, with the same lock as in {@link #added}. */
+    /**
+     * Counts a lookup that is about to unpack an entry, and packs others if that is due. The caller
+     * holds the log's lock, unless the log is still loading.
+     *
+     * @return whether the limit on unpacked entries grows to make space for that entry
+     */
     @Override
     public boolean willUnpack(TrackedLog log) {
         try {
@@ -176,13 +197,13 @@ public final class LogEvents implements TrackedLog.Listener {
             }
             return plan.canGrowUnpackedLimit();
         } catch (Throwable e) {
-            // The map calls this within Kafka's own code, so no advice would catch it.
+            // The map calls this method from within Kafka's own code, where no hook catches errors.
             faults.add(e);
             return false;
         }
     }
 
-    /** This thread answers DescribeProducers, or is done with that. */
+    /** Notes that the current thread begins or ends its answer to a DescribeProducers request. */
     public void describes(boolean isAnswering) {
         if (isAnswering) {
             describes.set(true);
@@ -197,8 +218,9 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Kafka takes an entry for expired, by the time of its record. At a start it then never adds
-     * the entry, although its producer may be running.
+     * Handles an entry that Kafka considers expired by its record timestamp. While a log loads,
+     * Kafka skips such an entry although its producer may be running. So the agent remembers that
+     * producer as known.
      */
     public void expired(TrackedLog log, long producerId) {
         if (log.isLoading()) {
@@ -206,20 +228,27 @@ public final class LogEvents implements TrackedLog.Listener {
         }
     }
 
-    /** Kafka is about to remove a log's expired entries. It holds the log's lock. */
+    /**
+     * Removes a log's expired packed entries, just before Kafka removes the unpacked ones. The
+     * caller holds the log's lock.
+     */
     public void willExpire(TrackedLog log, long nowMs) {
         assert log.mayChange();
         log.state().producers().beginExpiry(nowMs, log.state().expirationMs());
     }
 
-    /** Kafka has removed a log's expired entries. It holds the log's lock. */
+    /**
+     * Updates the counts and files of a log after Kafka has removed its expired entries. The caller
+     * holds the log's lock.
+     */
     public void hasExpired(TrackedLog log) {
         log.state().producers().endExpiry();
         if (!log.isOpen()) {
             return;
         }
         long entries = log.count().entries();
-        // An entry that was forgotten is still in its snapshot.
+        // An evicted entry is still in the log's snapshot, so the snapshot may be larger than the
+        // log.
         if (!log.state().producers().hasForgotten()) {
             shares.expired(log.state(), entries);
         }
@@ -227,9 +256,10 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * A transactional batch needs a verification. Kafka holds the log's lock.
+     * Counts the {@code VerificationStateEntry} that a log keeps for a transactional write while
+     * the coordinator checks it. The caller holds the log's lock.
      *
-     * @param isNew false if an earlier request has left it
+     * @param isNew false if an earlier request has left that verification entry
      */
     public void verifies(TrackedLog log, long producerId, boolean isNew) {
         assert log.mayChange();
@@ -244,7 +274,10 @@ public final class LogEvents implements TrackedLog.Listener {
         countTransactions(log);
     }
 
-    /** A transaction has begun in a log. Kafka holds its lock, unless it is still loading it. */
+    /**
+     * Counts a transaction that has begun in a log. The caller holds the log's lock, unless the log
+     * is still loading.
+     */
     public void began(TrackedLog log) {
         assert log.mayChange();
         if (log.isOpen() && planner.policy().isOn()) {
@@ -254,15 +287,20 @@ public final class LogEvents implements TrackedLog.Listener {
         }
     }
 
-    /** They cannot be packed, and one request can bring hundreds, so the next tick is too late. */
+    /**
+     * Counts a log's transaction state at once, and renews the plan if that is due. Transactions
+     * cannot be packed, and one request can open hundreds, so the background thread would be too
+     * late.
+     */
     private void countTransactions(TrackedLog log) {
         log.count();
         planner.check();
     }
 
     /**
-     * Whether Kafka has to replay this many batches in slices. The answer does not depend on the
-     * free heap, because any number of other threads may be about to replay, too.
+     * Whether Kafka must replay this many record batches in small slices, so that entries can be
+     * packed in between. The answer does not depend on the free heap, because any number of other
+     * threads may be about to replay too.
      */
     public boolean needsSlices(TrackedLog log, long batches) {
         return batches > SlicedRecords.BATCHES

@@ -17,13 +17,16 @@ import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.seen.OldProducers;
 
 /**
- * The order in which the budget's thread counts, plans and carries the plan out. For one
- * thread, which holds no lock.
+ * One pass of the background thread, called a <i>tick</i>: it counts the state, renews the {@link
+ * Plan}, packs, evicts and reports, in that order. Only the background thread uses this class, and
+ * it holds no lock between those actions.
  */
 final class Tick {
+    /** The longest pause between two ticks, in milliseconds. */
     static final long CALM_MS = 5_000;
     /**
-     * During startup, while there is work, or if the heap may be full before a calm pause is over.
+     * The longest pause between two ticks while the broker starts, producer state exceeds the
+     * budget or needs work, or the heap is filling up. In milliseconds.
      */
     static final long BUSY_MS = 500;
 
@@ -78,7 +81,7 @@ final class Tick {
         this.cleanerBuffer = cleanerBuffer;
     }
 
-    /** @return the milliseconds until it is due again */
+    /** Runs one tick, and returns the milliseconds until the next is due. */
     long run() {
         boolean isStarting = brokers.isStarting();
         planner.setStarting(isStarting);
@@ -92,8 +95,8 @@ final class Tick {
             counter.countOtherState(planner.latest(), nowMs);
             sampleIfDue(planner.renew(), nowMs);
             packer.tick(planner.current());
-            // The newly packed entries leave less room for unpacked ones, so more may be due.
-            // That must not wait for the next tick, because forgetting can take long.
+            // The newly packed entries lower the limit on unpacked ones, so more packing may be
+            // due. That must not wait for the next tick, because eviction can take long.
             packer.tick(planner.current());
             forgetter.tick(planner.current());
         }
@@ -107,13 +110,17 @@ final class Tick {
         return hasBacklog || sensors.isInRound() ? 0 : dueInMs(plan);
     }
 
-    /** The work that visits each log and each account, so not in each tick. */
+    /**
+     * Samples each log's end offset, which tells later how long its entries have been idle, and
+     * removes outdated bookkeeping. That takes each log's lock, so it runs only once per {@link
+     * Policy#sampleIntervalMs}.
+     */
     private void sampleIfDue(Plan plan, long nowMs) {
         Policy policy = plan.policy();
         if (nowMs - sampledMs < policy.sampleIntervalMs()) {
             return;
         }
-        // A JVM that stood still has served no client meanwhile.
+        // If the JVM was paused, it has served no client, so cap the time that counts as idle.
         long elapsedMs = Math.min(nowMs - sampledMs, 4 * policy.sampleIntervalMs());
         sampledMs = nowMs;
         counter.sampleLogs(policy, elapsedMs, nowMs);

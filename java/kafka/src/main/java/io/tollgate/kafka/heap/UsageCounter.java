@@ -14,7 +14,10 @@ import io.tollgate.kafka.heap.state.Usage.TickReadings;
 import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.jvm.Jvm;
 
-/** Keeps the {@link Usage} up to date where Kafka reports no change. For the thread that ticks. */
+/**
+ * Updates the {@link Usage} with the changes that Kafka does not report to the agent. Only the
+ * background thread uses this class, once in each pass (<i>tick</i>).
+ */
 final class UsageCounter {
     private final Jvm jvm;
     private final Brokers brokers;
@@ -48,26 +51,26 @@ final class UsageCounter {
     }
 
     /**
-     * Kafka tells the budget when a log's state grows. It does not tell when a transaction ends or
-     * a log is emptied. So logs with transactions are counted in each tick. Below the budget, the
-     * other logs can wait for the next mark.
+     * Counts the logs whose state may have shrunk unnoticed. Kafka reports when a log's state
+     * grows, but not when a transaction ends or a log is emptied. So logs with transactions are
+     * counted in each tick. Below the budget, the other logs can wait for {@link #sampleLogs}.
      */
     void countLogs(Policy policy) {
-        // In mode off, nobody has counted the growth.
+        // A new policy may follow mode off, in which nothing was counted.
         boolean countsAll = !usage.isBelowBudget(policy.limits()) || policy != countedWith;
         countedWith = policy;
         for (TrackedLog log : logs.open()) {
             if (countsAll || log.size().transactionBytes() > 0) {
                 log.count();
             }
-            // Mode off sets no marks, which would notice the end of a copy.
+            // Mode off takes no samples, so only this call notices that a replica has caught up.
             if (!policy.isOn() && log.isCatchingUp()) {
                 log.observeSync(brokers, jvm.wallMs());
             }
         }
     }
 
-    /** Sets a mark in each log's {@link IdleClock}, and counts the log. */
+    /** Records each log's end offset in its {@link IdleClock}, and counts the log's state. */
     void sampleLogs(Policy policy, long elapsedMs, long nowMs) {
         for (TrackedLog log : logs.open()) {
             log.observeSync(brokers, jvm.wallMs());
@@ -76,7 +79,10 @@ final class UsageCounter {
         }
     }
 
-    /** Completes the census. The logs must have been counted. */
+    /**
+     * Updates all usage apart from the logs' sizes: the coordinator's state, the recent growth, and
+     * the garbage collector's reading. Call {@link #countLogs} first.
+     */
     void countOtherState(Plan latest, long nowMs) {
         double failoverFactor = coordinators.update(latest, nowMs);
         long unpacked = usage.unpacks();
@@ -98,7 +104,10 @@ final class UsageCounter {
         return max;
     }
 
-    /** @return whether the heap is nearly full */
+    /**
+     * Reads the heap's size after the latest garbage collection, and returns whether the heap stays
+     * nearly full. If producer state is not the cause, it logs a warning.
+     */
     private boolean readCollector(Policy policy, long nowMs) {
         Jvm.Reading reading = jvm.afterCollection();
         isHeapFilling = HeapPressure.isFilling(reading);
@@ -109,12 +118,15 @@ final class UsageCounter {
         return isNearlyFull;
     }
 
-    /** See {@link HeapPressure#isFilling}. */
+    /** Whether the heap was at least 70 % full at the latest tick. If so, ticks come more often. */
     boolean isHeapFilling() {
         return isHeapFilling;
     }
 
-    /** See {@link Coordinators#dueInMs}. */
+    /**
+     * Returns the milliseconds until the transaction coordinator's state must be measured again, or
+     * {@link Long#MAX_VALUE} if it has hardly changed.
+     */
     long dueInMs(Plan plan) {
         return coordinators.dueInMs(plan, jvm.nowMs());
     }

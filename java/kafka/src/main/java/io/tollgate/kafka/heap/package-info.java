@@ -1,14 +1,16 @@
 /**
- * Keeps producer state within a share of the heap. Over that budget it packs entries, which loses
- * nothing. If the packed ones overflow, too, it takes three steps: it forgets idle producers,
- * refuses new ones, and at last forgets active ones. docs/design.md explains the policy.
+ * Keeps producer state within a share of the heap, the <i>budget</i>. Above the budget, entries are
+ * packed, which loses nothing. If the packed entries exceed it too, three harmful <i>steps</i>
+ * follow: the agent evicts idle entries, refuses new producers, and at last evicts active entries.
+ * {@link io.tollgate.kafka.heap.policy.Plan} defines the terms, and docs/design.md gives the
+ * reasons.
  *
- * <p>The packages below this one do the work: {@code policy} decides, {@code state} counts, {@code
- * steps} acts, and {@code snapshot} saves and loads. Three classes here call them, one for each
- * source of events: {@link Tick} for the budget's thread, {@link LogEvents} for Kafka's logs, and
- * {@link HeapGuard} for requests. {@link HeapBudget} puts all this together, and {@link
- * BudgetMember} joins a broker to it.
+ * <p>The subpackages do the work: {@code policy} decides, {@code state} counts, {@code steps} acts,
+ * and {@code snapshot} saves and loads. Three classes here call them, one for each source of
+ * events: {@link Tick} for the background thread, {@link LogEvents} for Kafka's logs, and {@link
+ * HeapGuard} for requests. {@link HeapBudget} connects all these, and {@link BudgetMember} joins a
+ * broker to it.
  *
- * <p>{@link io.tollgate.kafka.heap.steps.Forgetter} explains the locks.
+ * <p>{@link io.tollgate.kafka.heap.steps.Forgetter} explains the order of the locks.
  */
 package io.tollgate.kafka.heap;
