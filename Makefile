@@ -183,6 +183,8 @@ lint:
 	scripts/format-java --check
 	scripts/check-links
 	scripts/generate --check
+	python3 loom-tests/weaken.py --check
+	scripts/plant-faults --check
 
 # These need libraries or tools that `make test` does not.
 lint-benches:
