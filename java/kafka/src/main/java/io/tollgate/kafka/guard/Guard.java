@@ -118,7 +118,7 @@ public final class Guard implements BrokerGuard {
     public void change(Settings settings) {
         Status.changeMode(mode, settings);
         liveQuotas.change(settings);
-        // First, because the budget's thread then wakes up, and records what it finds waiting.
+        // First, because the heap's background thread then wakes up, and records what is waiting.
         oldProducers.configure(settings);
         member.change(settings);
     }

@@ -49,7 +49,7 @@ public final class OldProducers {
 
     /** So many entries of a log are recorded while it loads. */
     private static final int RECORDED_AT_LOAD = 4_096;
-    /** The budget's thread records so many at once, and then sees to its other work. */
+    /** The most entries that the background thread records before it does its other work. */
     private static final int RECORDED_IN_TICK = 32_768;
 
     private final Parts parts;
