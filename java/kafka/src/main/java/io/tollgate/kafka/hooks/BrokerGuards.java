@@ -87,8 +87,8 @@ final class BrokerGuards {
 
     /** In any mode, because the broker may have packed before. */
     private void expectCleaner(ClassLoader kafka, Map<String, ?> properties) {
-        // Only its own hook counts here, so that a broker in mode off runs no self-test unless it has
-        // packed.
+        // Only its own hook counts here, so that a broker in mode off runs no self-test unless it
+        // has packed.
         if (features.lack(Feature.CLEANER_BUFFER, kafka, properties) == null) {
             budget.cleanerBuffer().expectCleaner();
         }

@@ -9,13 +9,14 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs the {@link PackingSelfTest}, once in a JVM, so that it cannot stop a start.
+ * Runs the {@link PackingSelfTest} once in a JVM, in such a way that it cannot block startup.
  *
- * <p>It has a thread of its own. So a start need not wait for a disk that hangs, and the hooks can
- * tell the proof's calls from those of a log.
+ * <p>The test has a thread of its own. So startup need not wait for a disk that hangs, and the
+ * hooks can tell the test's calls from those of a log.
  *
- * <p>Only Kafka's behaviour can fail the proof. If the machine keeps it from ending, packing stays
- * on: otherwise a full disk or heap would cost the packed producers, and the heap its protection.
+ * <p>Only Kafka's behaviour can fail the test. If the machine keeps the test from finishing,
+ * packing stays on. Otherwise a full disk or heap would cost the packed producers, and the heap its
+ * protection.
  */
 final class SelfTestRun extends Thread {
     private static final long TIMEOUT_MS = 5_000;
@@ -27,10 +28,14 @@ final class SelfTestRun extends Thread {
     private final long timeoutMs;
 
     private volatile String incompatibility;
-    /** Null once the proof is complete. */
+    /** Why the test has not finished, or null once it has. */
     private volatile String obstacle = "it takes too long";
 
-    /** @param folders the first in which it can write gets one small file, for a moment */
+    /**
+     * Creates the thread, but does not start it.
+     *
+     * @param folders the candidates for the test's temporary file. The first writable one is used
+     */
     SelfTestRun(List<String> folders, long timeoutMs) {
         super("tollgate-proof");
         setDaemon(true);
@@ -38,7 +43,10 @@ final class SelfTestRun extends Thread {
         this.timeoutMs = timeoutMs;
     }
 
-    /** @return how this Kafka differs from what packing assumes, or null. Always the same */
+    /**
+     * Returns how this Kafka differs from what packing assumes, or null if no difference was found.
+     * The first call runs the test, and later calls return the same result.
+     */
     static synchronized String incompatibility() {
         if (ofThisJvm == null) {
             // Memory comes first, because older versions of Kafka sync each snapshot.
@@ -86,7 +94,9 @@ final class SelfTestRun extends Thread {
         }
     }
 
-    /** @return why it could not, or null */
+    /**
+     * Checks the snapshot format in the first usable folder. Returns null, or why none is usable.
+     */
     private String checkSnapshots(PackingSelfTest<?> selfTest) throws PackingSelfTest.IncompatibilityException {
         for (String name : folders) {
             Path folder = Path.of(name).toAbsolutePath();
@@ -97,7 +107,7 @@ final class SelfTestRun extends Thread {
         return "it needs a temporary file outside of Kafka's log directories, and can write none in " + folders;
     }
 
-    /** @return false if the folder takes no file */
+    /** Checks the snapshot format in this folder. Returns false if no file can be written there. */
     private static boolean checkSnapshots(PackingSelfTest<?> selfTest, Path folder)
             throws PackingSelfTest.IncompatibilityException {
         try {
@@ -114,7 +124,10 @@ final class SelfTestRun extends Thread {
         }
     }
 
-    /** An unguarded broker has not told its settings, so this looks for Kafka's own files. */
+    /**
+     * Whether the folder is inside one of Kafka's log directories. An unguarded broker has not told
+     * the agent its settings, so this method looks for Kafka's own files.
+     */
     private static boolean isInLogDirectory(Path folder) {
         for (Path above = folder; above != null; above = above.getParent()) {
             if (Files.exists(above.resolve("meta.properties"))

@@ -2,12 +2,25 @@ package io.tollgate.kafka.pack;
 
 import java.util.List;
 
-/** Up to {@value BlockFormat#MAX_ENTRIES} entries with neighbouring IDs. It never changes. */
+/**
+ * An immutable group of up to {@value BlockFormat#MAX_ENTRIES} producer entries with neighbouring
+ * IDs, encoded in {@link BlockFormat}. A block also keeps the bounds of its entries' IDs,
+ * timestamps and ranks, so that a search can skip it without decoding it.
+ *
+ * <p>An entry's {@linkplain PackedEntry#rank rank} orders it by its last write: the lower the rank,
+ * the longer the producer has been idle. All timestamps here have passed {@link #forExpiry}.
+ */
 public final class Block implements Summary {
-    /** This object, its array's header and its place in a page, without compressed pointers. */
+    /**
+     * The bytes of heap that a block takes beside its encoded entries: this object, its array's
+     * header and its slot in a {@link Page}, without compressed pointers.
+     */
     private static final int OVERHEAD_BYTES = 88 + 16 + 8;
 
-    /** Kafka's rule overflows for a time before about this one, so its entry may never expire. */
+    /**
+     * The timestamp below which an entry is assumed never to expire. Kafka's expiry check subtracts
+     * the timestamp from the current time, which overflows near {@code Long.MIN_VALUE}.
+     */
     private static final long FAR_PAST_MS = Long.MIN_VALUE + (1L << 45);
 
     private final byte[] bytes;
@@ -21,7 +34,7 @@ public final class Block implements Summary {
     private final long highestNonTransactionalRank;
     final long lowestTransactionalRank;
 
-    /** @param entries sorted by their IDs */
+    /** Encodes these entries, which must be sorted by producer ID. */
     Block(List<PackedEntry> entries) {
         this(entries, BlockFormat.encode(entries));
     }
@@ -56,6 +69,7 @@ public final class Block implements Summary {
         lowestTransactionalRank = lowestTransactional;
     }
 
+    /** Encodes entries straight from the bytes of Kafka's snapshot, with no object for each. */
     Block(NonTransactionalRows rows) {
         long oldestMs = Long.MAX_VALUE;
         long newestMs = Long.MIN_VALUE;
@@ -82,10 +96,11 @@ public final class Block implements Summary {
     }
 
     /**
-     * A stored block, with each entry as Kafka would have loaded it from a snapshot. Most blocks of
-     * a flood are so already, and keep their bytes.
+     * Returns the block for bytes from a packed file. Each entry keeps only its last batch, as if
+     * Kafka had loaded it from a snapshot. Most entries of a flood have only one batch, so most
+     * blocks need not be encoded again.
      *
-     * @throws DamagedException if the bytes are no block
+     * @throws DamagedException if the bytes are not a valid block
      */
     static Block load(byte[] bytes) {
         List<PackedEntry> entries = BlockFormat.decode(bytes);
@@ -97,15 +112,20 @@ public final class Block implements Summary {
         return hasChanged ? new Block(entries) : new Block(entries, bytes);
     }
 
+    /**
+     * Returns the timestamp by which an entry expires: {@code timeMs} itself, or {@code
+     * Long.MAX_VALUE} if it is so far in the past that Kafka's expiry check may overflow.
+     */
     public static long forExpiry(long timeMs) {
         return timeMs < FAR_PAST_MS ? Long.MAX_VALUE : timeMs;
     }
 
-    /** If not, none of its entries has expired. */
+    /** Whether some entry of this block may have expired. If false, none has. */
     public boolean mayHaveExpired(long nowMs, long expirationMs) {
         return oldestTimeMs <= nowMs - expirationMs || newestTimeMs == Long.MAX_VALUE;
     }
 
+    /** Whether all entries of this block have expired. */
     boolean hasFullyExpired(long nowMs, long expirationMs) {
         return newestTimeMs <= nowMs - expirationMs;
     }
@@ -119,12 +139,12 @@ public final class Block implements Summary {
         return newestTimeMs;
     }
 
-    /** A new list, sorted by the IDs. */
+    /** Decodes the entries into a new list, sorted by producer ID. */
     public List<PackedEntry> entries() {
         return BlockFormat.decode(bytes);
     }
 
-    /** Returns -1 if the block does not have the ID. */
+    /** Returns the index of this producer's entry in {@link #entries}, or -1 if it has none. */
     int indexOf(long producerId) {
         return producerId > lastId ? -1 : BlockFormat.indexOf(bytes, producerId);
     }
@@ -143,6 +163,7 @@ public final class Block implements Summary {
         return highestNonTransactionalRank;
     }
 
+    /** Whether some non-transactional entry has this rank or a higher one. */
     boolean hasNonTransactionalFrom(long rank) {
         return transactionalCount < count && highestNonTransactionalRank >= rank;
     }

@@ -12,11 +12,12 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The bytes of a block, in the heap and on disk. They are stored data, which the tool reads too: a
- * change needs a new version of {@link PackedFile}.
+ * The encoding of a {@link Block} of producer entries, in the heap and on disk. It is a stored
+ * format, which the command-line tool reads too. So a change needs a new version of {@link
+ * PackedFile}.
  *
- * <p>Each number is the difference from what the numbers before it suggest, in as few bytes as that
- * takes. The differences wrap around, so every value comes back, whatever a client chose.
+ * <p>Each value is stored as its difference from a prediction by the earlier values, in as few
+ * bytes as possible. The differences wrap around, so any value that a client chose is preserved.
  *
  * <p>A <i>number</i> is an unsigned LEB128 of up to 64 bits. A <i>difference</i> is a signed value
  * in zigzag encoding, stored as a number. All sums wrap around in 64 bits.
@@ -25,10 +26,10 @@ import java.util.List;
  * rising producer IDs: the ID minus the one before it, or minus 0. The entries follow in that
  * order.
  *
- * <p>An entry begins with one byte. Its lowest three bits count the batches, and 7 means that a
- * number with the count follows. The other bits say which differences follow. In the table, offset
- * and time start at 0 in each block, and run on through all its batches. The sequence starts at -1
- * in each entry.
+ * <p>An entry begins with one byte of flags. Its lowest three bits count the batches, and 7 means
+ * that a number with the count follows. The other bits say which differences follow. In the table,
+ * offset and time start at 0 in each block, and run on through all its batches. The sequence starts
+ * at -1 in each entry.
  *
  * <pre>
  * difference   present with  otherwise  meaning
@@ -47,9 +48,9 @@ final class BlockFormat {
 
     private static final int MAX_NUMBER_BYTES = 10;
 
-    // The first byte of an entry: its number of batches, and which unusual fields follow.
+    // The flags, an entry's first byte: its number of batches, and which optional fields follow.
     private static final int BATCH_COUNT = 0x07;
-    /** In place of the number of batches: it follows. */
+    /** The value of the {@link #BATCH_COUNT} bits which means that the real count follows. */
     private static final int MANY_BATCHES = 7;
 
     private static final int HAS_EPOCH = 0x08;
@@ -60,7 +61,7 @@ final class BlockFormat {
 
     private BlockFormat() {}
 
-    /** @param entries sorted by their IDs */
+    /** Returns the bytes of a block with these entries, which must be sorted by producer ID. */
     static byte[] encode(List<PackedEntry> entries) {
         Writer out = new Writer(entries.size());
         out.unsigned(entries.size());
@@ -75,7 +76,7 @@ final class BlockFormat {
         return Arrays.copyOf(out.bytes, out.length);
     }
 
-    /** The same bytes as for these entries in a list. */
+    /** Returns the bytes that {@link #encode(List)} would return for the entries in these rows. */
     static byte[] encode(NonTransactionalRows rows) {
         Writer out = new Writer(rows.count());
         out.unsigned(rows.count());
@@ -88,7 +89,11 @@ final class BlockFormat {
         return Arrays.copyOf(out.bytes, out.length);
     }
 
-    /** @throws DamagedException if the bytes are no block */
+    /**
+     * Decodes a block into a new list, sorted by producer ID.
+     *
+     * @throws DamagedException if the bytes are not a valid block
+     */
     static List<PackedEntry> decode(byte[] bytes) {
         Reader in = new Reader(bytes);
         long[] ids = new long[in.count()];
@@ -108,7 +113,7 @@ final class BlockFormat {
         return entries;
     }
 
-    /** Reads only the IDs. Returns -1 if the block does not have this one. */
+    /** Returns the index of this producer's entry in a block, or -1. Decodes only the IDs. */
     static int indexOf(byte[] bytes, long producerId) {
         Reader in = new Reader(bytes);
         int count = in.count();
@@ -125,7 +130,7 @@ final class BlockFormat {
     private static final class Writer {
         private byte[] bytes;
         private int length;
-        // Of the batch before, which may belong to another entry.
+        // The last offset and timestamp of the previous batch, which may be another entry's.
         private long offset;
         private long timeMs;
 
@@ -194,7 +199,10 @@ final class BlockFormat {
             return flags;
         }
 
-        /** 0 for a batch that follows the one before it, or that begins with sequence 0. */
+        /**
+         * Returns the number of sequence numbers that were skipped before the batch at index {@code
+         * at}. That is 0 if it continues the previous batch, or is the first and begins at 0.
+         */
         private static long sequenceGap(long[] batches, int at) {
             long before = at == 0 ? -1 : batches[at - FIELDS + LAST_SEQUENCE];
             return batches[at + LAST_SEQUENCE] - before - 1 - batches[at + OFFSET_DELTA];
@@ -220,6 +228,7 @@ final class BlockFormat {
             ensureCapacity()[length++] = (byte) flags;
         }
 
+        /** Returns the buffer, after growing it if one more number might not fit. */
         private byte[] ensureCapacity() {
             if (length + MAX_NUMBER_BYTES > bytes.length) {
                 bytes = Arrays.copyOf(bytes, 2 * bytes.length);
@@ -231,7 +240,7 @@ final class BlockFormat {
     private static final class Reader {
         private final byte[] bytes;
         private int position;
-        // Of the batch before, which may belong to another entry.
+        // The last offset and timestamp of the previous batch, which may be another entry's.
         private long offset;
         private long timeMs;
 

@@ -9,19 +9,26 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Finds, checks and reads the packed files of a directory's snapshots. A snapshot's chain is its
- * own file, that file's base, and so on up to a whole file. The caller holds the monitor of the
- * {@link PackedFolder}, so that no file changes meanwhile.
+ * Finds, checks and reads the packed files of the snapshots in one log directory. A <i>packed
+ * file</i> ({@link PackedFile}) has the producer entries that did not fit into Kafka's snapshot. It
+ * is either a <i>full file</i>, or a <i>delta file</i> with only what differs from a newer file,
+ * its <i>base</i>. A snapshot's <i>chain</i> is its own file, that file's base, and so on up to a
+ * full file.
+ *
+ * <p>The caller holds the monitor of the {@link PackedFolder}, so that no file changes meanwhile.
  */
 public final class Chains {
-    /** Gets a snapshot's packed entries. A later one replaces an earlier one with the same ID. */
+    /** Receives a snapshot's packed entries. A later entry replaces an earlier one with its ID. */
     public interface Sink {
         void add(Block block);
 
-        /** It may be a {@linkplain PackedEntry#isTombstone tombstone}. */
+        /**
+         * Adds one entry. If it is a {@linkplain PackedEntry#isTombstone tombstone}, the sink must
+         * remove the earlier entry with that producer ID instead.
+         */
         void add(PackedEntry entry);
 
-        /** Between two calls of this, no ID comes twice. */
+        /** Signals the end of one file. Within a file, no producer ID comes twice. */
         void flush();
     }
 
@@ -31,7 +38,10 @@ public final class Chains {
         this.directory = directory;
     }
 
-    /** Hands over no entry unless all files have the right checksum. */
+    /**
+     * Passes the entries of a snapshot's chain to the sink, beginning with the full file. Passes
+     * nothing unless all files of the chain have the right checksum.
+     */
     public void read(SplitSnapshot snapshot, Sink sink) throws UnusableFileException {
         List<PackedFile> chain = chainOf(snapshot.fileId());
         Collections.reverse(chain);
@@ -47,6 +57,10 @@ public final class Chains {
         }
     }
 
+    /**
+     * Passes a block to the sink. An entry that was written after the snapshot's {@code offset} is
+     * passed as a tombstone, which removes that producer.
+     */
     private static void add(Block block, PackedFile file, long offset, Sink sink) {
         boolean isOwnFullFile = file.isFull() && file.id().offset() == offset;
         if (isOwnFullFile || block.transactionalCount() == 0 && !block.hasNonTransactionalFrom(offset)) {

@@ -1,6 +1,9 @@
 package io.tollgate.kafka.pack;
 
-/** Bytes do not have their format. The message says what is wrong, and can follow a colon. */
+/**
+ * Thrown when a file or a block does not have its format. The message says what is wrong, and is
+ * worded to follow a colon in a log message.
+ */
 public final class DamagedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -7,23 +7,25 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 
 /**
- * One walk over the entries that a {@link ProducerMap} had at its beginning: first the unpacked
- * ones, then the packed ones from the highest ID down. It holds one decoded block at a time. The
- * walker may look entries up meanwhile, although that reorders, unpacks and packs them.
+ * An iterator over the entries that a {@link ProducerMap} had when the iterator was created: first
+ * the unpacked ones, then the packed ones from the highest producer ID down. It holds one decoded
+ * block at a time. The caller may look entries up meanwhile, although a lookup reorders, unpacks
+ * and packs entries.
  *
- * <p>A packed entry is shown as a copy, so a change in place does not reach the map.
+ * <p>A packed entry is returned as a copy, so changing it in place does not affect the map.
  */
 final class EntryIterator<E> implements Iterator<Map.Entry<Long, E>> {
     private final Map<Long, E> map;
     private final ProducerMap.Codec<E> codec;
     private final Iterator<Map.Entry<Long, E>> unpacked;
 
-    // Both lists are used up from their ends.
+    // The remaining blocks, and the remaining entries of the current one. Both lists are consumed
+    // from their ends.
     private final List<Block> blocks;
     private List<PackedEntry> blockEntries = List.of();
 
     private long packedLeft;
-    /** Null before the first entry, and after a removal. */
+    /** The producer ID that {@link #next} returned last. Null at first, and after a removal. */
     private Long lastReturnedId;
 
     EntryIterator(

@@ -1,10 +1,10 @@
 package io.tollgate.kafka.pack;
 
 /**
- * Names one {@link PackedFile}. A log can reach an offset twice with different records, so the
- * offset alone is not enough.
+ * The identity of one {@link PackedFile}. After a truncation, a log can reach the same offset with
+ * different records, so the offset alone is not enough.
  *
- * @param offset that of its snapshot
- * @param number a random one, or in version 1 the file's checksum
+ * @param offset the offset of the file's snapshot
+ * @param number a random number, or in format version 1 the file's checksum
  */
 record FileId(long offset, int number) {}

@@ -12,7 +12,9 @@ final class FileParts {
 
     private FileParts() {}
 
-    /** The CRC-32C of the bytes from one position up to, and without, another. */
+    /**
+     * Returns the CRC-32C of the file's bytes from position {@code from} to {@code to}, exclusive.
+     */
     static int checksum(FileChannel file, long from, long to) throws IOException {
         CRC32C checksum = new CRC32C();
         ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
@@ -27,6 +29,11 @@ final class FileParts {
         return fill(ByteBuffer.allocate(bytes), file, position);
     }
 
+    /**
+     * Fills the buffer from this position of the file, and returns it flipped for reading.
+     *
+     * @throws DamagedException if the file ends before the buffer is full
+     */
     static ByteBuffer fill(ByteBuffer buffer, FileChannel file, long position) throws IOException {
         while (buffer.hasRemaining()) {
             if (file.read(buffer, position + buffer.position()) < 0) {
@@ -42,7 +49,7 @@ final class FileParts {
         }
     }
 
-    /** @param path a file or a directory */
+    /** Forces a file or a directory to the disk (fsync). */
     static void sync(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             file.force(true);

@@ -7,16 +7,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * All entries of a log at one moment. No ID is in both parts.
+ * All producer entries of a log at one moment. No producer ID is in both parts.
  *
- * @param unpacked a copy, the least recently used first
+ * @param unpacked copies of the entries that were Kafka's own objects, least recently used first
+ * @param packed the packed entries, which are immutable and so need no copy
  */
 public record ImmutableEntries(List<PackedEntry> unpacked, PackedEntries packed) {
     public long count() {
         return unpacked.size() + packed.count();
     }
 
-    /** A view, which decodes one block at a time. */
+    /** Returns a view of all entries, the unpacked ones first. It decodes one block at a time. */
     Collection<PackedEntry> all() {
         return new AbstractCollection<>() {
             @Override

@@ -14,11 +14,14 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
- * A producer snapshot in Kafka's own format. Kafka's reader and writer hold the whole file in the
- * heap, and these do not.
+ * Reads and writes a producer snapshot in Kafka's own format. Unlike Kafka's reader and writer,
+ * this class never holds the whole file in the heap.
  *
- * @param count its entries, with the link
- * @param link null if the snapshot has all entries of its log
+ * <p>If a log's entries do not all fit into its snapshot, the others are in a <i>packed file</i>
+ * ({@link PackedFile}). The snapshot's first entry is then a <i>link</i> to that file.
+ *
+ * @param count the number of entries in the snapshot, including the link
+ * @param link the link, or null if the snapshot has all entries of its log
  */
 record KafkaSnapshot(Path path, int count, Link link) {
     // The file: a version, a checksum of the rest, the number of entries, and the entries.
@@ -30,18 +33,21 @@ record KafkaSnapshot(Path path, int count, Link link) {
     private static final int ENTRIES_IN_BUFFER = FileParts.BUFFER_BYTES / ENTRY_BYTES;
 
     /**
-     * Says that a {@link PackedFile} has further entries. It is the snapshot's first entry, with
-     * the producer ID -1, which no producer has, and the time 0. So Kafka drops it as expired.
+     * The link from a snapshot to the {@link PackedFile} with its further entries. It is stored as
+     * an entry with the producer ID -1, which no producer has, and the timestamp 0. So Kafka drops
+     * it as expired.
      *
-     * @param number that of the file's {@link FileId}
-     * @param entries those that only that file has
-     * @param newestMs no entry of the file is newer. {@link PackedEntry#NONE} for version 1
+     * @param number the number in the packed file's {@link FileId}
+     * @param entries the number of entries that are only in the packed file
+     * @param newestMs an upper bound on the timestamps in the packed file, or {@link
+     *     PackedEntry#NONE} if that file has format version 1
      */
     record Link(int number, int entries, long newestMs) {
         private static final int NUMBER_IN_ENTRY = 10;
         private static final int NEWEST_IN_ENTRY = 14;
         private static final int ENTRIES_IN_ENTRY = 22;
 
+        /** Whether the packed file may have an entry that has not expired. */
         boolean mayHaveUnexpired(long nowMs, long expirationMs) {
             return newestMs < 0 || newestMs > nowMs - expirationMs;
         }
@@ -50,7 +56,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
             return new PackedEntry(NONE, (short) NONE, NONE, 0, NONE, new long[] {number, newestMs, entries, 0});
         }
 
-        /** @return null if it is an ordinary entry */
+        /** Returns the link in these bytes of an entry, or null if they are a producer's entry. */
         private static Link of(ByteBuffer entry) {
             if (entry.getLong(0) != NONE) {
                 return null;
@@ -60,11 +66,15 @@ record KafkaSnapshot(Path path, int count, Link link) {
         }
     }
 
+    /** Returns the size in bytes of a snapshot with this number of entries. */
     static long bytesOf(long entries) {
         return ENTRIES_AT + entries * ENTRY_BYTES;
     }
 
-    /** Reads only the beginning. Returns null if the file has a format that only Kafka knows. */
+    /**
+     * Reads a snapshot's header and link. Returns null if the file is too short for a header or has
+     * an unknown version, so that Kafka has to deal with it.
+     */
     static KafkaSnapshot open(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             if (file.size() < ENTRIES_AT) {
@@ -80,7 +90,11 @@ record KafkaSnapshot(Path path, int count, Link link) {
         }
     }
 
-    /** @throws DamagedException if Kafka would call the file corrupt */
+    /**
+     * Checks the snapshot's size and checksum.
+     *
+     * @throws DamagedException if Kafka would call the file corrupt
+     */
     void check() throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             long size = file.size();
@@ -94,7 +108,10 @@ record KafkaSnapshot(Path path, int count, Link link) {
         }
     }
 
-    /** Hands over the bytes of all entries but the link, many at a time, in one buffer. */
+    /**
+     * Passes the bytes of all entries except the link to the consumer, in chunks of whole entries.
+     * All chunks reuse one buffer.
+     */
     void forEachChunk(Consumer<ByteBuffer> chunks) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(ENTRIES_IN_BUFFER * ENTRY_BYTES);
         try (FileChannel file = FileChannel.open(path)) {
@@ -105,7 +122,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
         }
     }
 
-    /** The producer IDs of so many entries, spread evenly over the file. */
+    /** Returns the producer IDs of {@code size} entries, spread evenly over the file. */
     long[] sampleIds(int size) throws IOException {
         long[] ids = new long[size];
         try (FileChannel file = FileChannel.open(path)) {
@@ -118,7 +135,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
         return ids;
     }
 
-    /** Reads the entry at the buffer's position. It begins with its producer ID. */
+    /** Reads the entry at the buffer's position, and moves the position past it. */
     static PackedEntry get(ByteBuffer buffer) {
         long producerId = buffer.getLong();
         short epoch = buffer.getShort();
@@ -132,7 +149,12 @@ record KafkaSnapshot(Path path, int count, Link link) {
         return new PackedEntry(producerId, epoch, coordinatorEpoch, timeMs, transactionOffset, batches);
     }
 
-    /** @param link null if these are all entries of the log */
+    /**
+     * Writes a snapshot with these entries, and overwrites any file at the path.
+     *
+     * @param link the link to the packed file, or null if these are all entries of the log
+     * @param sync whether to force the file to the disk
+     */
     static void write(Path path, Link link, Collection<PackedEntry> entries, boolean sync) throws IOException {
         try (FileChannel file = FileChannel.open(path, CREATE, WRITE, TRUNCATE_EXISTING)) {
             file.position(COUNT_AT);

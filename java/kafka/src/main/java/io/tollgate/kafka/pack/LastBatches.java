@@ -4,11 +4,15 @@ import java.util.Arrays;
 import java.util.stream.LongStream;
 
 /**
- * The epoch and the last offset of all entries of a log at one moment. It takes 18 bytes for an
- * unpacked entry, and shares the packed ones. For one thread.
+ * The producer epoch and the last offset of each entry of a log at one moment. It copies 18 bytes
+ * for each unpacked entry, and shares the immutable packed ones. It is not thread-safe.
  */
 public final class LastBatches {
-    /** @param lastOffset {@link PackedEntry#NONE} if the entry has no batch */
+    /**
+     * A producer's epoch, and the offset of its last record.
+     *
+     * @param lastOffset {@link PackedEntry#NONE} if the producer's entry has no batch
+     */
     public record LastBatch(short epoch, long lastOffset) {}
 
     private final PackedEntries packed;
@@ -16,7 +20,10 @@ public final class LastBatches {
     private short[] epochs;
     private long[] offsets;
     private int size;
-    /** The first look-up sorts, because the log's lock is free by then. */
+    /**
+     * Whether the three arrays are sorted by producer ID. The first lookup sorts them, because the
+     * caller has released the log's lock by then.
+     */
     private boolean isSorted;
 
     LastBatches(int unpackedCount, PackedEntries packed) {
@@ -41,7 +48,7 @@ public final class LastBatches {
         return indexOf(producerId) >= 0 || packed.contains(producerId);
     }
 
-    /** @return null if the log has no such entry */
+    /** Returns this producer's epoch and last offset, or null if the log had no entry for it. */
     public LastBatch find(long producerId) {
         int index = indexOf(producerId);
         if (index >= 0) {

@@ -9,20 +9,32 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Estimates the youngest entries that a {@link Selection} would leave out, from the summaries of
- * the blocks and a sample of the unpacked entries. It errs towards younger ones.
+ * Estimates the newest producer entries that would not fit into Kafka's snapshot, and so would be
+ * lost if the agent were removed. A {@link Selection} makes the real choice. This class is cheaper:
+ * it reads only the summaries of the packed {@link Block}s and a sample of the unpacked entries. It
+ * errs towards newer entries.
+ *
+ * <p>Entries are of two <i>kinds</i>, transactional and non-transactional. Within a kind, the newer
+ * entry has the higher {@linkplain PackedEntry#rank rank}. A snapshot's <i>capacity</i> is the
+ * number of entries that it may have beside those with an open transaction.
  */
 public final class LeftOut {
-    /** A selection rests on a sample, too, so only this part of its room is taken for sure. */
+    /**
+     * The divisor that gives the part of a snapshot's capacity on which the estimate relies. A
+     * {@link Selection} also works from a sample, so it may not fill all capacity with the newest.
+     */
     private static final int SAFETY_DIVISOR = 2;
 
-    /** So many blocks of each kind are decoded, where the room ends within them. */
+    /**
+     * The maximum number of blocks that are decoded for each kind of entry. A block is decoded only
+     * if its entries exceed the remaining capacity.
+     */
     private static final int MAX_DECODED_BLOCKS = 8;
 
     /**
-     * So many entries of one kind have at most this {@linkplain PackedEntry#rank rank}.
+     * A group of {@code count} entries of one kind, whose ranks are at most {@code rank}.
      *
-     * @param block null unless they are those of a block
+     * @param block the block that holds these entries, or null if they are unpacked or decoded
      */
     private record Group(long rank, long count, Block block) {}
 
@@ -34,16 +46,22 @@ public final class LeftOut {
         this.packed = packed;
     }
 
-    /** @param count how many unpacked entries it stands for. It was used last of them */
+    /**
+     * Adds a sampled unpacked entry.
+     *
+     * @param count the number of unpacked entries that the sample stands for. The sample is the
+     *     most recently used of them
+     */
     void add(PackedEntry sample, long count) {
         (sample.isTransactional() ? transactional : nonTransactional).add(new Group(sample.rank(), count, null));
     }
 
     /**
-     * Call it once. It needs no lock.
+     * Returns, for each kind of entry that does not fit completely, a stand-in for the newest entry
+     * that is left out. Only a stand-in's kind and rank have a meaning. Call this method only once.
+     * It needs no lock.
      *
-     * @param room the entries that a snapshot may have beside its open transactions
-     * @return a stand-in for the youngest of each kind that finds no room. Only its rank is true
+     * @param capacity the number of entries that a snapshot may have beside its open transactions
      */
     public List<PackedEntry> youngest(long capacity) {
         for (Block block : packed.blocks()) {
@@ -70,7 +88,7 @@ public final class LeftOut {
         return youngest;
     }
 
-    /** @return null if all fit */
+    /** Returns the newest group that does not fit into the capacity, or null if all groups fit. */
     private static Group firstBeyond(List<Group> groups, boolean areTransactional, long capacity) {
         Queue<Group> newestFirst =
                 new PriorityQueue<>(Comparator.comparingLong(Group::rank).reversed());

@@ -14,14 +14,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The names in a log's directory at one moment, and how Kafka and the agent name their files.
+ * The files in a log's directory at one moment. The static methods build and parse the names of
+ * Kafka's producer snapshots, and of the agent's <i>packed files</i> ({@link PackedFile}).
  *
- * @param segments the offsets at which they begin
- * @param snapshots their offsets
- * @param packed the agent's files
+ * @param segments the base offsets of the log segments
+ * @param snapshots the offsets of the producer snapshots
+ * @param packed the paths of the packed files
  */
 record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> snapshots, List<Path> packed) {
-    /** Kafka deletes or renames files by their suffixes, and knows none of the agent's. */
+    /**
+     * The name of a file while the agent writes it, before an atomic rename. Kafka deletes and
+     * renames files by their suffixes, and this suffix is none of Kafka's.
+     */
     private static final String TEMPORARY = "tollgate.tmp";
 
     private static final int OFFSET_DIGITS = 20;
@@ -49,6 +53,7 @@ record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> s
         }
     }
 
+    /** Returns the number of segments that begin at or after the latest snapshot, if any. */
     int segmentsAfterSnapshots() {
         return snapshots.isEmpty()
                 ? segments.size()
@@ -67,7 +72,11 @@ record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> s
         return directory.resolve(String.format(Locale.ROOT, "%020d.tollgate", offset));
     }
 
-    /** Where a file goes when a later one takes its name. Kafka sees no offset in this one. */
+    /**
+     * Returns a packed file's alternative path, {@code OFFSET-NUMBER.tollgate}. The file moves
+     * there when a later file needs its usual name, or when Kafka might delete it by its offset.
+     * Kafka cannot parse an offset from this name.
+     */
     static Path displaced(Path directory, FileId id) {
         return directory.resolve(String.format(Locale.ROOT, "%020d-%08x.tollgate", id.offset(), id.number()));
     }

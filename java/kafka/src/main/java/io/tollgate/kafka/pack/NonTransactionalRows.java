@@ -3,16 +3,22 @@ package io.tollgate.kafka.pack;
 import static io.tollgate.kafka.pack.PackedEntry.NONE;
 
 /**
- * Entries as Kafka's snapshot has them, of producers without transactions. They become a block
- * without an object for each. A starting JVM has not compiled a ByteBuffer's calls well yet, so
- * this reads the fields from whole words.
+ * Entries of non-transactional producers, in the byte layout of Kafka's snapshot. Each entry is one
+ * <i>row</i>. Rows can be encoded as a {@link Block} without an object for each entry. The
+ * accessors shift the fields out of 64-bit words, because a ByteBuffer's methods are still slow at
+ * startup, before the JIT compiler has optimised them.
  *
- * @param words {@value #WORDS} for each entry: its bytes in their order, and two of padding
+ * @param words {@value #WORDS} big-endian words for each row: the entry's 46 bytes, and 2 bytes of
+ *     padding
+ * @param count the number of rows
  */
 record NonTransactionalRows(long[] words, int count) {
     static final int WORDS = 6;
 
-    /** @return null if one of them has a part in a transaction, or if their IDs do not rise */
+    /**
+     * Returns the rows in these words, or null if an entry may be transactional or the producer IDs
+     * do not ascend.
+     */
     static NonTransactionalRows of(long[] words, int count) {
         for (int at = 0; at < count * WORDS; at += WORDS) {
             boolean hasBatch = (short) words[at + 1] >= 0;

@@ -11,30 +11,42 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * The packed entries of one log: a run of blocks that is sorted by producer ID. It never changes.
- * A change returns a new run, and encodes only the blocks that it touches.
+ * The packed producer entries of one log, as an immutable <i>run</i>: a list of {@link Block}s that
+ * is sorted by producer ID. A block encodes up to 128 entries, and a {@link Page} groups up to 128
+ * blocks. A change returns a new run, which shares the unchanged blocks and pages with this one.
  */
 public final class PackedEntries {
     public static final PackedEntries EMPTY = new PackedEntries(List.of());
 
-    /** A range has so many blocks that a removal from it takes about a millisecond. */
+    /**
+     * The maximum number of blocks in one of the {@link #ranges(Predicate)}. Removing entries from
+     * this many blocks takes about a millisecond.
+     */
     private static final int BLOCKS_PER_RANGE = 16;
 
-    /** Producer IDs, with both ends. */
+    /** A range of producer IDs. Both ends are inclusive. */
     public record Range(long firstId, long lastId) {}
 
-    /** A change. It is asked in the order of the IDs. */
+    /** A change to a run. Its methods are called in ascending order of producer IDs. */
     private interface Edit {
+        /** Whether this edit may change the page or block that covers these producer IDs. */
         boolean touches(long firstId, long lastId);
 
-        /** @param entries those of one block, which answers for all IDs up to {@code lastId} */
+        /**
+         * Adds the edited entries of one block to the result.
+         *
+         * @param lastId the highest ID that belongs in this block: one below the next block's first
+         */
         void apply(List<PackedEntry> entries, long lastId, RunBuilder result);
     }
 
     private final List<Page> pages;
     private final long count;
     private final long heapBytes;
-    /** Kafka hands IDs out in a row, so most new producers are above it, and need no search. */
+    /**
+     * The highest producer ID in the run. Kafka assigns IDs in ascending order, so most new
+     * producers are above it, and need no search.
+     */
     private final long highestId;
 
     private PackedEntries(List<Page> pages) {
@@ -59,12 +71,14 @@ public final class PackedEntries {
         return count == 0;
     }
 
-    /** What the run takes in the heap, with its index. */
+    /** Returns the bytes of heap that the run takes, including its pages. */
     public long heapBytes() {
         return heapBytes;
     }
 
-    /** At least what the matching blocks take, with their index. */
+    /**
+     * Returns an upper bound on the bytes of heap that the matching blocks and their pages take.
+     */
     public long maxBytesWith(Predicate<Summary> matches) {
         return pages.stream()
                 .filter(matches)
@@ -72,20 +86,24 @@ public final class PackedEntries {
                 .sum();
     }
 
-    /** A new list, in the order of the IDs. */
+    /** Returns all blocks in a new list, sorted by producer ID. */
     public List<Block> blocks() {
         List<Block> blocks = new ArrayList<>();
         pages.forEach(page -> blocks.addAll(page.blocks()));
         return blocks;
     }
 
+    /** Returns the matching blocks. Skips each page whose own summary does not match. */
     public Stream<Block> blocksWith(Predicate<Summary> matches) {
         return pages.stream()
                 .filter(matches)
                 .flatMap(page -> page.blocks().stream().filter(matches));
     }
 
-    /** The entry that expires last, or null. Of several, it is the one with the highest ID. */
+    /**
+     * Returns the entry that expires last, or null if the run is empty. In a tie, the highest
+     * producer ID wins.
+     */
     public PackedEntry newest() {
         return newest(pages, Page::newestTimeMs)
                 .flatMap(page -> newest(page.blocks(), Block::newestTimeMs))
@@ -102,7 +120,7 @@ public final class PackedEntries {
         return block != null && block.indexOf(producerId) >= 0;
     }
 
-    /** @return null if the run does not have the ID */
+    /** Returns this producer's entry, or null if the run has none. */
     public PackedEntry find(long producerId) {
         Block block = blockOf(producerId);
         int index = block == null ? -1 : block.indexOf(producerId);
@@ -114,7 +132,7 @@ public final class PackedEntries {
         return page == null ? null : floor(page.blocks(), Block::firstId, producerId);
     }
 
-    /** The last item that begins at or before the ID, or null. */
+    /** Returns the last item whose first ID is at most {@code producerId}, or null. */
     private static <T> T floor(List<T> sorted, ToLongFunction<T> firstId, long producerId) {
         int low = 0;
         int high = sorted.size();
@@ -130,8 +148,10 @@ public final class PackedEntries {
     }
 
     /**
-     * @param added in any order. Each replaces an earlier entry with the same ID
-     * @throws IllegalArgumentException if one of them cannot be packed
+     * Returns a run that also has these entries.
+     *
+     * @param added the entries, in any order. Each replaces an earlier entry with its producer ID
+     * @throws IllegalArgumentException if an entry has an open transaction
      */
     public PackedEntries with(List<PackedEntry> added) {
         for (PackedEntry entry : added) {
@@ -144,7 +164,10 @@ public final class PackedEntries {
         return sorted.isEmpty() ? this : edit(new Merge(sorted));
     }
 
-    /** As {@link #with}. Blocks that follow the last one are taken as they are. */
+    /**
+     * Returns a run that also has the entries of these blocks, like {@link #with}. As long as each
+     * block follows the end of the run, it is appended without being decoded.
+     */
     PackedEntries withBlocks(List<Block> added) {
         RunBuilder result = new RunBuilder();
         pages.forEach(result::add);
@@ -161,7 +184,7 @@ public final class PackedEntries {
         return new PackedEntries(result.build()).with(others);
     }
 
-    /** Decodes no block. */
+    /** Returns a run without the blocks that match. Decodes no block. */
     PackedEntries withoutBlocks(Predicate<Block> shouldRemove) {
         RunBuilder result = new RunBuilder();
         for (Page page : pages) {
@@ -174,22 +197,32 @@ public final class PackedEntries {
         return new PackedEntries(result.build());
     }
 
-    /** @param goes is asked once for each entry in the range */
+    /**
+     * Returns a run without those entries in the range that match.
+     *
+     * @param shouldRemove called exactly once for each entry in the range
+     */
     public PackedEntries without(Range range, Predicate<PackedEntry> shouldRemove) {
         return edit(new Removal(range, shouldRemove));
     }
 
-    /** @param producerIds in any order */
+    /** Returns a run without the entries of these producer IDs, which may come in any order. */
     PackedEntries without(Collection<Long> producerIds) {
         return producerIds.isEmpty() ? this : edit(new RemovalOfIds(new TreeSet<>(producerIds)));
     }
 
-    /** Short ranges that together cover the matching blocks, so that a removal can pause. */
+    /**
+     * Returns ranges of producer IDs that together cover the matching blocks. Each range has only a
+     * few blocks, so that a caller who removes entries can release its lock between two ranges.
+     */
     public List<Range> ranges(Predicate<Block> matches) {
         return ranges(page -> true, matches);
     }
 
-    /** The same, but it skips each page that does not match. */
+    /**
+     * Returns ranges that cover the matching blocks, like {@link #ranges(Predicate)}. Skips each
+     * page whose own summary does not match.
+     */
     public List<Range> rangesWith(Predicate<Summary> matches) {
         return ranges(matches, matches);
     }

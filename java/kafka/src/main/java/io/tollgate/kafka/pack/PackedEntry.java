@@ -4,17 +4,21 @@ import java.util.Arrays;
 import java.util.Comparator;
 
 /**
- * All that Kafka keeps for one producer ID in one log, as plain numbers.
+ * An <i>entry</i>: all that Kafka keeps for one producer ID in one log, as primitive values. It is
+ * an immutable copy of Kafka's {@code ProducerStateEntry}. A <i>marker</i> is the control record
+ * that commits or aborts a transaction.
  *
- * @param lastTimeMs of its last record or marker. Clients choose the first, and brokers the second
- * @param transactionOffset where its open transaction begins, or {@link #NONE}
- * @param batches {@value #FIELDS} numbers for each batch, the oldest batch first. Nobody changes it
+ * @param lastTimeMs the timestamp of the producer's last record or marker. The client chooses a
+ *     record's timestamp, and the broker a marker's
+ * @param transactionOffset the first offset of the producer's open transaction, or {@link #NONE}
+ * @param batches {@value #FIELDS} numbers for each retained batch, the oldest batch first. Callers
+ *     must not change the array
  */
 public record PackedEntry(
         long producerId, short epoch, int coordinatorEpoch, long lastTimeMs, long transactionOffset, long[] batches) {
     public static final int NONE = -1;
 
-    // The numbers of a batch.
+    // The indexes of a batch's numbers in the array batches, and how many numbers a batch has.
     public static final int LAST_SEQUENCE = 0;
     public static final int LAST_OFFSET = 1;
     public static final int OFFSET_DELTA = 2;
@@ -24,7 +28,9 @@ public record PackedEntry(
     static final Comparator<PackedEntry> BY_ID = (one, other) -> Long.compare(one.producerId, other.producerId);
 
     /**
-     * In a packed file, it hides the entry of the file's base. By Kafka's rule it has long expired.
+     * Returns a tombstone: an entry without a batch and with the timestamp 0, which Kafka would
+     * treat as expired. In a {@link PackedFile}, it hides this producer's entry in the newer file
+     * on which that file is based.
      */
     static PackedEntry tombstone(long producerId) {
         return new PackedEntry(producerId, (short) 0, NONE, 0, NONE, new long[0]);
@@ -34,7 +40,10 @@ public record PackedEntry(
         return batches.length == 0 && lastTimeMs == 0 && !hasOpenTransaction();
     }
 
-    /** False if the entry cannot have been like this when its log ended at the offset. */
+    /**
+     * Whether this entry may have been in this state when its log ended at {@code endOffset}. False
+     * for a tombstone, and for an entry whose last record was written later.
+     */
     boolean existedAt(long endOffset) {
         return !isTombstone() && lastOffset() < endOffset;
     }
@@ -43,11 +52,15 @@ public record PackedEntry(
         return batches.length / FIELDS;
     }
 
-    /** Of its last record; {@link #NONE} if a transaction's marker has begun a new epoch since. */
+    /**
+     * Returns the offset of the producer's last record, or {@link #NONE} if the entry has no batch.
+     * Kafka drops the batches when a marker begins a new epoch.
+     */
     public long lastOffset() {
         return ofLastBatch(LAST_OFFSET, NONE);
     }
 
+    /** Returns one number of the last batch, or {@code withoutBatch} if the entry has no batch. */
     long ofLastBatch(int field, long withoutBatch) {
         return batches.length == 0 ? withoutBatch : batches[batches.length - FIELDS + field];
     }
@@ -56,30 +69,41 @@ public record PackedEntry(
         return transactionOffset != NONE;
     }
 
-    /** Only a marker sets the coordinator's epoch, or leaves an entry without a record. */
+    /**
+     * Whether the producer has used transactions in this log. Beside an open transaction, two signs
+     * show that: only a marker sets the coordinator epoch, or leaves an entry without a batch.
+     */
     public boolean isTransactional() {
         return hasOpenTransaction() || coordinatorEpoch >= 0 || batches.length == 0;
     }
 
     /**
-     * Orders the entries of one kind, the longest idle first. An entry does not keep the offset of
-     * a transaction's marker, but it keeps the time that a broker gave the marker.
+     * Returns the entry's rank, which is lower the longer its producer has been idle. For a
+     * non-transactional entry, the rank is its last offset. For a transactional entry, it is its
+     * timestamp: the entry does not keep its marker's offset, but does keep the time that a broker
+     * gave the marker. So ranks of the two kinds cannot be compared.
      */
     public long rank() {
         return isTransactional() ? lastTimeMs : lastOffset();
     }
 
-    /** Kafka's own rule. */
+    /** Whether Kafka would remove this entry as expired at {@code nowMs}. */
     public boolean isExpired(long nowMs, long expirationMs) {
         return !hasOpenTransaction() && nowMs - lastTimeMs >= expirationMs;
     }
 
-    /** An open transaction stays unpacked, so that DescribeProducers and each snapshot have it. */
+    /**
+     * Whether this entry may be packed. An entry with an open transaction may not, so that
+     * DescribeProducers and each of Kafka's snapshots always include it.
+     */
     boolean canBePacked() {
         return !hasOpenTransaction();
     }
 
-    /** What a snapshot of Kafka keeps: only the last batch, with the time of the entry. */
+    /**
+     * Returns this entry as Kafka would load it from a snapshot: with only its last batch, which
+     * gets the entry's timestamp. Returns the same object if that changes nothing.
+     */
     PackedEntry asInSnapshot() {
         if (batches.length == 0 || batches.length == FIELDS && batches[TIME] == lastTimeMs) {
             return this;

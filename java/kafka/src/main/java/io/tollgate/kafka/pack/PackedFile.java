@@ -7,51 +7,56 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * The header of the agent's file beside a snapshot of Kafka. docs/formats.md explains the chain of
- * these files. Each later release must read both versions.
+ * The header of a <i>packed file</i>, which has the producer entries that did not fit into Kafka's
+ * snapshot. A <i>full file</i> needs no other. A <i>delta file</i> has only what differs from a
+ * newer file, its <i>base</i>. See also docs/formats.md.
  *
- * <p>This is version 2. Numbers of fixed size are big-endian:
+ * <p>Each later release must read both versions of the format. This is version 2, in which numbers
+ * of fixed size are big-endian:
  *
  * <pre>
  * bytes
  * 4, 2   TGPK, and the version
  * 8, 4   the snapshot's offset and a random number, which together name the file
- * 8, 4   the same of its base, which has a higher offset; -1 and 0 in a whole file
- * 8, 8   the count of its own entries, and the oldest of their times
+ * 8, 4   the offset, which is higher, and the number of its base; -1 and 0 in a full file
+ * 8, 8   the count of its own entries, and the oldest of their timestamps
  * 8, 4   the length and the CRC-32C of the blocks
  * 4      the CRC-32C of these 58 bytes
  * rest   blocks in the order of their producer IDs, each after its length in 4 bytes
  * </pre>
  *
  * <p>Version 1 has TGPK, the version, the offset, blocks in any order, and the CRC-32C of all that,
- * which is also its number. It is always whole, its link has no time, and its entries have at most
- * five batches.
+ * which is also its number. It is always a full file, its snapshot's link has no timestamp, and its
+ * entries have at most five batches.
  *
  * <p>For each producer ID, a load takes the first entry that it finds: in the snapshot, in its
  * file, in that file's base, and so on. It drops that entry if its last batch is not before the
- * snapshot's offset. An entry without a batch and with the time 0 only hides the one of the base. A
- * load keeps only the last batch of each entry, as Kafka does. No file has an open transaction.
+ * snapshot's offset. An entry without a batch and with the timestamp 0 is a <i>tombstone</i>, which
+ * only hides the base's entry. A load keeps only the last batch of each entry, as Kafka does. No
+ * packed file has an open transaction.
  *
- * @param base null if the file is whole. Otherwise it has only what differs from that newer file
- * @param entries in its own blocks; unknown in version 1
- * @param oldestMs of those entries; unknown in version 1
- * @param checksum of the blocks. In version 1 it covers the header, too
+ * @param base the base of a delta file, or null for a full file
+ * @param entries the number of entries in the file's own blocks; 0 (unknown) in version 1
+ * @param oldestMs the oldest timestamp of those entries; 0 (unknown) in version 1
+ * @param bodyBytes the size of the blocks in bytes, including their lengths
+ * @param checksum the CRC-32C of the blocks. In version 1 it covers the header, too
  */
 record PackedFile(
         Path path, int version, FileId id, FileId base, long entries, long oldestMs, long bodyBytes, int checksum) {
     static final int VERSION = 2;
     static final int HEADER_BYTES = 62;
 
-    /** "TGPK" */
+    /** The first four bytes of each packed file: "TGPK" in ASCII. */
     private static final int MAGIC = 0x5447_504b;
 
     private static final int HEADER_BYTES_1 = 14;
     private static final FileId NO_BASE = new FileId(-1, 0);
 
     /**
-     * Reads only the header.
+     * Reads the header of a packed file, but not its blocks.
      *
-     * @throws DamagedException if it is none
+     * @throws DamagedException if the file has no valid header
+     * @throws TooNewException if a later release has written the file
      */
     static PackedFile open(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
@@ -89,7 +94,7 @@ record PackedFile(
         long oldestMs = header.getLong();
         long bodyBytes = header.getLong();
         boolean isFull = base.equals(NO_BASE);
-        // So no chain of bases is a circle.
+        // This check rules out a cycle of bases.
         if (!isFull && base.offset() <= id.offset()) {
             throw new DamagedException("its base is not newer than itself");
         }
@@ -99,6 +104,7 @@ record PackedFile(
         return new PackedFile(path, VERSION, id, isFull ? null : base, entries, oldestMs, bodyBytes, header.getInt());
     }
 
+    /** Returns the bytes of this header, in the current version. */
     ByteBuffer header() {
         FileId baseId = isFull() ? NO_BASE : base;
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES).putInt(MAGIC).putShort((short) VERSION);
@@ -118,16 +124,21 @@ record PackedFile(
         return base == null;
     }
 
-    /** Whether its producer IDs rise from each block to the next. */
+    /** Whether the file's blocks are sorted by producer ID. Version 1 does not promise that. */
     boolean isSorted() {
         return version > 1;
     }
 
+    /** Returns the position of the first block in the file, in bytes. */
     long bodyAt() {
         return version == 1 ? HEADER_BYTES_1 : HEADER_BYTES;
     }
 
-    /** @throws DamagedException if the blocks are not those that were written */
+    /**
+     * Reads all blocks, and compares their checksum with the stored one.
+     *
+     * @throws DamagedException if the checksums differ
+     */
     void check() throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             if (checksum != FileParts.checksum(file, version == 1 ? 0 : bodyAt(), bodyAt() + bodyBytes)) {
@@ -136,6 +147,7 @@ record PackedFile(
         }
     }
 
+    /** Returns this header with another path, for a file that is renamed. */
     PackedFile at(Path other) {
         return new PackedFile(other, version, id, base, entries, oldestMs, bodyBytes, checksum);
     }

@@ -18,33 +18,49 @@ import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
- * One round of keeping a log's packed files small. Each snapshot begins with a whole file. This
- * class shrinks all but the newest to their differences from the next one, empties those whose
- * entries have expired, and deletes those that no snapshot links to.
+ * One round of cleaning, which keeps a log's packed files small. A <i>packed file</i> ({@link
+ * PackedFile}) has the producer entries that did not fit into Kafka's snapshot, which <i>links</i>
+ * to it. Each packed file begins as a <i>full file</i>, which needs no other.
+ *
+ * <p>A round shrinks each full file but the newest to a <i>delta file</i>, which has only what
+ * differs from the next newer file, its <i>base</i>. It also empties the files whose entries have
+ * all expired, and deletes those that no snapshot needs. To <i>trim</i> a full file is to rewrite
+ * it without the entries that have expired or that the agent has forgotten (evicted).
  *
  * <p>Each step replaces one file by a rename, after the new file and its base are on the disk. So
- * after a crash or an error, each snapshot still has all its entries. It keeps nothing between two
- * rounds, so it also mends what a run without the agent has left.
+ * after a crash or an error, each snapshot still has all its entries. The cleaner keeps no state
+ * between rounds, so it also cleans up after a broker that ran without the agent.
  *
- * <p>A file whose entries have expired is emptied and not deleted, because the next startup may
- * have a longer expiration.
+ * <p>Only the thread that calls {@link #run(PackedFolder, Log, Space, long, long)} uses an
+ * instance.
  */
 public final class PackedFileCleaner {
-    /** The log as it is now. */
+    /** The current producer state of the log whose files are cleaned. */
     public interface Log {
+        /** Returns the number of producer entries that the log has now. */
         long entries();
 
-        /** Null if it has forgotten none. Otherwise, whether it has the producer ID now. */
+        /**
+         * Returns a test of whether the log still has an entry for a producer ID. Returns null if
+         * the log has never forgotten an entry.
+         */
         LongPredicate survivors();
     }
 
-    /** The free space of the disks. */
+    /** Hands out the free space of the disks. */
     public interface Space {
-        /** @throws IOException if no file of this size may be begun now */
+        /**
+         * Reserves disk space for a new file in this directory, until the result is closed.
+         *
+         * @throws IOException if the disk cannot spare that space now
+         */
         Closeable claim(Path directory, long bytes) throws IOException;
     }
 
-    /** The newest file is written anew when it has this many times the entries of its log. */
+    /**
+     * The ratio of the newest full file's entries to the log's current entries above which that
+     * file may be trimmed.
+     */
     private static final int TRIM_FACTOR = 2;
 
     private final PackedFolder folder;
@@ -53,15 +69,19 @@ public final class PackedFileCleaner {
     private final Space space;
     private final long nowMs;
     private final long expirationMs;
+    /** The packed files in the directory that have a valid header. */
     private final Map<FileId, PackedFile> files = new HashMap<>();
-    /** Those that a snapshot links to, the oldest first. */
+    /** The packed files that a snapshot links to, the oldest first. */
     private final Set<FileId> linked =
             new TreeSet<>(Comparator.comparingLong(FileId::offset).thenComparingInt(FileId::number));
-    /** A snapshot links to each, and says that all its entries have expired. */
+    /** The packed files whose entries have all expired, according to their snapshot's link. */
     private final Set<FileId> expired = new HashSet<>();
-    /** Their headers say nothing, and no snapshot needs a file with their offset. */
+    /**
+     * The files to delete although their headers are damaged or too new, because no snapshot needs
+     * a packed file at their offset.
+     */
     private final List<Path> unreadable = new ArrayList<>();
-    /** Null until a rewrite needs it. */
+    /** Tests whether the log still has a producer ID. Null until {@link #isLive} first needs it. */
     private LongPredicate isPresent;
 
     private PackedFileCleaner(PackedFolder folder, View view, Log log, Space space, long nowMs, long expirationMs) {
@@ -74,9 +94,10 @@ public final class PackedFileCleaner {
     }
 
     /**
-     * The caller must hold no log's lock, and run only one round at a time.
+     * Runs one round of cleaning. The caller must hold no log's lock, and must not run two rounds
+     * on one folder at a time.
      *
-     * @throws IOException if the disk has failed or is nearly full. Nothing is lost by that
+     * @throws IOException if the disk has failed or is nearly full. No entry is lost in that case
      */
     public static void run(PackedFolder folder, Log log, Space space, long nowMs, long expirationMs)
             throws IOException {
@@ -87,7 +108,8 @@ public final class PackedFileCleaner {
         } catch (NoSuchFileException e) {
             // Kafka has renamed the directory.
         } catch (IOException | DamagedException e) {
-            // Otherwise the write that has outdated this round asks for the next one.
+            // An outdated round may fail silently: the write that outdated it requests the next
+            // one.
             if (view == null || folder.isCurrent(view)) {
                 throw e instanceof IOException ofDisk ? ofDisk : new IOException(e.getMessage(), e);
             }
@@ -98,18 +120,21 @@ public final class PackedFileCleaner {
         for (Path path : view.listing().packed()) {
             examine(path);
         }
-        // First, because on a full disk the rest needs that room.
+        // Delete first, because on a full disk the other steps need that space.
         deleteUnneeded();
         emptyExpired();
         try {
             mergeOrphanedBases();
         } finally {
-            // Also if that has found no room, because these two make some.
+            // These two steps free disk space, so they also run if the merge has found too little.
             deleteUnneeded();
             shrink();
         }
     }
 
+    /**
+     * Reads a packed file's header and its snapshot's link, and adds the file to the sets above.
+     */
     private void examine(Path path) throws IOException {
         if (!Files.isRegularFile(path)) {
             return;
@@ -132,7 +157,7 @@ public final class PackedFileCleaner {
         }
     }
 
-    /** @return null unless there is a snapshot at this offset, and it links to a file */
+    /** Returns the snapshot at this offset if it exists and links to a file, and otherwise null. */
     private SplitSnapshot splitAt(long offset) throws IOException {
         if (!view.listing().snapshots().contains(offset)) {
             return null;
@@ -146,6 +171,7 @@ public final class PackedFileCleaner {
         }
     }
 
+    /** Deletes each file that no snapshot needs, neither as its own file nor as a base. */
     private void deleteUnneeded() throws IOException {
         Set<FileId> needed = new HashSet<>();
         for (FileId id : linked) {
@@ -171,12 +197,15 @@ public final class PackedFileCleaner {
         folder.change(view, () -> Files.deleteIfExists(path));
     }
 
-    /** A start may have a longer expiration, and would then miss a file that was deleted. */
+    /**
+     * Empties the files whose entries have all expired. They are not deleted, because the next
+     * startup may have a longer expiration, and would then report them as missing.
+     */
     private void emptyExpired() throws IOException {
         for (FileId id : expired) {
             PackedFile file = files.get(id);
             if (file == null) {
-                // It was damaged, or another file has its usual name.
+                // The file is damaged, or another file has taken its usual name.
                 write(Listing.displaced(view.listing().directory(), id), id, null, out -> {});
                 linked.add(id);
             } else if (!file.isFull() || file.entries() > 0) {
@@ -185,7 +214,10 @@ public final class PackedFileCleaner {
         }
     }
 
-    /** A base loses its snapshot in a truncation, a recovery or a compaction. */
+    /**
+     * Merges each base that no snapshot links to into the delta files that depend on it, so that
+     * the base can be deleted. A base loses its snapshot in a truncation, recovery or compaction.
+     */
     private void mergeOrphanedBases() throws IOException {
         for (FileId id : linked) {
             PackedFile file = files.get(id);
@@ -197,6 +229,7 @@ public final class PackedFileCleaner {
         }
     }
 
+    /** Turns all synced full files but the newest into delta files, and trims the newest if due. */
     private void shrink() throws IOException {
         List<PackedFile> fullFiles = new ArrayList<>();
         for (FileId id : linked) {
@@ -214,7 +247,7 @@ public final class PackedFileCleaner {
         for (PackedFile file : fullFiles) {
             if (isIntact(file)) {
                 if (older != null) {
-                    // An earlier run may have ended before it synced this one.
+                    // An earlier broker process may have ended before it synced the new base.
                     FileParts.sync(file.path());
                     replace(older, file.id(), Rewrite.delta(older, file, this::isLive));
                 }
@@ -226,12 +259,16 @@ public final class PackedFileCleaner {
         }
     }
 
+    /** Whether a full file has far more entries than its log, and a trim may remove some. */
     private boolean needsTrim(PackedFile file) {
         return file.entries() > TRIM_FACTOR * log.entries()
                 && (file.oldestMs() <= nowMs - expirationMs || log.survivors() != null);
     }
 
-    /** Its snapshot does not say when it expires. */
+    /**
+     * Empties a file of format version 1 if all its entries have expired. This needs a read of the
+     * file, because a link to such a file has no timestamp.
+     */
     private void emptyIfExpired(PackedFile ofVersion1) throws IOException {
         boolean isOld = Files.getLastModifiedTime(ofVersion1.path()).toMillis() <= nowMs - expirationMs;
         if (!isOld || !isIntact(ofVersion1)) {
@@ -247,7 +284,10 @@ public final class PackedFileCleaner {
         replace(ofVersion1, null, out -> {});
     }
 
-    /** A damaged file stays as it is, so that a load finds the damage. */
+    /**
+     * Whether a file has the right checksum. The cleaner never rewrites a damaged file, so that a
+     * later load still detects the damage.
+     */
     private static boolean isIntact(PackedFile file) throws IOException {
         try {
             file.check();
@@ -257,9 +297,11 @@ public final class PackedFileCleaner {
         }
     }
 
+    /** Whether an entry has neither expired nor been forgotten, so that a rewrite must keep it. */
     private boolean isLive(PackedEntry entry) {
         if (isPresent == null) {
-            // After the listing, so the log has had each entry of these files.
+            // The log is asked after the directory was listed. So if it lacks an entry of these
+            // files, it has removed that entry.
             LongPredicate survivors = log.survivors();
             isPresent = survivors != null ? survivors : id -> true;
         }
@@ -270,6 +312,7 @@ public final class PackedFileCleaner {
         return write(file.path(), file.id(), base, body);
     }
 
+    /** Writes a packed file under a temporary name, syncs it, and renames it to {@code path}. */
     private PackedFile write(Path path, FileId id, FileId base, Rewrite.Body body) throws IOException {
         Path temporary = Listing.temporary(view.listing().directory());
         Closeable claim = space.claim(view.listing().directory(), PackedFileWriter.bytesOf(body));
@@ -280,7 +323,7 @@ public final class PackedFileCleaner {
                 written = out.finish(id, base, true).at(path);
             }
             folder.change(view, () -> Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE));
-            // Before its old base is deleted.
+            // The rename must be durable before the file's old base is deleted.
             FileParts.sync(view.listing().directory());
             files.put(id, written);
             return written;

@@ -10,13 +10,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads a {@link PackedFile} that has been checked, block by block or entry by entry. Each entry is
- * as Kafka would have loaded it from a snapshot. The methods may throw a {@link DamagedException}.
+ * Reads a {@link PackedFile} whose checksum has been checked, block by block or entry by entry.
+ * Each entry keeps only its last batch, as if Kafka had loaded it from a snapshot. The methods may
+ * throw a {@link DamagedException}.
  */
 final class PackedFileReader implements Closeable {
     private final DataInputStream in;
     private long bytesLeft;
-    /** Read, and not yet decoded. Null at the end of the file. */
+    /** The bytes of the next block, read ahead but not decoded. Null at the end of the file. */
     private byte[] nextBlock;
 
     private List<PackedEntry> entries = List.of();
@@ -49,7 +50,7 @@ final class PackedFileReader implements Closeable {
         in.readFully(nextBlock);
     }
 
-    /** @return null at the end */
+    /** Returns the next block and moves past it, or returns null at the end of the file. */
     Block takeBlock() throws IOException {
         if (nextBlock == null) {
             return null;
@@ -59,7 +60,7 @@ final class PackedFileReader implements Closeable {
         return block;
     }
 
-    /** @return the next entry, which stays the next one. Null at the end */
+    /** Returns the next entry without moving past it, or null at the end of the file. */
     PackedEntry peek() throws IOException {
         if (isBetweenBlocks() && nextBlock != null) {
             entries = BlockFormat.decode(nextBlock);
@@ -70,7 +71,7 @@ final class PackedFileReader implements Closeable {
         return isBetweenBlocks() ? null : entries.get(nextEntry);
     }
 
-    /** @return null, and takes nothing, if the next entry has another ID */
+    /** Returns the next entry and moves past it if it has this ID. Otherwise returns null. */
     PackedEntry take(long producerId) throws IOException {
         PackedEntry entry = peek();
         if (entry == null || entry.producerId() != producerId) {
@@ -80,7 +81,10 @@ final class PackedFileReader implements Closeable {
         return entry;
     }
 
-    /** Moves both readers past the blocks that they have in common here, and decodes none. */
+    /**
+     * Moves both readers forward as long as their next blocks have identical bytes, without
+     * decoding them. Does nothing if either reader is in the middle of a block.
+     */
     void skipCommonBlocks(PackedFileReader other) throws IOException {
         while (isBetweenBlocks()
                 && other.isBetweenBlocks()

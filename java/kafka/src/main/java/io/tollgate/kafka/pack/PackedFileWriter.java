@@ -14,20 +14,23 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
-/** Writes a {@link PackedFile}, with little memory. Its caller adds the IDs in rising order. */
+/**
+ * Writes a {@link PackedFile} as a stream, so that it holds only one block in memory. The caller
+ * adds entries and blocks in ascending order of producer IDs, and then calls {@link #finish}.
+ */
 final class PackedFileWriter implements Closeable {
     private final Path path;
     private final FileChannel file;
     private final CRC32C checksum = new CRC32C();
     private final DataOutputStream out;
-    /** Not yet in a block. */
+    /** The entries that were added, but are not yet encoded in a block. */
     private final List<PackedEntry> pending = new ArrayList<>();
 
     private long entries;
     private long bodyBytes;
     private long oldestMs = Long.MAX_VALUE;
 
-    /** The file must not exist. */
+    /** Creates the file, which must not exist yet. */
     PackedFileWriter(Path path) throws IOException {
         this.path = path;
         file = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)
@@ -36,14 +39,14 @@ final class PackedFileWriter implements Closeable {
                 new CheckedOutputStream(Channels.newOutputStream(file), checksum), FileParts.BUFFER_BYTES));
     }
 
-    /** This one only counts, and is neither finished nor closed. */
+    /** Creates a writer that only counts bytes. It has no file, so never finish or close it. */
     private PackedFileWriter() {
         path = null;
         file = null;
         out = new DataOutputStream(OutputStream.nullOutputStream());
     }
 
-    /** The size of a file with this body. It writes nothing. */
+    /** Returns the size in bytes of a file with this body. Writes nothing to the disk. */
     static long bytesOf(Rewrite.Body body) throws IOException {
         PackedFileWriter counter = new PackedFileWriter();
         body.writeTo(counter);
@@ -78,7 +81,12 @@ final class PackedFileWriter implements Closeable {
         oldestMs = Math.min(oldestMs, block.oldestTimeMs());
     }
 
-    /** @param base null if the file is whole */
+    /**
+     * Writes the remaining entries and the file's header, and returns that header.
+     *
+     * @param base the newer file that this one is a delta against, or null if it needs no other
+     * @param sync whether to force the file to the disk
+     */
     PackedFile finish(FileId id, FileId base, boolean sync) throws IOException {
         closeBlock();
         out.flush();

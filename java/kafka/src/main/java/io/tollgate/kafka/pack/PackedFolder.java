@@ -1,5 +1,6 @@
 package io.tollgate.kafka.pack;
 
+import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.pack.KafkaSnapshot.Link;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,50 +12,71 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * The agent's files in one log's directory. Kafka's threads write and load snapshots there, and
- * {@link PackedFileCleaner} shrinks and deletes files: in the background, or between the writes of a load.
+ * The agent's files in one log's directory. If a log's producer entries do not all fit into Kafka's
+ * snapshot, the others are in a <i>packed file</i> ({@link PackedFile}), to which the snapshot
+ * <i>links</i>. An older packed file may hold only what differs from a newer one, its <i>base</i>.
  *
- * <p>Kafka's threads hold this object's monitor while they write or load. The tidying holds it only
- * to list, create, rename or delete a file, and never while it waits for a sync.
+ * <p>Kafka's threads write and load snapshots here, and hold this object's monitor meanwhile. The
+ * <i>cleaner</i> ({@link PackedFileCleaner}) shrinks and deletes packed files: in the background,
+ * or between two snapshots of a log that is being loaded. It holds the monitor only to list,
+ * create, rename or delete a file, and never while it waits for a sync.
  */
 public final class PackedFolder {
-    /** What a tidying has found, and for how long that holds. */
+    /**
+     * The directory as the cleaner has listed it. {@link #isCurrent} tells if it is still valid.
+     */
     record View(Listing listing, long version) {}
 
-    /** A short change of the directory. */
+    /** A quick operation on the directory, such as a rename, that runs under the monitor. */
     interface Change<T> {
         T make() throws IOException;
     }
 
-    /** The directory is no longer as a tidying has found it. */
+    /** Thrown when the cleaner tries to change the directory, but its {@link View} is outdated. */
     static final class OutdatedException extends IOException {
         private static final long serialVersionUID = 1L;
     }
 
-    /** Kafka renames a directory when its partition moves or is deleted. */
+    /** Supplies the directory's current path. Kafka renames it to move or delete the partition. */
     private final Supplier<Path> directory;
-    /** The files that Kafka's next flush has to sync. Bounded by the rolls between two flushes. */
+    /**
+     * The packed files that Kafka's next flush of the log has to sync. The set has at most one for
+     * each segment roll since the last flush.
+     */
     private final Set<FileId> unsynced = ConcurrentHashMap.newKeySet();
-    /** Their sync has failed, so no other file may rely on them. Bounded by the files. */
+    /**
+     * The packed files whose sync has failed, and which therefore must not become a base. A file
+     * leaves the set when it is deleted.
+     */
     private final Set<FileId> syncFailed = ConcurrentHashMap.newKeySet();
 
+    @GuardedBy("this")
     private volatile boolean mayHaveFiles;
-    /** 0 until somebody has asked. */
+    /** The cached result of {@link #segmentsToRecover()}, or 0 before the first call. */
     private volatile int segmentsToRecover;
-    // Guarded by this:
-    /** Grows when a name gets another meaning. */
+
+    /**
+     * A counter that grows whenever a file's name passes to another file. That outdates each
+     * earlier {@link View}.
+     */
+    @GuardedBy("this")
     private long version;
 
-    /** Kafka's recovery point is not beyond this, as far as a flush has moved it. */
+    /**
+     * The highest offset to which a flush has moved the log's recovery point, or is about to move
+     * it. It is -1 before the first flush.
+     */
+    @GuardedBy("this")
     private long flushedOffset = -1;
 
+    @GuardedBy("this")
     private boolean isClosed;
 
     public PackedFolder(Supplier<Path> directory) {
         this.directory = directory;
     }
 
-    /** Looks for the files of earlier runs. */
+    /** Lists the directory, and returns whether it has packed files, as from before a restart. */
     public boolean findFiles() throws IOException {
         try {
             return !view().listing().packed().isEmpty();
@@ -64,9 +86,10 @@ public final class PackedFolder {
     }
 
     /**
-     * After a crash within the log cleaner's swap, Kafka deletes each file whose name is an offset
-     * of the swapped segments. Older snapshots may need those as bases, so they get their other
-     * name. Call it before Kafka loads the log.
+     * Protects the packed files if the broker has crashed while Kafka's log cleaner swapped
+     * segments. Kafka then deletes each file whose name is an offset within the swapped segments,
+     * but older snapshots may need those files as bases. So all packed files get {@linkplain
+     * Listing#displaced names that Kafka ignores}. Call this before Kafka loads the log.
      */
     public static void keepThroughSwap(Path directory) throws IOException {
         String[] swapped = directory.toFile().list((parent, name) -> name.endsWith(".log.swap"));
@@ -81,32 +104,37 @@ public final class PackedFolder {
     }
 
     /**
-     * For a log that is being loaded: how many snapshots Kafka may still write, and at least one.
-     * It counts only once, because each segment of a recovery gets a new object of this class.
+     * Returns the number of snapshots that Kafka may still write while it loads this log, and at
+     * least 1. The result is cached, which is safe because a recovery creates a new {@code
+     * PackedFolder} for each segment.
      */
     public int segmentsToRecover() {
         if (segmentsToRecover == 0) {
             try {
                 segmentsToRecover = Math.max(1, Listing.of(directory.get()).segmentsAfterSnapshots());
             } catch (IOException e) {
-                // Kafka lists the directory before each segment, so it will get no further either.
+                // Kafka lists the directory before each segment too, so its recovery will fail.
                 return 1;
             }
         }
         return segmentsToRecover;
     }
 
-    /** As far as this object has written or found any. */
+    /**
+     * Whether the directory may have files of the agent: true if the last listing found one, or if
+     * this object has written one since.
+     */
     public boolean mayHaveFiles() {
         return mayHaveFiles;
     }
 
     /**
-     * Writes a snapshot, and a packed file if it does not have all entries. If this fails, no part
-     * of that file stays.
+     * Writes a snapshot with the selected entries and, if any are left out, a packed file with
+     * those. If this method fails, it deletes the packed file again.
      *
-     * @param number a random one, which ties the two together
-     * @param sync if false, the caller has to {@link #sync} before the log's recovery point moves
+     * @param number a random number, which ties the packed file to this snapshot
+     * @param sync whether to force both files to the disk. If false, the caller has to call {@link
+     *     #sync} before the log's recovery point moves
      */
     public synchronized void write(Path snapshot, Selection selection, int number, boolean sync) throws IOException {
         write(snapshot, Listing.offsetOf(snapshot), selection, number, sync);
@@ -119,7 +147,8 @@ public final class PackedFolder {
         }
         FileId id = new FileId(offset, number);
         Path file = Listing.packed(snapshot.getParent(), id.offset());
-        // A recovery loads the snapshot at the recovery point, if a power failure has spared it.
+        // If the flush for this offset has already run, nothing would sync the packed file later.
+        // But a recovery loads the snapshot at the recovery point, if it survives a power failure.
         boolean syncsFile = sync || offset <= flushedOffset;
         mayHaveFiles = true;
         freeName(file);
@@ -139,7 +168,11 @@ public final class PackedFolder {
         }
     }
 
-    /** After a truncation or a crash, the file with this name may be the base of an older one. */
+    /**
+     * Frees this name for a new packed file. After a truncation or a crash, a file with the name
+     * may exist and be an older file's base. So it is renamed, and deleted only if its header is
+     * damaged or too new.
+     */
     private void freeName(Path file) throws IOException {
         if (Files.isRegularFile(file)) {
             version++;
@@ -149,7 +182,10 @@ public final class PackedFolder {
         }
     }
 
-    /** @return false if its header does not say which file it is */
+    /**
+     * Renames a packed file to its {@linkplain Listing#displaced alternative name}. Returns false,
+     * and does nothing, if the file's header is damaged or too new.
+     */
     private static boolean tryDisplace(Path file) throws IOException {
         try {
             Files.move(
@@ -174,29 +210,35 @@ public final class PackedFolder {
         }
     }
 
-    /** Writes the snapshot that Kafka would have written without the agent. */
+    /**
+     * Writes one snapshot with all entries and no packed file, as Kafka would without the agent.
+     */
     public synchronized void writeWhole(Path snapshot, ImmutableEntries entries, boolean sync) throws IOException {
         KafkaSnapshot.write(snapshot, null, entries.all(), sync);
     }
 
-    /** Writes only Kafka's part. A load then finds that the packed file is missing. */
+    /**
+     * Writes a snapshot that links to a packed file, but not that file. This is the fallback for a
+     * full or failing disk. A later load reports the packed file as missing.
+     */
     public synchronized void writeWithoutFile(Path snapshot, Selection selection, int number, boolean sync)
             throws IOException {
         KafkaSnapshot.write(snapshot, linkOf(selection, number), selection.chosen(), sync);
     }
 
-    /** @return null if the log has no snapshot at this offset that the agent can read */
+    /** Returns the snapshot at this offset, or null if there is none in a format that is known. */
     public SplitSnapshot snapshotAt(long offset) throws IOException {
         Path snapshot = Listing.snapshot(directory.get(), offset);
         return Files.exists(snapshot) ? SplitSnapshot.open(snapshot) : null;
     }
 
     /**
-     * Writes a snapshot anew. After a crash, the old one or the new one is there, with its file.
+     * Replaces a snapshot atomically by one with this selection of entries. After a crash, either
+     * the old snapshot or the new one exists, with its packed file.
      */
     public synchronized void replace(SplitSnapshot snapshot, Selection selection, int number) throws IOException {
         Path temporary = Listing.temporary(snapshot.path().getParent());
-        // A tidying may still have the old one open.
+        // The cleaner may still have an earlier temporary file open, and must not rename this one.
         version++;
         Files.deleteIfExists(temporary);
         try {
@@ -210,14 +252,14 @@ public final class PackedFolder {
     }
 
     /**
-     * Syncs the files that were written without a sync. A second thread that calls it meanwhile
-     * syncs them, too, so neither returns early.
+     * Syncs the packed files that were written without a sync. If two threads call this at once,
+     * both sync the files, so neither returns before they are on the disk.
      *
-     * @param offset where the log's recovery point is about to move
-     * @return whether there were any
+     * @param offset the offset to which the log's recovery point is about to move
+     * @return whether any file needed a sync
      */
     public boolean sync(long offset) throws IOException {
-        // A write at the same time either sees this offset, or has noted its file by then.
+        // A concurrent write either sees this offset, or has already added its file to unsynced.
         synchronized (this) {
             flushedOffset = Math.max(flushedOffset, offset);
         }
@@ -228,7 +270,7 @@ public final class PackedFolder {
             try {
                 FileParts.sync(Listing.packed(directory.get(), id.offset()));
             } catch (NoSuchFileException e) {
-                // It has gone with its snapshot.
+                // The file has been deleted with its snapshot.
             } catch (IOException e) {
                 syncFailed.add(id);
                 failure = e;
@@ -241,32 +283,46 @@ public final class PackedFolder {
         return hadAny;
     }
 
-    /** Whether the file is on the disk, as far as this object knows. */
+    /** Whether a packed file counts as synced: no sync of it is pending, and none has failed. */
     boolean isDurable(FileId id) {
-        // In this order, because a failed sync adds to the second set before it leaves the first.
+        // The order matters: a failed sync adds the ID to syncFailed before it removes it from
+        // unsynced.
         return !unsynced.contains(id) && !syncFailed.contains(id);
     }
 
+    /** Notes that the cleaner has deleted this packed file. */
     void deleted(FileId id) {
         syncFailed.remove(id);
     }
 
-    /** Kafka may now delete the directory, and fails if another thread changes it meanwhile. */
+    /**
+     * Stops all further changes by the cleaner. Kafka may then delete the directory, which would
+     * fail if another thread changed it meanwhile.
+     */
     public synchronized void close() {
         isClosed = true;
     }
 
+    /** Lists the directory. */
     synchronized View view() throws IOException {
         Listing listing = Listing.of(directory.get());
         mayHaveFiles = !listing.packed().isEmpty() || Files.exists(Listing.temporary(listing.directory()));
         return new View(listing, version);
     }
 
+    /**
+     * Whether the view is still valid: the folder is open, has the same path, and no file's name
+     * has passed to another file.
+     */
     synchronized boolean isCurrent(View view) {
         return !isClosed && view.version == version && view.listing.directory().equals(directory.get());
     }
 
-    /** @throws OutdatedException if the view no longer holds. Nothing was changed then */
+    /**
+     * Makes a change for the cleaner, and returns its result.
+     *
+     * @throws OutdatedException if the view is no longer valid. Nothing is changed in that case
+     */
     synchronized <T> T change(View view, Change<T> change) throws IOException {
         if (!isCurrent(view)) {
             throw new OutdatedException();

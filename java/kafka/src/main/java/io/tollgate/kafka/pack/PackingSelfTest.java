@@ -11,35 +11,36 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Tries all that this package assumes about Kafka on a few entries, with Kafka's own code. A Kafka
- * can keep its signatures and still behave differently.
+ * Checks this package's assumptions about Kafka on a few sample entries, with the running Kafka's
+ * own code. A Kafka version can keep its method signatures and still behave differently.
  *
- * <p>It runs once, in a JVM that has compiled nothing yet. So it has loops in place of streams.
+ * <p>The test builds producer entries, packs and unpacks them, and lets them expire. Then Kafka and
+ * the agent read each other's snapshots. All this takes about 30 ms. It briefly needs one small
+ * file, which is never in a log directory.
  *
- * <p>It builds entries, packs and unpacks them, and lets them expire. Then Kafka and the agent read
- * each other's snapshots. It also finds out how many batches an entry keeps, and the agent counts
- * each entry at that size. All this takes about 30 ms. It needs one small file for a moment, which
- * is never in a log directory.
+ * <p>The test runs once, before the JIT compiler has warmed up. So it uses loops in place of
+ * streams.
  *
- * @param <E> Kafka's entry
+ * @param <E> Kafka's class for a producer entry
  */
 public final class PackingSelfTest<E> {
     private static final long NOW_MS = 1_800_000_000_000L;
     private static final int EXPIRATION_MS = 1_000_000;
 
-    /** What only Kafka's code can do. */
+    /** The operations that the test runs with Kafka's own code. */
     public interface Kafka<E> {
         ProducerMap.Codec<E> codec();
 
+        /** Returns the maximum number of batches that Kafka retains in an entry. */
         int batchesKept();
 
-        /** Brings an entry into this state as a log does, one write after the other. */
+        /** Returns a Kafka entry with this state, built as a log builds it: write by write. */
         E build(PackedEntry state);
 
-        /** Compares all their fields, without the codec. */
+        /** Whether two Kafka entries are equal in all fields. Does not rely on the codec. */
         boolean areSame(E one, E other);
 
-        /** @return the IDs of the entries that a log keeps at this time */
+        /** Runs Kafka's expiry on these entries, and returns the producer IDs that remain. */
         Set<Long> survivors(List<E> entries, long nowMs, int expirationMs);
 
         void writeSnapshot(Path file, List<E> entries) throws IOException;
@@ -47,7 +48,7 @@ public final class PackingSelfTest<E> {
         List<E> readSnapshot(Path file) throws IOException;
     }
 
-    /** Kafka does not behave as packing assumes. The message says how. */
+    /** Thrown when Kafka does not behave as packing assumes. The message says how it differs. */
     public static final class IncompatibilityException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -58,14 +59,14 @@ public final class PackingSelfTest<E> {
 
     private final Kafka<E> kafka;
 
-    /** In the order of their IDs. */
+    /** The sample entries, sorted by producer ID. */
     private final List<PackedEntry> samples;
 
     public PackingSelfTest(Kafka<E> kafka) {
         this.kafka = kafka;
         long expiredMs = NOW_MS - EXPIRATION_MS;
         int maxBatches = kafka.batchesKept();
-        // Each kind of producer comes just before and just after its expiry.
+        // The samples pair entries 1 ms before their expiry with entries that have just expired.
         samples = List.of(
                 sample(0, 0, NONE, expiredMs + 1, NONE, 1),
                 sample(1, 2, NONE, expiredMs, NONE, maxBatches),
@@ -78,7 +79,10 @@ public final class PackingSelfTest<E> {
                 sample(Long.MAX_VALUE, Short.MAX_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE, NONE, maxBatches));
     }
 
-    /** No two numbers of a batch are alike, so that swapped fields show. */
+    /**
+     * Returns a sample entry. All numbers of a batch differ, so that the test detects swapped
+     * fields.
+     */
     private static PackedEntry sample(
             long producerId, int epoch, int coordinatorEpoch, long timeMs, long transactionOffset, int batchCount) {
         long[] batches = new long[batchCount * FIELDS];
@@ -92,7 +96,10 @@ public final class PackingSelfTest<E> {
         return new PackedEntry(producerId, (short) epoch, coordinatorEpoch, timeMs, transactionOffset, batches);
     }
 
-    /** An entry comes back from a block as Kafka left it, and expires when Kafka would let it. */
+    /**
+     * Checks that packing and unpacking leave each sample entry unchanged, and that Kafka and the
+     * agent agree on which samples have expired.
+     */
     public void checkEntries() throws IncompatibilityException {
         for (PackedEntry sample : samples) {
             E built = kafka.build(sample);
@@ -110,9 +117,10 @@ public final class PackingSelfTest<E> {
     }
 
     /**
-     * Kafka and the agent read each other's snapshots.
+     * Checks that Kafka and the agent can read each other's snapshots, and that Kafka drops the
+     * pseudo-entry by which a snapshot links to the agent's file.
      *
-     * @param file an empty one, which it overwrites
+     * @param file an empty file, which the check overwrites
      */
     public void checkSnapshots(Path file) throws IncompatibilityException, IOException {
         kafka.writeSnapshot(file, buildAll());

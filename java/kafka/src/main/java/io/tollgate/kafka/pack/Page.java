@@ -4,7 +4,12 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Neighbouring blocks. It never changes. Pages keep a change from copying the list of all blocks.
+ * An immutable group of up to {@value #MAX_BLOCKS} neighbouring {@link Block}s, with their totals
+ * and bounds. A change to {@link PackedEntries} copies only the pages that it affects and the list
+ * of pages, and not a list of all blocks.
+ *
+ * @param count the number of entries in the blocks
+ * @param heapBytes the bytes of heap that the page and its blocks take
  */
 record Page(
         List<Block> blocks,
@@ -18,7 +23,10 @@ record Page(
         implements Summary {
     static final int MAX_BLOCKS = 128;
 
-    /** This object, its list and its place in the run, without compressed pointers. */
+    /**
+     * The bytes of heap that a page takes beside its blocks: this object, its list and its slot in
+     * the list of pages, without compressed pointers.
+     */
     private static final int OVERHEAD_BYTES = 80 + 32 + 16 + 8;
 
     static Page of(List<Block> blocks) {
@@ -47,7 +55,10 @@ record Page(
                 transactionalRank);
     }
 
-    /** If both ends match, it counts in full. That spares a large heap a visit to each block. */
+    /**
+     * Returns an upper bound on the bytes of heap that the matching blocks and this page take. If
+     * the first and the last block match, all blocks count, which saves testing each of them.
+     */
     long maxBytesWith(Predicate<Summary> matches) {
         if (matches.test(blocks.get(0)) && matches.test(blocks.get(blocks.size() - 1))) {
             return heapBytes;

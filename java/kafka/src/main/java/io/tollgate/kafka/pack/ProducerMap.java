@@ -1,5 +1,6 @@
 package io.tollgate.kafka.pack;
 
+import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.pack.PackedEntries.Range;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
@@ -20,51 +21,69 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Takes the place of the map in which a log of Kafka keeps its entries. An entry is either Kafka's
- * own object or packed, and a look-up unpacks it. So Kafka finds each entry as it left it.
+ * Replaces the map from producer ID to entry in Kafka's {@code ProducerStateManager}. An entry is
+ * either <i>unpacked</i>, as Kafka's own object, or <i>packed</i>: compressed without loss. A
+ * lookup unpacks the entry, so Kafka finds each entry as it left it. The agent may also
+ * <i>forget</i> (evict) packed entries before they expire.
  *
  * <p>Kafka changes an entry in place just after it has looked it up. So only a thread that holds
  * the log's lock may {@link #pack}. The map has a monitor, too, because tiered storage clears it
  * without that lock.
  *
  * <p>The least recently used entries are packed first. That alone would be the worst choice if more
- * producers write in turn than may stay unpacked, because it always packs the one that comes next.
- * So an entry that was unpacked without room is a <i>guest</i>, and guests are packed before all
- * others. Some of them stay, so that producers that have stopped still give way. This is the
- * bimodal insertion of Qureshi and others.
+ * producers write in rotation than may stay unpacked, because it always packs the one that writes
+ * next. So an entry that is unpacked when there is no capacity for it is <i>probationary</i>, and
+ * probationary entries are packed before all others. A few are exempt from probation, so that they
+ * gradually displace producers that have stopped. This is the bimodal insertion policy of Qureshi
+ * and others.
  *
- * <p>A walk over the map shows the packed entries, too, and leaves them packed ({@link EntryIterator}).
+ * <p>An iteration over the map includes the packed entries, and leaves them packed ({@link
+ * EntryIterator}).
  *
- * @param <E> Kafka's entry
+ * @param <E> Kafka's class for a producer entry
  */
 public final class ProducerMap<E> extends AbstractMap<Long, E> {
-    /** A hash map keeps its largest table. This one is rebuilt at a quarter of its largest size. */
+    /**
+     * The factor by which the map of unpacked entries must shrink from its largest size before it
+     * is rebuilt. A hash map never shrinks its table by itself.
+     */
     private static final int SHRINK_DIVISOR = 4;
 
-    /** So many times an active producer is unpacked before it stays. */
+    /**
+     * One in this many entries that are unpacked without capacity is exempt from probation. So an
+     * active producer is unpacked about this often before it stays unpacked.
+     */
     private static final int PROBATION_EXEMPTION_INTERVAL = 8;
 
+    /** The maximum number of unpacked entries that {@link #leftOut} samples. */
     private static final int SAMPLE_SIZE = 256;
+
     private static final long NOTHING_MISSING = Long.MIN_VALUE;
 
-    /** Copies an entry, with all that it has. */
+    /** Converts between Kafka's entry and a {@link PackedEntry}, without losing any field. */
     public interface Codec<E> {
         PackedEntry toPacked(E entry);
 
         E fromPacked(PackedEntry entry);
     }
 
-    /** Decides how much is unpacked. It is called without the map's monitor, and must not throw. */
+    /**
+     * Decides how many entries may be unpacked. The map calls these methods without holding its
+     * monitor. They must not throw.
+     */
     public interface Owner {
         /**
-         * A look-up is about to unpack an entry. The owner may pack others now.
+         * Called just before a lookup unpacks an entry. The owner may pack other entries in this
+         * call.
          *
-         * @return false if it has no room for one more, so that the entry is only a guest
+         * @return whether there is capacity for one more unpacked entry. If not, the entry is still
+         *     unpacked, but is usually probationary
          */
         boolean willUnpack();
 
         /**
-         * How many packed entries a walk by this thread shows. Only DescribeProducers has a limit.
+         * Returns the maximum number of packed entries that an iteration by the current thread
+         * includes. Only a thread that answers DescribeProducers has a limit.
          */
         int maxListed();
     }
@@ -72,19 +91,38 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private final Codec<E> codec;
     private final Owner owner;
 
-    /** The least recently used first. */
+    /** The unpacked entries by producer ID, the least recently used first. */
+    @GuardedBy("this")
     private Map<Long, E> unpacked = newAccessOrderedMap();
 
-    /** About as many as there are unpacked entries, at most. Some may have gone. */
+    /**
+     * The producer IDs of the probationary entries, the oldest first. Some may no longer be
+     * unpacked. The queue grows only while it is no longer than the map of unpacked entries.
+     */
+    @GuardedBy("this")
     private Deque<Long> probationaryIds = new ArrayDeque<>(0);
 
+    /** The number of lookups so far that have unpacked an entry without capacity for it. */
+    @GuardedBy("this")
     private long unpacksWithoutCapacity;
+
+    /** The peak number of unpacked entries since their hash map was last rebuilt or cleared. */
+    @GuardedBy("this")
     private int largestSize;
-    /** The time of the newest entry that this map lacks, and Kafka's own would still have. */
+
+    /**
+     * The timestamp of the newest entry that this map has lost, but Kafka's own map would still
+     * have. It is {@link #NOTHING_MISSING} if there is no such entry.
+     */
+    @GuardedBy("this")
     private long newestMissingMs = NOTHING_MISSING;
-    /** Volatile for {@link #packed()}. It changes only under the monitor. */
+
+    /** The packed entries. The field is volatile so that {@link #packed()} needs no lock. */
+    @GuardedBy("this")
     private volatile PackedEntries packed = PackedEntries.EMPTY;
-    /** Guarded by the log's lock. */
+
+    /** Whether Kafka's expiry is running: true from {@link #beginExpiry} to {@link #endExpiry}. */
+    @GuardedBy(GuardedBy.LOG_LOCK)
     private boolean isExpiring;
 
     private volatile boolean hasForgotten;
@@ -110,8 +148,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
                 return entry;
             }
         }
-        // Before the entry is unpacked, so that the owner cannot pack what Kafka is about to
-        // change.
+        // The owner is called before the entry is unpacked, so that it cannot pack the entry that
+        // Kafka is about to change.
         boolean hasCapacity = owner.willUnpack();
         if (!hasCapacity) {
             putOnProbation((Long) key);
@@ -125,6 +163,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         }
     }
 
+    /** Unpacks this producer's entry if it is packed. Returns the entry, or null if it has none. */
     private synchronized E unpack(Long producerId) {
         List<PackedEntry> found = new ArrayList<>(1);
         PackedEntries rest = packed.without(new Range(producerId, producerId), found::add);
@@ -135,7 +174,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         try {
             unpacked.put(producerId, entry);
         } catch (OutOfMemoryError e) {
-            // A hash map grows its table after it has added the entry.
+            // A hash map grows its table after it has added the entry, which must not be in both
+            // parts.
             unpacked.remove(producerId);
             throw e;
         }
@@ -163,7 +203,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return unpacked.remove(key);
     }
 
-    /** Unpacks nothing, so any thread may call it. */
+    /** Whether the map has an entry for this ID. Unpacks nothing, so any thread may call it. */
     @Override
     public synchronized boolean containsKey(Object key) {
         return unpacked.containsKey(key) || isPacked(key);
@@ -175,7 +215,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Unlike {@link #size}, it answers as Kafka's own map would. If a truncation finds the map
+     * Whether Kafka's own map would be empty. So unlike {@link #size}, this method also counts
+     * forgotten entries until they would have expired. That matters in a truncation: if the map is
      * empty, Kafka does not replay the log, and misses a transaction whose marker it has cut off.
      */
     @Override
@@ -183,7 +224,10 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return size() == 0 && newestMissingMs == NOTHING_MISSING;
     }
 
-    /** The agent has removed an entry of this time, or could not load it. */
+    /**
+     * Notes that the agent has removed, or could not load, an entry with this timestamp. {@link
+     * #isEmpty} then returns false until that entry would have expired.
+     */
     public synchronized void noteMissing(long timeMs) {
         newestMissingMs = Math.max(newestMissingMs, Block.forExpiry(timeMs));
     }
@@ -201,27 +245,31 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return unpacked.size();
     }
 
-    /** Call it before entries are removed that have not expired. */
+    /** Sets {@link #hasForgotten()}. Call this before removing entries that have not expired. */
     public void noteForgetting() {
         hasForgotten = true;
     }
 
-    /** Whether the log's snapshots may have living entries that this map no longer has. */
+    /**
+     * Whether this map has ever forgotten an entry. If so, the log's snapshots may have unexpired
+     * entries that the map no longer has.
+     */
     public boolean hasForgotten() {
         return hasForgotten;
     }
 
-    /** Takes no lock. */
+    /** Returns the current packed entries, which are immutable. Takes no lock. */
     public PackedEntries packed() {
         return packed;
     }
 
     /**
-     * Packs guests, and then the least recently used entries. Those that cannot be packed count as
-     * used now, so the next call gets past them. If it throws, each entry is still there.
+     * Packs probationary entries, and then the least recently used ones. An entry with an open
+     * transaction cannot be packed. It counts as just used, so that the next call gets past it. If
+     * this method throws, no entry is lost. The caller must hold the log's lock.
      *
-     * @param most how many entries it looks at
-     * @return how many it packed
+     * @param maxEntries the maximum number of entries to examine
+     * @return the number of entries that were packed
      */
     public synchronized int pack(int maxEntries) {
         List<Long> ids = nextToPack(maxEntries);
@@ -263,6 +311,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return ids;
     }
 
+    /** Rebuilds the map of unpacked entries if its hash table has become far too large. */
     private void shrink() {
         if (unpacked.size() < largestSize / SHRINK_DIVISOR) {
             Map<Long, E> smaller = newAccessOrderedMap();
@@ -273,22 +322,33 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         }
     }
 
-    /** For a load: none of these IDs may be unpacked. Each replaces a packed entry with its ID. */
+    /**
+     * Adds entries from a snapshot as packed entries. Each replaces a packed entry with its
+     * producer ID. The map must have no unpacked entry with one of these IDs.
+     */
     public synchronized void addPacked(List<PackedEntry> entries) {
         packed = packed.with(entries);
     }
 
-    /** As {@link #addPacked}. */
+    /** Adds the entries of these blocks from a snapshot, under the rules of {@link #addPacked}. */
     public synchronized void addBlocks(List<Block> blocks) {
         packed = packed.withBlocks(blocks);
     }
 
-    /** For a load. */
+    /**
+     * Removes the packed entries of these producer IDs while a snapshot is loaded. Unlike forgotten
+     * entries, they do not count as {@linkplain #noteMissing missing}.
+     */
     public synchronized void removePacked(List<Long> producerIds) {
         packed = packed.without(producerIds);
     }
 
-    /** @param goes is asked once for each packed entry in the range */
+    /**
+     * Removes those packed entries in the range that match, and notes them as {@linkplain
+     * #noteMissing missing}.
+     *
+     * @param shouldRemove called exactly once for each packed entry in the range
+     */
     public synchronized void removePacked(Range range, Predicate<PackedEntry> shouldRemove) {
         packed = packed.without(range, entry -> {
             boolean isRemoved = shouldRemove.test(entry);
@@ -300,8 +360,9 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Removes the packed entries that have expired. Until {@link #endExpiry}, an iteration shows
-     * only the unpacked ones, so that Kafka's own code expires those.
+     * Removes the packed entries that have expired. Until {@link #endExpiry}, an iteration includes
+     * only the unpacked entries, so that Kafka's own code expires those. The caller must hold the
+     * log's lock.
      */
     public void beginExpiry(long nowMs, long expirationMs) {
         isExpiring = true;
@@ -322,21 +383,30 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         isExpiring = false;
     }
 
-    /** Needs the log's lock. It copies only the unpacked entries. */
+    /**
+     * Returns an immutable copy of all entries. Only the unpacked ones need to be copied. The
+     * caller must hold the log's lock.
+     */
     public synchronized ImmutableEntries freeze() {
         List<PackedEntry> copies = new ArrayList<>(unpacked.size());
         unpacked.values().forEach(entry -> copies.add(codec.toPacked(entry)));
         return new ImmutableEntries(copies, packed);
     }
 
-    /** Needs the log's lock. It takes far less heap than {@link #freeze}. */
+    /**
+     * Returns the epoch and last offset of each entry, which take far less heap than the result of
+     * {@link #freeze}. The caller must hold the log's lock.
+     */
     public synchronized LastBatches lastBatches() {
         LastBatches batches = new LastBatches(unpacked.size(), packed);
         unpacked.values().forEach(entry -> batches.add(codec.toPacked(entry)));
         return batches;
     }
 
-    /** Needs the log's lock. It walks the unpacked entries, and copies only a few. */
+    /**
+     * Returns an estimator for the entries that would not fit into Kafka's snapshot. Iterates over
+     * all unpacked entries, but copies only a sample. The caller must hold the log's lock.
+     */
     public synchronized LeftOut leftOut() {
         LeftOut leftOut = new LeftOut(packed);
         int stride = 1 + unpacked.size() / SAMPLE_SIZE;
@@ -356,7 +426,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return isExpiring ? unpacked().entrySet() : new View<>(Function.identity());
     }
 
-    /** Up to version 3.7, Kafka's expiry removes entries through this set. */
+    /** Returns a view of the producer IDs. Up to Kafka 3.7, expiry removes entries through it. */
     @Override
     public Set<Long> keySet() {
         return isExpiring
@@ -374,7 +444,10 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return isExpiring ? unpacked().values() : new View<>(Entry::getValue);
     }
 
-    /** A copy with all unpacked entries, and so many packed ones. Needs the log's lock. */
+    /**
+     * Returns a new map with all unpacked entries, and up to {@code maxPacked} of the packed ones.
+     * The caller must hold the log's lock.
+     */
     public Map<Long, E> copy(int maxPacked) {
         Map<Long, E> copy = new HashMap<>();
         newIterator(maxPacked).forEachRemaining(entry -> copy.put(entry.getKey(), entry.getValue()));
@@ -389,7 +462,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return new EntryIterator<>(this, codec, new ArrayList<>(unpacked.entrySet()), packed, maxPacked);
     }
 
-    /** Each use of it needs the log's lock. */
+    /** A live view of the map's keys, values or entries. Its user must hold the log's lock. */
     private class View<T> extends AbstractSet<T> {
         private final Function<Entry<Long, E>, T> projection;
 
@@ -419,7 +492,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         }
 
         /**
-         * A stream must not rely on the size, because packed entries can go without the log's lock.
+         * Returns a spliterator of unknown size. A stream must not rely on {@link #size}, because
+         * another thread can remove packed entries without the log's lock.
          */
         @Override
         public Spliterator<T> spliterator() {

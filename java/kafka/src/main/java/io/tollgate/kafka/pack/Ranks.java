@@ -6,16 +6,19 @@ import java.util.function.Predicate;
 import java.util.stream.LongStream;
 
 /**
- * The {@linkplain PackedEntry#rank ranks} of some entries of a log, by kind. Above {@value
- * #MAX_BLOCKS} blocks it is a sample, so it takes little time and memory however many there are.
+ * The {@linkplain PackedEntry#rank ranks} of some producer entries of a log. The lower an entry's
+ * rank, the longer its producer has been idle. Transactional and non-transactional entries have
+ * separate scales. From {@value #MAX_BLOCKS} blocks' worth of entries on, only a sample is taken,
+ * which bounds the time and the memory.
  *
- * @param nonTransactional of entries without transactions, in rising order
- * @param transactional of the others, in rising order
- * @param stride for how many entries each rank stands
+ * @param nonTransactional the ranks of the non-transactional entries, in ascending order
+ * @param transactional the ranks of the transactional entries, in ascending order
+ * @param stride the number of entries that each rank stands for; 1 if all entries were read
  */
 public record Ranks(long[] nonTransactional, long[] transactional, int stride) {
     private static final int MAX_BLOCKS = 512;
 
+    /** Returns the ranks of those entries, packed in blocks or unpacked, that pass the filter. */
     public static Ranks of(List<Block> blocks, List<PackedEntry> unpacked, Predicate<PackedEntry> filter) {
         int stride = 1 + (blocks.size() + unpacked.size() / BlockFormat.MAX_ENTRIES) / MAX_BLOCKS;
         LongStream.Builder nonTransactional = LongStream.builder();

@@ -4,21 +4,30 @@ import java.io.IOException;
 import java.util.function.Predicate;
 
 /**
- * The ways to write a {@link PackedFile} anew. Each keeps what a load of its snapshot gives, except
- * for entries that have gone anyway. Each reads its files once, in the order of the producer IDs.
+ * The ways to rewrite a {@link PackedFile}. A <i>full file</i> needs no other. A <i>delta file</i>
+ * has only what differs from a newer file, its <i>base</i>. An entry is <i>live</i> unless it has
+ * expired or the agent has forgotten it.
  *
- * <p>A base is newer than its file, and the log before the file's offset has not changed since. So
- * a plain entry of the base whose last batch lies before that offset was the same then. An entry of
- * a transactional producer may not have been, because a marker changes it and leaves no offset.
+ * <p>No rewrite changes the live entries that a load of the file's snapshot gives. Each call of a
+ * {@link Body} reads its files once, in the order of the producer IDs.
+ *
+ * <p>A base is newer than its delta file, and the log before the delta file's offset has not
+ * changed since. So if the last batch of a non-transactional entry in the base lies before that
+ * offset, the entry was the same then. A transactional entry may not have been, because a
+ * transaction marker changes it and leaves no offset in it.
  */
 final class Rewrite {
-    /** Writes the new file's entries, the same ones in each call. */
+    /**
+     * The content of a rewritten file. Each call must write the same entries, because a first call
+     * only measures the file's size.
+     */
     interface Body {
         void writeTo(PackedFileWriter out) throws IOException;
     }
 
     /**
-     * Chooses between the two files' entries for one producer ID. Each of the three may be null.
+     * Chooses the entry to write for one producer ID, from that of a file and that of its base. An
+     * argument is null if that file lacks the ID. The result is null to write nothing.
      */
     private interface Choice {
         PackedEntry of(PackedEntry own, PackedEntry ofBase);
@@ -27,9 +36,9 @@ final class Rewrite {
     private Rewrite() {}
 
     /**
-     * What a whole file has that a newer whole one does not have in the same way.
-     *
-     * @param stays false for an entry that has expired or was forgotten
+     * Returns the content of the delta file that replaces a full file. It has the live entries that
+     * differ from those of the new base, another full file. Its tombstones hide transactional
+     * entries of the base that a load must not take.
      */
     static Body delta(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
         long offset = file.id().offset();
@@ -45,17 +54,17 @@ final class Rewrite {
         });
     }
 
-    /** A file together with its base, which it then no longer needs. */
+    /** Returns the content of a delta file merged with its base, which it then no longer needs. */
     static Body withBase(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
         long offset = file.id().offset();
         return out -> merge(file, base, out, false, (own, ofBase) -> {
             PackedEntry entry = own != null ? own : ofBase;
-            // Above a further base, each entry also hides one of that base.
+            // If the base has a base itself, even a dead entry must stay, to hide the one there.
             return !base.isFull() || entry.existedAt(offset) && isLive.test(entry) ? entry : null;
         });
     }
 
-    /** The entries of a whole file that stay. */
+    /** Returns the content of a full file without the entries that are no longer live. */
     static Body trimmed(PackedFile file, Predicate<PackedEntry> isLive) {
         return out -> {
             try (PackedFileReader in = new PackedFileReader(file)) {

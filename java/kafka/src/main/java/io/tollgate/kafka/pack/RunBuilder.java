@@ -5,17 +5,21 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Puts a new run together, in the order of the IDs. It takes unchanged pages and blocks as they
- * are. A block or page that has become small joins the next one, so removals leave no crumbs.
+ * Builds the pages of a new {@link PackedEntries} from entries, {@link Block}s and {@link Page}s,
+ * which the caller adds in ascending order of producer IDs. It reuses unchanged pages and blocks. A
+ * block or page that has become small is merged with the next one, so that removals do not fragment
+ * the result.
  */
 final class RunBuilder {
+    /** The number of entries below which a new block is merged with the next block. */
     private static final int MIN_ENTRIES = BlockFormat.MAX_ENTRIES / 4;
+    /** The number of blocks below which a new page is merged with the next page. */
     private static final int MIN_BLOCKS = Page.MAX_BLOCKS / 4;
 
     private final List<Page> pages = new ArrayList<>();
-    /** Not yet in a page. */
+    /** The finished blocks that are not yet in a page. */
     private final List<Block> blocks = new ArrayList<>();
-    /** Not yet in a block. */
+    /** The added entries that are not yet encoded in a block. */
     private final List<PackedEntry> entries = new ArrayList<>();
 
     void add(Page page) {
@@ -47,7 +51,7 @@ final class RunBuilder {
     }
 
     List<Page> build() {
-        // IDs mostly rise. So the last block will grow, and the one before it will not.
+        // New IDs are mostly the highest, so only the last block will grow. Fill the one before it.
         if (entries.size() > BlockFormat.MAX_ENTRIES) {
             closeFullBlock();
         }
@@ -74,7 +78,10 @@ final class RunBuilder {
         }
     }
 
-    /** Empties the list. */
+    /**
+     * Splits the items evenly into the fewest parts of at most {@code maxSize}, passes each part to
+     * the consumer, and clears the list.
+     */
     private static <T> void splitEvenly(List<T> items, int maxSize, Consumer<List<T>> parts) {
         long size = items.size();
         long count = (size + maxSize - 1) / maxSize;

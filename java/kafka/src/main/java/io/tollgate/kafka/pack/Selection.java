@@ -9,21 +9,32 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * Chooses the entries for Kafka's own snapshot, which is all that a broker without the agent
- * loads: first open transactions, then entries of transactional producers, then the newest.
+ * Chooses the producer entries for Kafka's own snapshot, which is all that a broker without the
+ * agent loads. It takes all entries with an open transaction, then the newest other transactional
+ * entries, and then the newest non-transactional ones. The rest are <i>left out</i>, and are
+ * written to the <i>packed file</i> ({@link PackedFile}).
+ *
+ * <p>Among transactional entries, and among non-transactional ones, the newer entry has the higher
+ * {@linkplain PackedEntry#rank rank}. In a large log, a sample of the ranks decides.
  */
 public final class Selection {
     /**
-     * A sample may show too few entries above a rank. This margin keeps the newest within the
-     * limit.
+     * The fraction of the allowed entries that the selection aims for if it has only a sample of
+     * the ranks. A sample may underestimate the entries above a rank. Without this margin, the
+     * limit could be reached before the newest entries are chosen.
      */
     private static final double SAMPLE_MARGIN = 0.9;
 
-    /** The newest entries of one kind. */
+    /** Picks the newest transactional or the newest non-transactional entries, up to a limit. */
     private static final class Newest {
+        /** The lowest rank that is still chosen. */
         private final long minRank;
+        /** The number of entries that may still be chosen. */
         private long remaining;
-        /** Many markers have the same time. They must leave room for the newer ones. */
+        /**
+         * The number of entries with exactly {@link #minRank} that may still be chosen. Many
+         * transaction markers have the same timestamp, and must not crowd out newer entries.
+         */
         private long remainingAtMinRank;
 
         Newest(long maxEntries, long count, long[] ranks, int stride) {
@@ -52,7 +63,10 @@ public final class Selection {
     private final List<Block> blocks;
     private final long count;
 
-    /** @param most entries that cannot be packed are chosen even if they are more */
+    /**
+     * Chooses up to {@code maxEntries} of these entries. All entries with an open transaction are
+     * chosen, even if they exceed that limit.
+     */
     public Selection(ImmutableEntries entries, long maxEntries) {
         count = entries.count();
         List<PackedEntry> packable = new ArrayList<>();
@@ -98,24 +112,24 @@ public final class Selection {
         return chosen;
     }
 
-    /** The unpacked entries that were not chosen. */
+    /** Returns the unpacked entries that were not chosen. */
     List<PackedEntry> otherUnpacked() {
         return otherUnpacked;
     }
 
-    /** How many entries were not chosen. */
+    /** Returns the number of entries that were not chosen. */
     public long leftOut() {
         return count - chosen.size();
     }
 
-    /** About what the snapshot and its packed file take together. It errs towards more. */
+    /** Returns a high estimate of the bytes that the snapshot and its packed file take together. */
     public long bytesOnDisk() {
         long ofBlocks =
                 leftOut() == 0 ? 0 : blocks.stream().mapToLong(Block::heapBytes).sum();
         return SplitSnapshot.bytesFor(chosen.size() + otherUnpacked.size()) + PackedFile.HEADER_BYTES + ofBlocks;
     }
 
-    /** No entry that {@link #writeOthers} writes is newer. */
+    /** Returns an upper bound on the timestamps of the entries that {@link #writeOthers} writes. */
     long newestMs() {
         LongStream ofUnpacked = otherUnpacked.stream().mapToLong(entry -> Block.forExpiry(entry.lastTimeMs()));
         return LongStream.concat(blocks.stream().mapToLong(Block::newestTimeMs), ofUnpacked)
@@ -124,8 +138,9 @@ public final class Selection {
     }
 
     /**
-     * Writes all that were not chosen. The chosen ones stay in their blocks, so that only a block
-     * between whose IDs an unpacked entry lies is encoded again.
+     * Writes the entries that were left out to a packed file. Chosen entries that are packed are
+     * written too, so that their blocks can be copied as they are. A block is only encoded again if
+     * an unpacked entry falls within its range of IDs.
      */
     void writeOthers(PackedFileWriter out) throws IOException {
         List<PackedEntry> sorted = new ArrayList<>(otherUnpacked);

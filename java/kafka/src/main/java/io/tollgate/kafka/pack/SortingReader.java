@@ -8,32 +8,45 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 
 /**
- * Reads a snapshot roughly in the order of its producer IDs. Kafka writes it in the order of a hash
- * map, in which each entry would change another block. If the entries do not fit into the buffer,
- * this reads the file several times, each time for one range of IDs.
+ * Reads Kafka's producer snapshot roughly in the order of its producer IDs. Kafka writes it in the
+ * order of a hash map, and packing the entries in that order would re-encode a {@link Block} for
+ * each of them.
+ *
+ * <p>The reader collects entries in a buffer, where the bytes of one entry are a <i>row</i>, and
+ * sorts them there. If they do not all fit, it reads the file several times, each time for one
+ * <i>range</i> of IDs. One thread uses an instance.
  */
 final class SortingReader {
     private static final int MIN_ENTRIES = 4_096;
+    /** The number of low bits in a sort key that hold the index of its row. */
     private static final int INDEX_BITS = 22;
+
     private static final int MAX_ENTRIES = 1 << INDEX_BITS;
-    /** The ranges come from a sample, so they are planned to fill only this share of the buffer. */
+    /**
+     * The fraction of the buffer that one range should fill. The ranges are estimated from a
+     * sample, so they need a margin.
+     */
     private static final double TARGET_FILL_RATIO = 0.85;
 
     private static final int SAMPLES_PER_RANGE = 256;
+    /** The number of bits that one pass of the radix sort orders. */
     private static final int DIGIT_BITS = 13;
+
     private static final int ROWS_FETCHED = BlockFormat.MAX_ENTRIES;
-    /** A fetched row is padded to whole words. */
+    /** The size in bytes of a row in {@link #fetched}, where it is padded to whole 64-bit words. */
     private static final int FETCHED_BYTES = NonTransactionalRows.WORDS * Long.BYTES;
 
     private final KafkaSnapshot snapshot;
     private final Consumer<Block> blocks;
     private final Consumer<PackedEntry> entries;
     private final byte[] rows;
+    /** One block's worth of rows, copied from the buffer in sorted order. */
     private final byte[] fetched = new byte[ROWS_FETCHED * FETCHED_BYTES];
+
     private final long[] fetchedWords = new long[ROWS_FETCHED * NonTransactionalRows.WORDS];
-    /** The producer ID of each row, and then its key for the sort. */
+    /** The producer ID of each row in the buffer, until {@link #flush} turns it into a sort key. */
     private long[] keys;
-    /** Each pass of the sort moves the keys here, and then the arrays change places. */
+    /** The scratch array of the radix sort. Each pass fills it, and swaps it with {@link #keys}. */
     private long[] spare;
 
     private int size;
@@ -59,7 +72,7 @@ final class SortingReader {
         }
     }
 
-    /** The last ID of each range, rising. */
+    /** Returns the last producer ID of each range, in ascending order. */
     private long[] endsOfRanges() throws IOException {
         if (snapshot.count() <= keys.length) {
             return new long[] {Long.MAX_VALUE};
@@ -86,12 +99,16 @@ final class SortingReader {
         }
     }
 
-    /** In a JVM that has just started, this is quicker than a ByteBuffer. */
+    /** Returns the big-endian int at this index. At startup, a ByteBuffer would be slower. */
     private static int intAt(byte[] bytes, int at) {
         return bytes[at] << 24 | (bytes[at + 1] & 0xff) << 16 | (bytes[at + 2] & 0xff) << 8 | bytes[at + 3] & 0xff;
     }
 
-    /** Sorts plain numbers: the high bits of each ID's distance from the lowest, and its row. */
+    /**
+     * Sorts the rows in the buffer, passes them to the consumers, and empties the buffer. Each sort
+     * key is one {@code long}: the high bits of the producer ID's distance from the lowest ID, and
+     * then the row's index.
+     */
     private void flush() {
         long lowest = Long.MAX_VALUE;
         long highest = Long.MIN_VALUE;
@@ -110,7 +127,11 @@ final class SortingReader {
         size = 0;
     }
 
-    /** Each row misses the processor's cache. In a loop that only copies, those misses overlap. */
+    /**
+     * Passes the rows at these sorted positions to the consumers: as one block if possible, and
+     * otherwise entry by entry. The rows are copied first, because each read misses the CPU cache,
+     * and in a loop that only copies, those misses overlap.
+     */
     private void emit(int from, int to) {
         for (int i = from; i < to; i++) {
             int row = (int) keys[i] & (MAX_ENTRIES - 1);
@@ -129,7 +150,7 @@ final class SortingReader {
         }
     }
 
-    /** A radix sort. In a JVM that has just started, Arrays.sort takes five times as long. */
+    /** Sorts the keys by radix sort. At startup, {@code Arrays.sort} takes five times as long. */
     private void sortKeys(int idBits) {
         for (int bit = 0; bit < idBits; bit += DIGIT_BITS) {
             sortByDigit(INDEX_BITS + bit);

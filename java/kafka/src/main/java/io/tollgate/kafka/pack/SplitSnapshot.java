@@ -5,14 +5,16 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * A snapshot that Kafka can read without the agent. If it has no room for all entries of its log,
- * it links to a {@link PackedFile} with the others. {@link PackedFolder} writes both, and {@link
- * Chains} reads that file.
+ * A producer snapshot in Kafka's format, which Kafka can also read without the agent. If not all
+ * entries of its log fit, the snapshot is <i>split</i>: it has a <i>link</i> to a <i>packed
+ * file</i> ({@link PackedFile}) with the others. {@link PackedFolder} writes both files, and {@link
+ * Chains} reads the packed file.
  *
  * <p>The link is the snapshot's first entry. It has the producer ID -1 and the timestamp 0, so
- * Kafka drops it as expired. Its <i>last sequence</i> is the file's number. Its <i>offset delta</i>
- * counts the entries that only the file has. Its <i>last offset</i> is a time, and no entry of the
- * file is newer than that. Its other fields are -1.
+ * Kafka drops it as expired. Its <i>last sequence</i> is the packed file's {@linkplain
+ * FileId#number number}. Its <i>offset delta</i> counts the entries that only the packed file has.
+ * Its <i>last offset</i> is an upper bound on the timestamps in the packed file. Its other fields
+ * are -1.
  */
 public final class SplitSnapshot {
     private final KafkaSnapshot snapshot;
@@ -21,18 +23,21 @@ public final class SplitSnapshot {
         this.snapshot = snapshot;
     }
 
-    /** Reads only the beginning. Returns null if the file has a format that only Kafka knows. */
+    /**
+     * Reads a snapshot's header and link. Returns null if the file is too short for a header or has
+     * an unknown version, so that Kafka has to deal with it.
+     */
     public static SplitSnapshot open(Path path) throws IOException {
         KafkaSnapshot snapshot = KafkaSnapshot.open(path);
         return snapshot == null ? null : new SplitSnapshot(snapshot);
     }
 
-    /** The size of Kafka's file with so many entries and a link. */
+    /** Returns the size in bytes of a snapshot with this number of entries and a link. */
     public static long bytesFor(long entries) {
         return KafkaSnapshot.bytesOf(entries + 1);
     }
 
-    /** The inverse of {@link #bytesFor}. */
+    /** Returns the number of entries that fit beside a link into a snapshot of this size. */
     public static long entriesIn(long bytes) {
         return (bytes - bytesFor(0)) / KafkaSnapshot.ENTRY_BYTES;
     }
@@ -45,7 +50,7 @@ public final class SplitSnapshot {
         return Listing.offsetOf(snapshot.path());
     }
 
-    /** How many entries Kafka's file says that it has. */
+    /** Returns the number of entries that the snapshot's header declares, including any link. */
     public long entriesInSnapshot() {
         return Math.max(0, snapshot.count());
     }
@@ -54,22 +59,25 @@ public final class SplitSnapshot {
         return snapshot.link() != null;
     }
 
-    /** Whether it links to a file with entries that may not have expired. */
+    /** Whether the snapshot links to a packed file that may still have unexpired entries. */
     public boolean needsFile(long nowMs, long expirationMs) {
         return isSplit() && snapshot.link().mayHaveUnexpired(nowMs, expirationMs);
     }
 
-    /** No entry of the packed file is newer. A link of version 1 does not say, so it gives now. */
+    /**
+     * Returns an upper bound on the timestamps in the packed file. A link to a file of format
+     * version 1 has no such bound, so the result is then {@code nowMs}. The snapshot must be split.
+     */
     public long newestPackedMs(long nowMs) {
         return snapshot.link().newestMs() < 0 ? nowMs : snapshot.link().newestMs();
     }
 
-    /** How many further entries the packed file has. */
+    /** Returns the number of entries that are only in the packed file, or 0 if there is no link. */
     public long entriesOnlyPacked() {
         return isSplit() ? snapshot.link().entries() : 0;
     }
 
-    /** Whether both have the same name and the same link. */
+    /** Whether the other snapshot has the same path, number of entries and link. False for null. */
     public boolean isSameAs(SplitSnapshot other) {
         return other != null && snapshot.equals(other.snapshot);
     }
@@ -78,18 +86,22 @@ public final class SplitSnapshot {
         return new FileId(offset(), snapshot.link().number());
     }
 
-    /** @throws DamagedException if Kafka would call its file corrupt */
+    /**
+     * Checks the size and the checksum of the snapshot, but not of its packed file.
+     *
+     * @throws DamagedException if Kafka would call the snapshot corrupt
+     */
     public void checkSnapshot() throws IOException {
         snapshot.check();
     }
 
     /**
-     * The entries of Kafka's file, roughly in the order of their IDs. Some of them may be in the
-     * packed file, too.
+     * Reads the snapshot's own entries, roughly in the order of their producer IDs. Some of them
+     * may be in the packed file, too.
      *
-     * @param bufferBytes the heap that it may take to sort them
-     * @param blocks gets those that fill a block without a transaction
-     * @param entries gets the others
+     * @param bufferBytes the bytes of heap that may be used to sort the entries
+     * @param blocks receives each full block of non-transactional entries, already packed
+     * @param entries receives the other entries, one by one
      */
     public void readSnapshot(long bufferBytes, Consumer<Block> blocks, Consumer<PackedEntry> entries)
             throws IOException {

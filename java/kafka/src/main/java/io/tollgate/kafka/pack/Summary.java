@@ -1,13 +1,22 @@
 package io.tollgate.kafka.pack;
 
-/** What a block or a page knows of its entries, so that a search can skip it without decoding. */
+/**
+ * The bounds that a {@link Block} or a {@link Page} keeps on its producer entries, so that a search
+ * can skip it without decoding it. The lower an entry's {@linkplain PackedEntry#rank rank}, the
+ * longer its producer has been idle.
+ */
 public interface Summary {
-    /** If false, no entry without transactions has a {@link PackedEntry#rank} up to this. */
+    /**
+     * Whether some non-transactional entry may have this rank or a lower one. If false, none has.
+     */
     boolean hasNonTransactionalUpTo(long rank);
 
-    /** The same for entries of transactional producers. */
+    /** Whether some transactional entry may have this rank or a lower one. If false, none has. */
     boolean hasTransactionalUpTo(long rank);
 
-    /** A time in the far past counts as the end of time, because its entry may never expire. */
+    /**
+     * Returns the oldest timestamp of the entries. A timestamp in the far past counts as {@code
+     * Long.MAX_VALUE}, because Kafka may never expire its entry ({@link Block#forExpiry}).
+     */
     long oldestTimeMs();
 }

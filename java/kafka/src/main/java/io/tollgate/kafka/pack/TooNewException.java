@@ -2,7 +2,10 @@ package io.tollgate.kafka.pack;
 
 import java.io.IOException;
 
-/** A later release has written the file. Nothing is wrong with it. */
+/**
+ * Thrown for a {@link PackedFile} that a later release has written in a newer format version. Such
+ * a file is not damaged.
+ */
 final class TooNewException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -3,8 +3,9 @@ package io.tollgate.kafka.pack;
 import java.nio.file.Path;
 
 /**
- * A file of packed producers is missing, damaged, unreadable or too new. The message says which,
- * and can follow "because". It is no IOException, so that it cannot reach Kafka as one of its own.
+ * Thrown when a {@link PackedFile} is missing, damaged, unreadable or too new. The message says
+ * which, and is worded to follow "because". This is not an IOException, so that Kafka can never
+ * take it for a failure of its own log directory.
  */
 public final class UnusableFileException extends Exception {
     private static final long serialVersionUID = 1L;

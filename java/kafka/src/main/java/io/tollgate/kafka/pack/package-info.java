@@ -1,15 +1,19 @@
 /**
- * Stores a log's producer entries in a few bytes each, and loses nothing of them. It is plain Java,
- * uses no class of Kafka, and does not decide when to pack.
+ * Stores a log's producer entries without loss, in a few bytes each. The package uses no class of
+ * Kafka, and does not decide when to pack.
  *
- * <p>{@link ProducerMap} takes the place of Kafka's own map. Its packed part is {@link
- * PackedEntries}, a sorted run of {@link Block}s that never changes: each change makes a new run,
- * which shares most blocks with the old one. So a change that fails has changed nothing, and a
- * reader needs no lock.
+ * <p>An <i>entry</i> is the state of one producer ID in one log. It is either <i>unpacked</i>, as
+ * Kafka's own {@code ProducerStateEntry}, or <i>packed</i>: encoded in a {@link Block}.
  *
- * <p>On disk, {@link PackedFolder} writes a {@link SplitSnapshot} and its {@link PackedFile}.
- * {@link PackedFileCleaner} shrinks the older files, and {@link Chains} reads them.
+ * <p>{@link ProducerMap} replaces Kafka's own map of entries. It keeps the packed ones in {@link
+ * PackedEntries}, an immutable sorted list of blocks. Each change makes a new list, which shares
+ * most blocks with the old one. So a change that fails has changed nothing, and a reader needs no
+ * lock.
  *
- * <p>{@link PackingSelfTest} tries what all this assumes about Kafka.
+ * <p>On disk, {@link PackedFolder} writes a producer snapshot ({@link SplitSnapshot}), and a {@link
+ * PackedFile} with the entries that do not fit into it. {@link PackedFileCleaner} shrinks the older
+ * packed files, and {@link Chains} reads them.
+ *
+ * <p>{@link PackingSelfTest} checks this package's assumptions on the running Kafka.
  */
 package io.tollgate.kafka.pack;

@@ -18,7 +18,7 @@ final class Damage {
 
     private Damage() {}
 
-    /** A copy that differs, and has the same bytes before the given position. */
+    /** Returns a damaged copy of the bytes. The bytes before the given position are unchanged. */
     static byte[] to(byte[] bytes, int from, Random random) {
         byte[] damaged = bytes.clone();
         while (Arrays.equals(bytes, damaged)) {
@@ -37,7 +37,8 @@ final class Damage {
     }
 
     /**
-     * Fails if the reader allocates more than it may, or throws anything but a DamagedException.
+     * Runs the reader, and returns whether it has detected damage. Fails if the reader allocates
+     * more than {@code maxBytes}, or throws anything but a DamagedException.
      */
     static boolean isFound(long maxBytes, Reader reader) throws IOException {
         long before = THREADS.getCurrentThreadAllocatedBytes();

@@ -16,12 +16,12 @@ public final class Entries {
 
     private Entries() {}
 
-    /** Of a producer that has written one record. */
+    /** Returns the entry of a non-transactional producer that has written one record. */
     public static PackedEntry plain(long producerId, long offset) {
         return new PackedEntry(producerId, (short) 0, -1, NOW_MS, -1, new long[] {0, offset, 0, NOW_MS});
     }
 
-    /** Each has its ID as its offset. */
+    /** Returns non-transactional entries with consecutive IDs. Each has its ID as its offset. */
     public static List<PackedEntry> plainOnes(long firstId, long count) {
         return LongStream.range(firstId, firstId + count)
                 .mapToObj(id -> plain(id, id))
@@ -36,7 +36,7 @@ public final class Entries {
         return new PackedEntry(producerId, (short) 0, -1, NOW_MS, offset, new long[] {0, offset, 0, NOW_MS});
     }
 
-    /** It can be packed, and each of its fields may have any value of its type. */
+    /** Returns a random entry that can be packed. Each field may have any value of its type. */
     static PackedEntry extreme(long producerId, Random random) {
         long[] batches = new long[random.nextInt(6) * PackedEntry.FIELDS];
         for (int at = 0; at < batches.length; at += PackedEntry.FIELDS) {
@@ -48,7 +48,9 @@ public final class Entries {
         return new PackedEntry(producerId, (short) anyInt(random), anyInt(random), anyLong(random), -1, batches);
     }
 
-    /** Up to so many, sorted by their IDs. */
+    /**
+     * Returns up to {@code maxEntries} random entries that can be packed, sorted by producer ID.
+     */
     public static List<PackedEntry> extremeOnes(int maxEntries, Random random) {
         TreeMap<Long, PackedEntry> entries = new TreeMap<>();
         for (int i = 0; i < maxEntries; i++) {
@@ -71,7 +73,7 @@ public final class Entries {
         return entries;
     }
 
-    /** Sorted by their IDs. An ID that is in both parts comes twice. */
+    /** Returns all entries, sorted by producer ID. An ID that is in both parts comes twice. */
     public static List<PackedEntry> of(ImmutableEntries immutable) {
         List<PackedEntry> entries = of(immutable.packed());
         entries.addAll(immutable.unpacked());

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Kafka's own reader and writer are the measure. */
+/** Compares the agent's reader and writer of snapshots with Kafka's own. */
 class KafkaSnapshotTest {
     private final Random random = new Random(36);
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PackedEntriesTest {
-    /** Three pages. */
+    /** A number of entries that takes three pages. */
     private static final int MANY = 40_000;
 
     private static final Range ALL = new Range(Long.MIN_VALUE, Long.MAX_VALUE);
@@ -145,7 +145,8 @@ class PackedEntriesTest {
     }
 
     /**
-     * As HotSpot lays objects out without compressed pointers, which is the most that they take.
+     * Returns the bytes that an object and all that it references take in HotSpot's largest layout,
+     * which has no compressed pointers.
      */
     private static long realBytes(Object object) throws ReflectiveOperationException {
         int header = 16;

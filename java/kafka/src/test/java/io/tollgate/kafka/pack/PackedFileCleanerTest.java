@@ -87,7 +87,9 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         entries = entries.with(List.of(batch(id)));
     }
 
-    /** It changes the entry, and leaves no offset in it. */
+    /**
+     * Writes a transaction marker, which changes the producer's entry but leaves no offset in it.
+     */
     private void marker(long id) {
         endOffset++;
         entries = entries.with(List.of(Entries.committed(id, ++nowMs)));
@@ -183,7 +185,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
             assertEquals(PackedFile.HEADER_BYTES, Files.size(file));
         }
         for (long offset : List.copyOf(promised.keySet())) {
-            // As a start with a longer expiration reads it.
+            // Read it as a startup with a longer expiration would.
             assertEquals(IN_SNAPSHOT, load(offset).size());
             deleteSnapshot(offset);
         }
@@ -237,7 +239,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         }
         Files.createFile(directory.resolve("00000000000000002000.log.swap"));
         PackedFolder.keepThroughSwap(directory);
-        // That start has crashed, too.
+        // That startup has crashed, too.
         PackedFolder.keepThroughSwap(directory);
         deleteSnapshot(2_000);
         Files.deleteIfExists(Listing.packed(directory, 2_000));
@@ -323,7 +325,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         assertNothingIsLost();
     }
 
-    /** The tidying runs all the time on a thread of its own, as on a broker. */
+    /** The cleaner runs all the time on a thread of its own, as on a broker. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4})
     void each_snapshot_keeps_its_entries_through_markers_truncations_and_compactions(int seed) throws Exception {

@@ -16,7 +16,7 @@ final class Stored implements Chains.Sink {
 
     private final Set<Long> sinceFlush = new HashSet<>();
 
-    /** Sorted by their IDs. */
+    /** Returns the entries of a snapshot and its packed files, sorted by producer ID. */
     static List<PackedEntry> load(Path file) throws IOException, UnusableFileException {
         SplitSnapshot snapshot = SplitSnapshot.open(file);
         Stored stored = new Stored();
