@@ -29,8 +29,10 @@ class KafkaEntriesTest {
 
     @Test
     void the_cleaner_sees_the_last_record_of_packed_and_unpacked_entries() {
-        PackedEntries packed = PackedEntries.EMPTY.with(List.of(Entries.plain(2, 0), Entries.committed(4, 9)));
-        LastBatches entries = Entries.lastBatches(List.of(Entries.open(3, 30), Entries.plain(1, 10)), packed);
+        PackedEntries packed =
+                PackedEntries.EMPTY.with(List.of(Entries.nonTransactional(2, 0), Entries.committed(4, 9)));
+        LastBatches entries =
+                Entries.lastBatches(List.of(Entries.open(3, 30), Entries.nonTransactional(1, 10)), packed);
         // Any object of a Java class of Kafka stands for a log that wants a Java map.
         Map<?, ?> view = (Map<?, ?>) LastRecords.of(entries, Time.SYSTEM);
 

@@ -228,7 +228,7 @@ class ChangedKafkaTest {
         static void failToWrite(Path folder) throws IOException {
             ProducerStateManager manager = manager(folder);
             manager.loadProducerEntry(entryOf(Entries.open(0, 0)));
-            Managers.logOf(manager).state().producers().addPacked(Entries.plainOnes(1, 20_000));
+            Managers.logOf(manager).state().producers().addPacked(Entries.nonTransactionalOnes(1, 20_000));
             manager.updateMapEndOffset(30_000);
             // As if the failed write had got far.
             Files.write(folder.resolve("00000000000000030000.snapshot"), new byte[1 << 20]);
@@ -243,7 +243,7 @@ class ChangedKafkaTest {
 
         static void failToLoad(Path folder) throws IOException {
             ImmutableEntries entries = new ImmutableEntries(
-                    List.of(Entries.open(0, 0)), PackedEntries.EMPTY.with(Entries.plainOnes(1, 500)));
+                    List.of(Entries.open(0, 0)), PackedEntries.EMPTY.with(Entries.nonTransactionalOnes(1, 500)));
             new PackedFolder(() -> folder)
                     .write(folder.resolve("00000000000000001000.snapshot"), new Selection(entries, 1), 1, false);
             ProducerStateManager manager = manager(folder);
@@ -255,7 +255,7 @@ class ChangedKafkaTest {
         static void truncateSlowly(Path folder) throws Exception {
             ProducerStateManager manager = manager(folder);
             TrackedLog log = Managers.logOf(manager);
-            PackedEntry entry = Entries.plain(1, 5);
+            PackedEntry entry = Entries.nonTransactional(1, 5);
             log.state().producers().addPacked(List.of(entry));
             manager.updateMapEndOffset(10);
             log.open(manager, () -> false);

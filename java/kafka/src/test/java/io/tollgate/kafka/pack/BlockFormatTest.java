@@ -38,7 +38,8 @@ class BlockFormatTest {
             batches[at + PackedEntry.LAST_SEQUENCE] = random.nextInt();
             batches[at + PackedEntry.OFFSET_DELTA] = random.nextInt();
         }
-        List<PackedEntry> entries = List.of(new PackedEntry(1, (short) 2, 3, 4, -1, batches), Entries.plain(2, 0));
+        List<PackedEntry> entries =
+                List.of(new PackedEntry(1, (short) 2, 3, 4, -1, batches), Entries.nonTransactional(2, 0));
         assertEquals(entries, BlockFormat.decode(BlockFormat.encode(entries)));
     }
 
@@ -70,7 +71,8 @@ class BlockFormatTest {
         int rounds = 10_000;
         int found = 0;
         for (int round = 0; round < rounds; round++) {
-            List<PackedEntry> entries = round % 2 == 0 ? Entries.extremeOnes(6, random) : Entries.plainOnes(round, 6);
+            List<PackedEntry> entries =
+                    round % 2 == 0 ? Entries.extremeOnes(6, random) : Entries.nonTransactionalOnes(round, 6);
             byte[] bytes = Damage.to(BlockFormat.encode(entries), 0, random);
             if (Damage.isFound(1 << 20, () -> BlockFormat.decode(bytes))) {
                 found++;

@@ -17,14 +17,14 @@ public final class Entries {
     private Entries() {}
 
     /** Returns the entry of a non-transactional producer that has written one record. */
-    public static PackedEntry plain(long producerId, long offset) {
+    public static PackedEntry nonTransactional(long producerId, long offset) {
         return new PackedEntry(producerId, (short) 0, -1, NOW_MS, -1, new long[] {0, offset, 0, NOW_MS});
     }
 
     /** Returns non-transactional entries with consecutive IDs. Each has its ID as its offset. */
-    public static List<PackedEntry> plainOnes(long firstId, long count) {
+    public static List<PackedEntry> nonTransactionalOnes(long firstId, long count) {
         return LongStream.range(firstId, firstId + count)
-                .mapToObj(id -> plain(id, id))
+                .mapToObj(id -> nonTransactional(id, id))
                 .toList();
     }
 

@@ -135,9 +135,9 @@ class KafkaSnapshotTest {
     void for_kafka_the_link_is_an_entry_that_has_long_expired() throws IOException {
         Path file = file(new byte[0]);
         Link link = new Link(Integer.MIN_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE);
-        KafkaSnapshot.write(file, link, Entries.plainOnes(0, 2), false);
+        KafkaSnapshot.write(file, link, Entries.nonTransactionalOnes(0, 2), false);
         assertEquals(link, KafkaSnapshot.open(file).link());
-        assertEquals(Entries.plainOnes(0, 2), read(file));
+        assertEquals(Entries.nonTransactionalOnes(0, 2), read(file));
 
         List<ProducerStateEntry> ofKafka = ProducerStateManager.readSnapshot(file.toFile());
         assertEquals(3, ofKafka.size());

@@ -56,7 +56,7 @@ class PackedEntriesTest {
     @ParameterizedTest
     @ValueSource(ints = {0, MANY})
     void it_behaves_like_a_sorted_map(int atFirst) throws ReflectiveOperationException {
-        add(Entries.plainOnes(0, atFirst));
+        add(Entries.nonTransactionalOnes(0, atFirst));
         LongSupplier ids = () -> random.nextInt(4) == 0 ? Entries.anyLong(random) : random.nextInt(atFirst + 600);
         for (int step = 1; step <= 400; step++) {
             long id = ids.getAsLong();
@@ -67,8 +67,8 @@ class PackedEntriesTest {
                     long lastId = Math.max(id, id + random.nextInt(atFirst / 8 + 300));
                     remove(new Range(id, lastId), entry -> Math.floorMod(entry.hashCode(), 100) >= keptOfHundred);
                 }
-                case 2 -> add(Entries.plainOnes(random.nextInt(atFirst + 600), random.nextInt(400)));
-                case 3 -> addBlocks(Entries.plainOnes(random.nextInt(atFirst + 600), random.nextInt(400)));
+                case 2 -> add(Entries.nonTransactionalOnes(random.nextInt(atFirst + 600), random.nextInt(400)));
+                case 3 -> addBlocks(Entries.nonTransactionalOnes(random.nextInt(atFirst + 600), random.nextInt(400)));
                 case 4 -> removeBlocks(block -> block.firstId() >= id && block.firstId() <= id + 300);
                 default -> {
                     // In no order, and some IDs twice.
@@ -94,11 +94,11 @@ class PackedEntriesTest {
 
     @Test
     void a_change_leaves_the_earlier_run_as_it_was() {
-        add(Entries.plainOnes(0, 1_000));
+        add(Entries.nonTransactionalOnes(0, 1_000));
         PackedEntries earlier = packed;
-        add(List.of(Entries.plain(500, 7_000)));
+        add(List.of(Entries.nonTransactional(500, 7_000)));
         remove(new Range(0, 300), entry -> true);
-        assertEquals(Entries.plainOnes(0, 1_000), Entries.of(earlier));
+        assertEquals(Entries.nonTransactionalOnes(0, 1_000), Entries.of(earlier));
     }
 
     @Test
@@ -107,7 +107,7 @@ class PackedEntriesTest {
         for (int step = 0; step < 300; step++) {
             int first = next + random.nextInt(-2, 3);
             int count = random.nextInt(1, random.nextBoolean() ? 20 : 500);
-            addBlocks(Entries.plainOnes(first, count));
+            addBlocks(Entries.nonTransactionalOnes(first, count));
             next = first + count;
         }
         assertEquals(List.copyOf(model.values()), Entries.of(packed));
@@ -121,7 +121,7 @@ class PackedEntriesTest {
 
     @Test
     void ranges_cover_the_matching_blocks_and_no_others() {
-        add(Entries.plainOnes(0, MANY));
+        add(Entries.nonTransactionalOnes(0, MANY));
         Predicate<Block> matches = block -> block.firstId() % 5_000 < 3_000;
         List<Range> ranges = packed.ranges(matches);
         for (Block block : packed.blocks()) {
@@ -135,7 +135,7 @@ class PackedEntriesTest {
     @Test
     void producers_that_write_once_take_at_most_16_bytes_each_even_after_most_are_removed() {
         for (int first = 0; first < MANY; first += 50) {
-            add(Entries.plainOnes(first, 50));
+            add(Entries.nonTransactionalOnes(first, 50));
         }
         assertTrue(packed.heapBytes() <= 6 * packed.count(), packed.heapBytes() + " bytes");
         for (Range range : packed.ranges(block -> true)) {

@@ -291,7 +291,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     void a_file_of_version_1_stays_until_it_has_expired_and_is_not_missed_then() throws Exception {
         long offset = 300;
         Path file = Listing.packed(directory, offset);
-        Block block = new Block(Entries.plainOnes(0, 100));
+        Block block = new Block(Entries.nonTransactionalOnes(0, 100));
         ByteBuffer bytes = ByteBuffer.allocate(22 + block.bytes().length).put("TGPK".getBytes(US_ASCII));
         bytes.putShort((short) 1).putLong(offset).putInt(block.bytes().length).put(block.bytes());
         CRC32C checksum = new CRC32C();
@@ -301,7 +301,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         KafkaSnapshot.write(Listing.snapshot(directory, offset), link, List.of(), false);
         Files.setLastModifiedTime(file, FileTime.fromMillis(0));
         clean();
-        assertEquals(Entries.plainOnes(0, 100), load(offset));
+        assertEquals(Entries.nonTransactionalOnes(0, 100), load(offset));
         nowMs += DAY_MS;
         Files.setLastModifiedTime(file, FileTime.fromMillis(nowMs));
         clean();

@@ -45,7 +45,7 @@ class PackingSelfTestTest implements PackingSelfTest.Kafka<PackedEntry> {
 
     @Test
     void it_notices_an_entry_that_nobody_wrote() {
-        read.add(Entries.plain(4_711, 0));
+        read.add(Entries.nonTransactional(4_711, 0));
         assertEquals("Kafka reads other values from its snapshots", incompatibility());
     }
 

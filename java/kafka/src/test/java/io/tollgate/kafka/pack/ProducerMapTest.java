@@ -113,7 +113,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     @Test
     void it_packs_the_least_recently_used_and_gets_past_open_transactions() {
         map.put(9L, Entries.open(9, 0));
-        putAll(Entries.plainOnes(1, 4));
+        putAll(Entries.nonTransactionalOnes(1, 4));
         map.get(1L);
         assertEquals(1, map.pack(2));
         assertEquals(List.of(3L, 4L, 1L, 9L), unpackedIds());
@@ -121,7 +121,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
 
     @Test
     void the_entry_that_kafka_is_about_to_change_is_unpacked_however_much_the_owner_packs() {
-        putAll(Entries.plainOnes(0, 10));
+        putAll(Entries.nonTransactionalOnes(0, 10));
         map.pack(5);
         packedBeforeUnpacking = 100;
         map.get(2L);
@@ -130,39 +130,39 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
 
     @Test
     void a_fault_while_packing_loses_nothing() {
-        putAll(Entries.plainOnes(0, 300));
+        putAll(Entries.nonTransactionalOnes(0, 300));
         map.pack(150);
         for (int copies : new int[] {0, 1, 99}) {
             copiesUntilFault = copies;
             assertThrows(OutOfMemoryError.class, () -> map.pack(100));
-            assertEquals(Entries.plainOnes(0, 300), Entries.of(map.freeze()));
+            assertEquals(Entries.nonTransactionalOnes(0, 300), Entries.of(map.freeze()));
         }
         assertEquals(100, map.pack(100));
     }
 
     @Test
     void a_fault_while_unpacking_loses_nothing() {
-        putAll(Entries.plainOnes(0, 300));
+        putAll(Entries.nonTransactionalOnes(0, 300));
         map.pack(300);
         for (Runnable use : List.<Runnable>of(() -> map.get(7L), () -> map.remove(7L), () -> map.put(7L, null))) {
             copiesUntilFault = 0;
             assertThrows(OutOfMemoryError.class, use::run);
-            assertEquals(Entries.plainOnes(0, 300), Entries.of(map.freeze()));
+            assertEquals(Entries.nonTransactionalOnes(0, 300), Entries.of(map.freeze()));
         }
-        assertEquals(Entries.plain(7, 7), map.get(7L));
+        assertEquals(Entries.nonTransactional(7, 7), map.get(7L));
     }
 
     @Test
     void a_fault_while_removing_removes_nothing() {
-        map.addPacked(Entries.plainOnes(0, 300));
+        map.addPacked(Entries.nonTransactionalOnes(0, 300));
         copiesUntilFault = 200;
         assertThrows(OutOfMemoryError.class, () -> map.removePacked(new Range(0, 299), it -> toPacked(it) != null));
-        assertEquals(Entries.plainOnes(0, 300), Entries.of(map.freeze()));
+        assertEquals(Entries.nonTransactionalOnes(0, 300), Entries.of(map.freeze()));
     }
 
     @Test
     void an_iterator_returns_all_entries_and_copies_each_only_when_it_gets_there() {
-        putAll(Entries.plainOnes(0, 1_000));
+        putAll(Entries.nonTransactionalOnes(0, 1_000));
         Map<Long, PackedEntry> all = Map.copyOf(map);
         map.pack(990);
         assertEquals(all, new HashMap<>(map));
@@ -176,7 +176,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
 
     @Test
     void a_caller_may_look_up_replace_and_remove_entries_while_it_iterates() {
-        putAll(Entries.plainOnes(0, 400));
+        putAll(Entries.nonTransactionalOnes(0, 400));
         Map<Long, PackedEntry> model = new HashMap<>(map);
         map.pack(300);
         packedBeforeUnpacking = 2;
@@ -185,14 +185,14 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
                     400,
                     iterated.keySet().stream().map(iterated::get).distinct().count());
             iterated.values().removeIf(entry -> entry.producerId() % 3 == 0);
-            iterated.replaceAll((id, entry) -> Entries.plain(id, 7));
+            iterated.replaceAll((id, entry) -> Entries.nonTransactional(id, 7));
         }
         assertEquals(List.copyOf(new TreeMap<>(model).values()), Entries.of(map.freeze()));
     }
 
     @Test
     void a_stream_survives_entries_that_expire_while_it_begins() {
-        map.addPacked(Entries.plainOnes(0, 10));
+        map.addPacked(Entries.nonTransactionalOnes(0, 10));
         maxListed = () -> {
             long highest = map.packed().count() - 1;
             map.removePacked(List.of(highest));
@@ -204,7 +204,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     @Test
     void a_limited_iterator_returns_the_unpacked_entries_and_the_highest_packed_ones() {
         maxListed = () -> 3;
-        map.addPacked(Entries.plainOnes(10, 129));
+        map.addPacked(Entries.nonTransactionalOnes(10, 129));
         map.put(1L, Entries.open(1, 0));
         assertEquals(Set.of(1L, 136L, 137L, 138L), Set.copyOf(map.keySet()));
         assertEquals(List.of(1L), unpackedIds());
@@ -241,7 +241,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     @Test
     void the_keys_contain_an_entry_that_a_limited_iterator_leaves_out() {
         maxListed = () -> 0;
-        map.addPacked(Entries.plainOnes(0, 10));
+        map.addPacked(Entries.nonTransactionalOnes(0, 10));
         assertTrue(map.keySet().contains(3L));
         assertFalse(map.keySet().contains(10L));
         assertEquals(0, map.unpackedCount());
@@ -250,7 +250,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     @Test
     void an_iterator_keeps_the_contract_of_its_interface() {
         maxListed = () -> 1;
-        map.addPacked(Entries.plainOnes(0, 2));
+        map.addPacked(Entries.nonTransactionalOnes(0, 2));
         Iterator<Long> ids = map.keySet().iterator();
         assertThrows(IllegalStateException.class, ids::remove);
         ids.next();
@@ -262,7 +262,7 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
 
     @Test
     void an_entry_that_is_forgotten_during_its_look_up_is_absent() {
-        map.addPacked(Entries.plainOnes(0, 10));
+        map.addPacked(Entries.nonTransactionalOnes(0, 10));
         forgottenBeforeUnpacking = List.of(3L);
         assertNull(map.get(3L));
         assertEquals(9, map.size());

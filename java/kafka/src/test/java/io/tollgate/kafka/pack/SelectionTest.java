@@ -33,7 +33,7 @@ class SelectionTest {
                     switch (random.nextInt(20)) {
                         case 0 -> Entries.open(id, ranks.get(id));
                         case 1, 2, 3, 4 -> Entries.committed(id, ranks.get(id));
-                        default -> Entries.plain(id, ranks.get(id));
+                        default -> Entries.nonTransactional(id, ranks.get(id));
                     });
         }
         return entries;
@@ -83,9 +83,9 @@ class SelectionTest {
 
     @Test
     void in_a_large_log_a_sample_finds_the_newest_and_keeps_the_limit() {
-        List<PackedEntry> entries = new ArrayList<>(Entries.plainOnes(0, 140_000));
+        List<PackedEntry> entries = new ArrayList<>(Entries.nonTransactionalOnes(0, 140_000));
         // An old producer that has just written.
-        entries.set(3, Entries.plain(3, 140_000));
+        entries.set(3, Entries.nonTransactional(3, 140_000));
         ImmutableEntries immutable = new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries));
         assertTrue(
                 Ranks.of(immutable.packed().blocks(), List.of(), entry -> false).stride() > 1);

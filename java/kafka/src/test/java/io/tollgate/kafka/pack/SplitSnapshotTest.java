@@ -72,17 +72,18 @@ class SplitSnapshotTest {
 
     @Test
     void entries_that_fit_need_no_second_file() throws Exception {
-        assertEquals(Entries.plainOnes(0, 300), Stored.load(write(7, Entries.plainOnes(0, 300), 300)));
+        assertEquals(
+                Entries.nonTransactionalOnes(0, 300), Stored.load(write(7, Entries.nonTransactionalOnes(0, 300), 300)));
         assertEquals(Set.of("00000000000000000007.snapshot"), files());
     }
 
     @Test
     void the_file_of_another_snapshot_is_never_loaded() throws IOException {
-        write(7, Entries.plainOnes(0, 300), 10);
+        write(7, Entries.nonTransactionalOnes(0, 300), 10);
         Path stale = Files.copy(file(7, "tollgate"), folder.resolve("stale"));
         // A log was truncated, and has reached the same offset with other records.
-        write(7, Entries.plainOnes(1, 300), 10);
-        write(8, Entries.plainOnes(0, 300), 10);
+        write(7, Entries.nonTransactionalOnes(1, 300), 10);
+        write(8, Entries.nonTransactionalOnes(0, 300), 10);
         for (long offset : List.of(7L, 8L)) {
             Files.copy(stale, file(offset, "tollgate"), StandardCopyOption.REPLACE_EXISTING);
             assertEquals("it belongs to another snapshot", whyUnusable(file(offset, "snapshot")));
@@ -91,7 +92,7 @@ class SplitSnapshotTest {
 
     @Test
     void a_damaged_file_gives_no_entry() throws IOException {
-        SplitSnapshot snapshot = SplitSnapshot.open(write(7, Entries.plainOnes(0, 300), 10));
+        SplitSnapshot snapshot = SplitSnapshot.open(write(7, Entries.nonTransactionalOnes(0, 300), 10));
         byte[] bytes = Files.readAllBytes(file(7, "tollgate"));
         Stored given = new Stored();
         for (int round = 0; round < 400; round++) {
@@ -103,7 +104,7 @@ class SplitSnapshotTest {
 
     @Test
     void any_blocks_with_the_right_checksum_are_damaged_or_entries() throws IOException {
-        write(7, Entries.plainOnes(0, 140), 10);
+        write(7, Entries.nonTransactionalOnes(0, 140), 10);
         Path path = file(7, "tollgate");
         byte[] bytes = Files.readAllBytes(path);
         int rounds = 500;
@@ -128,7 +129,7 @@ class SplitSnapshotTest {
 
     @Test
     void a_later_version_is_not_called_damaged() throws IOException {
-        Path snapshot = write(7, Entries.plainOnes(0, 300), 10);
+        Path snapshot = write(7, Entries.nonTransactionalOnes(0, 300), 10);
         byte[] bytes = Files.readAllBytes(file(7, "tollgate"));
         bytes[5] = 3;
         Files.write(file(7, "tollgate"), bytes);
@@ -139,7 +140,7 @@ class SplitSnapshotTest {
 
     @Test
     void version_0_is_damage_and_no_later_version() throws IOException {
-        Path snapshot = write(7, Entries.plainOnes(0, 300), 10);
+        Path snapshot = write(7, Entries.nonTransactionalOnes(0, 300), 10);
         byte[] bytes = Files.readAllBytes(file(7, "tollgate"));
         bytes[5] = 0;
         Files.write(file(7, "tollgate"), bytes);
@@ -148,7 +149,7 @@ class SplitSnapshotTest {
 
     @Test
     void a_file_that_is_its_own_base_does_not_hang_a_load() throws IOException {
-        Path snapshot = write(7, Entries.plainOnes(0, 300), 10);
+        Path snapshot = write(7, Entries.nonTransactionalOnes(0, 300), 10);
         FileId id = SplitSnapshot.open(snapshot).fileId();
         Path path = file(7, "tollgate");
         Files.write(path, new PackedFile(path, 2, id, id, 0, 0, 0, 0).header().array());
@@ -157,7 +158,7 @@ class SplitSnapshotTest {
 
     @Test
     void nor_does_a_file_that_is_cut_short_after_its_header_was_read() throws IOException {
-        write(7, Entries.plainOnes(0, 300), 10);
+        write(7, Entries.nonTransactionalOnes(0, 300), 10);
         PackedFile file = PackedFile.open(file(7, "tollgate"));
         Files.write(file.path(), file.header().array());
         assertThrows(DamagedException.class, file::check);
@@ -165,7 +166,7 @@ class SplitSnapshotTest {
 
     @Test
     void a_snapshot_keeps_its_entries_if_the_last_step_of_replacing_it_fails() throws Exception {
-        List<PackedEntry> entries = Entries.plainOnes(0, 300);
+        List<PackedEntry> entries = Entries.nonTransactionalOnes(0, 300);
         Path path = write(7, entries, 10);
         SplitSnapshot old = SplitSnapshot.open(path);
         Selection larger = new Selection(new ImmutableEntries(entries, PackedEntries.EMPTY), 100);

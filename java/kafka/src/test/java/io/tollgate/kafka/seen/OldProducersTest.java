@@ -32,7 +32,7 @@ class OldProducersTest {
 
     private FakeLog loaded(String topic, int packed) {
         FakeLog log = new FakeLog(topic);
-        log.producers().addPacked(Entries.plainOnes(0, packed));
+        log.producers().addPacked(Entries.nonTransactionalOnes(0, packed));
         log.append(UNPACKED_ID, 0);
         log.in(budget).open(log, () -> false);
         old.opened(log.in(budget));

@@ -28,12 +28,14 @@ class LocksTest {
     @Test
     void an_open_log_changes_only_under_its_lock() {
         tracked.open(log, () -> false);
-        assertThrows(AssertionError.class, () -> tracked.addLoaded(List.of(), Entries.plainOnes(0, 3), List.of()));
+        assertThrows(
+                AssertionError.class,
+                () -> tracked.addLoaded(List.of(), Entries.nonTransactionalOnes(0, 3), List.of()));
         assertEquals(0, log.entries());
         synchronized (log) {
             assertEquals(
                     3,
-                    tracked.addLoaded(List.of(), Entries.plainOnes(0, 3), List.of())
+                    tracked.addLoaded(List.of(), Entries.nonTransactionalOnes(0, 3), List.of())
                             .entries());
         }
     }
