@@ -30,7 +30,8 @@ public final class BudgetMember implements AutoCloseable {
      *
      * @param adapter the access to the broker, or null if its Kafka version does not support the
      *     heap budget. All requests then pass
-     * @param newIds describes how many new producer IDs a user has created, for log messages
+     * @param newIds maps a user's name to a phrase for warnings, which says how many new producer
+     *     IDs that user has created
      */
     public BudgetMember(Context context, HeapBudget budget, HeapAdapter adapter, UnaryOperator<String> newIds) {
         this.budget = budget;
@@ -121,7 +122,10 @@ public final class BudgetMember implements AutoCloseable {
         }
     }
 
-    /** Returns the number of the budget's internal errors, without those in request handlers. */
+    /**
+     * Returns the number of internal errors in the background thread and in the hooks for Kafka's
+     * logs. Errors while checking a request are counted elsewhere.
+     */
     public long faults() {
         return budget.faults.count();
     }

@@ -19,12 +19,13 @@ import java.util.function.Supplier;
  * <p>Kafka allocates them after the logs have loaded, each in one piece. By then a small heap may
  * have no such piece left although most of it is free, because G1 does not move large objects.
  *
- * <p>Nothing is allocated while producer state would fit into the heap budget unpacked. The
- * recovery of a log with large messages needs that memory, and has it on a stock broker.
+ * <p>A broker without a flood gets no early buffers, because the recovery of a log with large
+ * messages may need that memory.
  *
- * <p>The references are soft. So a load that needs the memory gets it, and a buffer that no cleaner
- * takes does not stay. But G1 also clears soft references when garbage fills the heap. So during
- * startup the buffers are <i>pinned</i> by strong references too, if the budget fits beside them.
+ * <p>This class holds the buffers by soft references, so the collector frees them if a load needs
+ * the memory, or if no cleaner takes them. But G1 also clears soft references when mere garbage
+ * fills the heap. So during startup, it also <i>pins</i> the buffers with strong references, if the
+ * heap has space for both them and the budget for producer state.
  */
 public final class CleanerBuffer {
     private final Jvm jvm;
@@ -63,8 +64,9 @@ public final class CleanerBuffer {
     }
 
     /**
-     * Allocates the buffers once the loaded entries would exceed the budget unpacked. Call it
-     * whenever a loading log has gained entries.
+     * Allocates the buffers when it finds that a flood is loading, which means that the entries
+     * would exceed the heap budget if none were packed. Call it whenever a loading log has gained
+     * entries.
      */
     synchronized void hold() {
         Policy policy = policyInForce.get();

@@ -145,9 +145,11 @@ public final class HeapBudget {
     }
 
     /**
-     * Applies the settings of a broker that runs without the budget. Unless another broker uses the
-     * budget, the agent then acts only while logs load, and only if their disks have held packed
-     * entries.
+     * Applies the settings of a broker for which the budget is off, and stops the background
+     * thread. It does nothing if another broker uses the budget.
+     *
+     * <p>Packed entries from an earlier run are still loaded, and evicted if they do not fit into
+     * the heap.
      */
     public synchronized void standBy(Settings settings) {
         if (brokers.isEmpty()) {
@@ -219,8 +221,8 @@ public final class HeapBudget {
     // The hooks in Kafka's classes call the methods below.
 
     /**
-     * Whether packing is known to work on this Kafka version. If not, the hooks report no entries
-     * to the budget.
+     * Whether packing is known to work on this Kafka version. If not, the agent does not count
+     * Kafka's entries.
      */
     public boolean isPackingCompatible() {
         return planner.conditions().fits();

@@ -19,10 +19,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * The entry point where one broker's requests ask whether they may add producer state. {@link
  * Refuser} decides, and this class turns its answer into a throttle time.
  *
- * <p>A new producer always asks. A known producer asks only for <i>openings</i>, and only while
- * open transactions are rate-limited. An opening is a partition in which a producer begins a
- * transaction. Admitted state is <i>charged</i> to the client's user and IP address, so that the
- * clients that add most are refused first.
+ * <p>A new producer always asks. A known producer asks only while the broker has too many open
+ * transactions, and only when it begins a transaction in another partition. Such a pair of producer
+ * and partition is an {@link Opening}.
+ *
+ * <p>Admitted state is <i>charged</i> to the client's user and IP address, so that the clients that
+ * add most are refused first.
  */
 public final class HeapGuard {
     /**
@@ -51,7 +53,7 @@ public final class HeapGuard {
     }
 
     /**
-     * Returns the description of a request's client that the other methods of this class take.
+     * Identifies the client of a request. Pass the result to the other methods of this class.
      *
      * @param source the number that identifies the client's IP address
      */
@@ -111,8 +113,9 @@ public final class HeapGuard {
     }
 
     /**
-     * Turns a wait into a throttle time in milliseconds, and counts the refusal. The modes pack and
-     * observe count it too, but return 0, so the request passes.
+     * Turns the {@link Refuser}'s waiting time into a throttle time in milliseconds, and counts the
+     * refusal. If {@code producer.id.quota.mode} does not allow refusals, it returns 0, so the
+     * request passes.
      */
     private int throttleMs(long waitMs) {
         if (waitMs == 0) {
@@ -145,8 +148,8 @@ public final class HeapGuard {
     }
 
     /**
-     * Notes that an admitted request may add this many partitions to transactions at this
-     * coordinator.
+     * Reports that an admitted request may add this many partitions to transactions. If many such
+     * partitions add up, the agent measures the coordinator's memory sooner.
      */
     public void expectPartitions(int count) {
         Plan plan = planner.latest();

@@ -50,7 +50,7 @@ public final class LogEvents implements TrackedLog.Listener {
     private final CleanerBuffer cleanerBuffer;
     private final Runnable wakeBackgroundThread;
     private final Faults faults;
-    /** The broker's number of packed entries at the latest log message about a loaded log. */
+    /** The broker's total of packed entries when {@link #reportLoad} last wrote a message. */
     private final AtomicLong loggedEntries = new AtomicLong();
     /** True while the current thread answers a DescribeProducers request, and otherwise unset. */
     private final ThreadLocal<Boolean> describes = new ThreadLocal<>();
@@ -91,8 +91,8 @@ public final class LogEvents implements TrackedLog.Listener {
     /**
      * Begins to track a log whose {@code ProducerStateManager} Kafka has just created.
      *
-     * @param newState installs the agent's map of entries in that manager, and returns the access
-     *     to it
+     * @param newState replaces that manager's map of entries by the agent's, and returns a wrapper
+     *     of the manager
      */
     public TrackedLog created(Function<ProducerMap.Owner, ProducerState> newState) {
         TrackedLog log = logs.create(newState, this);
@@ -121,8 +121,9 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Logs that a log was loaded with packed entries. A broker has thousands of partitions, so the
-     * next message comes only when the broker's total has grown tenfold.
+     * Writes a message that a partition was loaded with packed entries. A broker has thousands of
+     * partitions, so the next message comes only when its total of packed entries has grown
+     * tenfold.
      */
     private void reportLoad(TrackedLog log) {
         long logged = loggedEntries.get();
@@ -147,10 +148,11 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Counts an entry that Kafka has added, charges its client, and assists if that is due.
+     * Handles an entry that Kafka has added to a log. It updates the usage, attributes the entry to
+     * its client, and assists if the background thread is behind.
      *
-     * <p>The caller holds the log's lock, unless the log is still loading. Packing is safe only if
-     * Kafka holds that lock from its lookup of an entry until it has changed the entry.
+     * <p>The caller must hold the log's lock, unless the log is still loading. That lock keeps the
+     * agent from packing an entry between Kafka's lookup of it and Kafka's change to it.
      */
     public void added(TrackedLog log, long producerId) {
         assert log.mayChange();
@@ -179,10 +181,12 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Counts a lookup that is about to unpack an entry, and packs others if that is due. The caller
-     * holds the log's lock, unless the log is still loading.
+     * Handles Kafka's lookup of a packed entry, just before that entry is unpacked. If too many
+     * entries are unpacked, it packs others. The caller holds the log's lock, unless the log is
+     * still loading.
      *
-     * @return whether the limit on unpacked entries grows to make space for that entry
+     * @return true if the entry may stay unpacked, and false if it should be the first to be packed
+     *     again
      */
     @Override
     public boolean willUnpack(TrackedLog log) {
@@ -218,9 +222,9 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Handles an entry that Kafka considers expired by its record timestamp. While a log loads,
-     * Kafka skips such an entry although its producer may be running. So the agent remembers that
-     * producer as known.
+     * Handles an entry that Kafka drops as expired while it loads a log. Kafka goes by the record's
+     * timestamp, so the producer may still be running. The agent remembers its ID, so that its next
+     * write is not refused as that of a new producer.
      */
     public void expired(TrackedLog log, long producerId) {
         if (log.isLoading()) {
@@ -298,9 +302,9 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Whether Kafka must replay this many record batches in small slices, so that entries can be
-     * packed in between. The answer does not depend on the free heap, because any number of other
-     * threads may be about to replay too.
+     * Whether Kafka must replay these record batches in small slices, so that entries can be packed
+     * in between. That is so for every large replay while packing is allowed, even if the heap is
+     * empty now: other threads may be about to replay too.
      */
     public boolean needsSlices(TrackedLog log, long batches) {
         return batches > SlicedRecords.BATCHES

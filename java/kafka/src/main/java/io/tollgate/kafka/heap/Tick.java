@@ -25,8 +25,8 @@ final class Tick {
     /** The longest pause between two ticks, in milliseconds. */
     static final long CALM_MS = 5_000;
     /**
-     * The longest pause between two ticks while the broker starts, producer state exceeds the
-     * budget or needs work, or the heap is filling up. In milliseconds.
+     * The longest pause between two ticks on a busy broker, in milliseconds. {@link #dueInMs} says
+     * what counts as busy.
      */
     static final long BUSY_MS = 500;
 

@@ -51,9 +51,11 @@ final class UsageCounter {
     }
 
     /**
-     * Counts the logs whose state may have shrunk unnoticed. Kafka reports when a log's state
-     * grows, but not when a transaction ends or a log is emptied. So logs with transactions are
-     * counted in each tick. Below the budget, the other logs can wait for {@link #sampleLogs}.
+     * Measures the producer state of the logs in which it may have shrunk unnoticed.
+     *
+     * <p>Kafka reports when a log's state grows, but not when a transaction ends or a log is
+     * emptied. So logs with transactions are measured in each tick. The other logs are too, unless
+     * the broker is below its heap budget.
      */
     void countLogs(Policy policy) {
         // A new policy may follow mode off, in which nothing was counted.
@@ -70,7 +72,10 @@ final class UsageCounter {
         }
     }
 
-    /** Records each log's end offset in its {@link IdleClock}, and counts the log's state. */
+    /**
+     * Records each log's end offset in its {@link IdleClock}, and measures the log's producer
+     * state.
+     */
     void sampleLogs(Policy policy, long elapsedMs, long nowMs) {
         for (TrackedLog log : logs.open()) {
             log.observeSync(brokers, jvm.wallMs());
@@ -80,8 +85,8 @@ final class UsageCounter {
     }
 
     /**
-     * Updates all usage apart from the logs' sizes: the coordinator's state, the recent growth, and
-     * the garbage collector's reading. Call {@link #countLogs} first.
+     * Updates the parts of the usage that do not come from the logs, such as the transaction
+     * coordinator's memory and whether the heap is nearly full. Call {@link #countLogs} first.
      */
     void countOtherState(Plan latest, long nowMs) {
         double failoverFactor = coordinators.update(latest, nowMs);

@@ -5,36 +5,40 @@ import static io.tollgate.kafka.heap.policy.Limits.scale;
 import io.tollgate.kafka.heap.policy.Kind.Remedy;
 
 /**
- * The size and the rules of the pools from which a broker admits new state while it refuses. {@link
- * Ledger} applies these rules, and counts what each pool has spent.
+ * The rules for who may still add producer state when the heap is so full that the broker refuses
+ * some clients. {@link Ledger} applies these rules.
  *
- * <p>The <i>headroom</i> is the memory between the refusal threshold and the last resort. It is
- * divided into four <i>pools</i>: for light users, light IP addresses, transactional producers, and
- * all others. A client is <i>light</i> if it has recently added little state, compared with the
- * free bytes of its pool. Light clients pass at once. The fourth pool is handed out at a fixed
- * rate.
+ * <p>The memory that is left for such new state is the <i>headroom</i> ({@link Limits}). This
+ * broker's part of it is divided into four <i>pools</i> of equal size:
+ *
+ * <ul>
+ *   <li>one for light users, and one for light IP addresses. A client is <i>light</i> if it has
+ *       recently added little state, compared with the free bytes of its pool. It passes at once.
+ *   <li>one for transactional producers, which pass at once while it lasts.
+ *   <li>the <i>rate-limited pool</i> for all other clients, which is handed out at a fixed rate.
+ * </ul>
  *
  * @param poolBytes the size of each pool
  */
 public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes) {
     /**
      * The size of one pool, as a fraction of this broker's part of the headroom. The four pools
-     * take 80 %, an extra for new addresses takes 10 %, and 10 % is left for in-flight requests.
+     * take 80 %. The rest is for in-flight requests, and for {@link #NEW_ADDRESS_POOL_FACTOR}.
      */
     private static final double POOL_RATIO = 1.0 / 5;
 
     /**
-     * Returns the pools for the headroom of these limits. As a follower, a broker must accept
-     * whatever other leaders admit. So each leader divides the headroom by the largest replica
-     * count of its partitions.
+     * Returns this broker's pools. Whatever a leader admits is also copied to its followers, which
+     * cannot refuse it. So a broker's part is the headroom divided by the largest replication
+     * factor of the partitions that it leads.
      */
     static AdmissionPools of(Policy policy, Limits limits, UsageSnapshot usage) {
         return new AdmissionPools(policy, usage, scale(POOL_RATIO, limits.headroom()) / usage.maxReplicas());
     }
 
     /**
-     * The most that a light client may have added, as a fraction of its pool's free bytes. Those
-     * shrink as the client adds state, so one client gets about a seventh of an unused pool.
+     * The maximum that a light client may have added recently, as a fraction of its pool's free
+     * bytes. The fuller the pool, the fewer clients count as light, so the pool never runs empty.
      */
     private static final double LIGHT_CLIENT_RATIO = 1.0 / 6;
 
@@ -54,9 +58,9 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
      */
     private static final long NEW_ADDRESS_BYTES = 8_000;
     /**
-     * The factor by which the pool of addresses is larger for an address that has added almost
-     * nothing. A leaking job changes its addresses with each deployment, and so drains that pool.
-     * The extra half still lets thousands of other applications start.
+     * How far addresses that have added almost nothing may overdraw the pool of addresses: up to
+     * 150 % of its size. A leaking job changes its addresses with each deployment, and so drains
+     * the pool. The overdraft still lets thousands of other applications start.
      */
     private static final double NEW_ADDRESS_POOL_FACTOR = 1.5;
 
@@ -72,25 +76,27 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
     }
 
     /**
-     * The growth of entries that counts as a flood, as a fraction of a pool. It is half a light
-     * client's limit, so that eviction can begin before that client is refused.
+     * The bytes of recently admitted entries above which the broker has a flood, as a fraction of a
+     * pool. A flood makes {@link Plan} evict idle entries earlier. The value is low enough that
+     * this begins before the flooding client stops being light.
      */
     private static final double FLOOD_RATIO = LIGHT_CLIENT_RATIO / 2;
 
     /**
-     * Whether entries flood this broker. That depends on the packed size of all non-transactional
-     * entries that the broker has recently admitted, from any client.
+     * Whether the non-transactional entries that this broker has recently admitted, from all
+     * clients together, exceed a twelfth of a pool.
      */
     boolean hasFlood() {
         return usage.admittedEntryBytes() > scale(FLOOD_RATIO, poolBytes);
     }
 
     /**
-     * Returns the milliseconds after which a pool gets back the bytes that it has spent on this
-     * kind of state. That is normally the time until those bytes can be freed without harm.
+     * Returns the milliseconds after which a pool gets back the bytes that it has handed out for
+     * this kind of state.
      *
-     * <p>While transaction state is below one budget, it is at most the time until an entry is
-     * idle. The broker can then make up for new transaction state by evicting idle entries.
+     * <p>That is normally the time until those bytes can be freed without harm, which is days for a
+     * transactional ID. But while transaction state is smaller than the heap budget, the broker can
+     * evict idle entries to make up for it. Then the shorter time until an entry is idle applies.
      */
     long refillMs(Kind kind) {
         long ownMs = policy.windowMs(kind);
@@ -100,9 +106,10 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
     }
 
     /**
-     * Returns the milliseconds by which these bytes delay the next admission from the fourth pool.
+     * Returns the milliseconds by which an admission of these bytes from the rate-limited pool
+     * delays the next one.
      *
-     * @param kindCount the number of rate-limited kinds of state, which share that pool equally
+     * @param kindCount the number of kinds of state that share that pool, in equal parts
      */
     double delayMs(Kind kind, long bytes, int kindCount) {
         return (double) refillMs(kind) * bytes * kindCount / Math.max(1, poolBytes);

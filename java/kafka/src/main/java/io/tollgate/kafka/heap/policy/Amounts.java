@@ -73,7 +73,10 @@ public final class Amounts {
         return of(Kind.PACKED) + transactionState();
     }
 
-    /** Returns the bytes of all entries and transaction state. Sensors are not included. */
+    /**
+     * Returns the bytes of all entries and transaction state. That is every kind except {@link
+     * Kind#SENSORS}.
+     */
     public long all() {
         return of(Kind.UNPACKED) + incompressible();
     }

@@ -8,13 +8,14 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * The choice of the packed entries that one log loses in an eviction: all up to a rank.
+ * The boundary between the packed entries that a log evicts and those that it keeps.
  *
- * <p>An entry's <i>rank</i> ({@link PackedEntry#rank}) tells how recently it was written, so the
- * lowest ranks have been idle longest. It is the last offset of a non-transactional entry, and the
- * last timestamp of a transactional one. So each of the two has its own cutoff.
+ * <p>An entry's <i>rank</i> ({@link PackedEntry#rank}) tells how recently it was written, and all
+ * entries up to the cutoff's rank are evicted. Non-transactional entries are ranked by their last
+ * offset, and transactional ones by their last timestamp. So there is one cutoff for each.
  *
- * <p>An entry is <i>idle</i> after {@code producer.id.quota.min.idle.ms} without a write.
+ * <p>An entry is <i>idle</i> after {@code producer.id.quota.min.idle.ms} without a write. Packed
+ * entries are stored in compressed <i>blocks</i>, and blocks are grouped into <i>pages</i>.
  *
  * @param nonTransactionalUpTo the highest rank of a non-transactional entry that is evicted
  * @param transactionalUpTo the highest rank of a transactional entry that is evicted
@@ -35,14 +36,14 @@ public record EvictionCutoff(long nonTransactionalUpTo, long transactionalUpTo) 
         /** Idle entries of non-transactional producers, except in compacted topics. */
         IDLE_NON_TRANSACTIONAL,
         /**
-         * All entries that this broker has observed to be idle. Those of transactional producers
-         * are evicted last.
+         * All entries that are idle by this broker's own clock, whatever their record timestamps
+         * say. Those of transactional producers are evicted last.
          */
         IDLE_MEASURED,
         /**
-         * All idle entries, including those that only their record timestamps show to be idle. The
-         * timestamps count for entries that a replica already had when it caught up with its
-         * leader.
+         * All entries that are idle by this broker's clock, and also old replicated entries. A
+         * replica that catches up copies hours of writes within minutes, so only the record
+         * timestamps tell which of those entries are idle.
          */
         IDLE,
         /**

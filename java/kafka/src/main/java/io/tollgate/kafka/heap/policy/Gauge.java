@@ -9,8 +9,10 @@ package io.tollgate.kafka.heap.policy;
  */
 public record Gauge(long percent, Kind kind) {
     /**
-     * Returns the gauge for the usage in a plan. Unpacked entries do not count, and sensors count
-     * only above the size at which idle ones are removed. That memory is freed without harm.
+     * Returns the gauge for the usage in a plan. It is the highest of three percentages: towards
+     * evicting idle entries, towards refusing producer state, and towards refusing new client quota
+     * sensors. Memory that the agent can free without harm, such as unpacked entries, does not
+     * count.
      */
     public static Gauge of(Plan plan) {
         Limits limits = plan.policy().limits();

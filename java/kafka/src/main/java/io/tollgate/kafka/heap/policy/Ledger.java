@@ -11,44 +11,44 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Decides which clients must wait while the {@link Plan} rate-limits new state, and records what
- * each user and IP address has recently added.
+ * Decides which clients must wait when the heap is so full that new producer state is limited.
  *
- * <p>Each user and address has an <i>account</i>. It has the bytes that were <i>charged</i> to the
- * client within the <i>window</i> of each {@link Kind} of state: the time for which new state
- * cannot be freed without harm. A client is <i>light</i> if those bytes are few, and otherwise
- * <i>heavy</i>. Only rate-limited kinds count for that.
+ * <p>It keeps an <i>account</i> for each user and each IP address. Admitted state is <i>charged</i>
+ * to both accounts. A charge expires after a <i>window</i> that depends on the {@link Kind} of
+ * state. For an entry, that is the time until it is idle and could be evicted. A client with few
+ * charges is <i>light</i>, and any other is <i>heavy</i>.
  *
- * <p>New state comes out of the <i>headroom</i>, the memory between the refusal threshold and the
- * last resort. It is divided into four <i>pools</i> ({@link AdmissionPools}), tried in this order:
+ * <p>The {@link Plan} says which kinds of state are limited. The memory that is left for them is
+ * divided into four <i>pools</i> ({@link AdmissionPools}). A request tries them in this order:
  *
  * <ol>
- *   <li>A user passes if it is light, compared with the free bytes of the users' pool.
- *   <li>An address of a heavy user passes by the same rule, from the addresses' pool.
- *   <li>A transactional producer passes while a third pool lasts, because a refusal harms it most.
+ *   <li>A light user passes at once, from the users' pool.
+ *   <li>A light address of a heavy user passes at once, from the addresses' pool.
+ *   <li>A transactional producer passes at once while a third pool lasts, because a refusal harms
+ *       it most.
  *   <li>All other clients are <i>rate-limited</i>: they are admitted one after the other, at the
  *       rate that uses up the fourth pool in one window.
  * </ol>
  *
- * <p>The first two rules are the dynamic thresholds with which network switches share a buffer. The
- * heaviest clients stop first, however many they are, and some memory always remains for lighter
- * ones. Only admissions use up the pools. Replicated and loaded state does not.
+ * <p>The fuller a pool is, the less a client may have added to count as light. Network switches
+ * share a buffer by such dynamic thresholds. The heaviest clients stop first, however many they
+ * are, and some memory always remains for lighter ones.
  *
- * <p>A pool gets its bytes back when they can be freed without harm. So the pools never hand out
- * more than the headroom, whatever the mix of floods. Even new addresses have a cap. Without it, a
- * client with enough addresses could force the last resort on everybody.
+ * <p>A pool gets its bytes back only when they could be freed. So no mix of floods gets more memory
+ * than the pools have, not even from a client with many addresses. Only admissions use up the
+ * pools, and replicated or loaded state does not.
  *
  * <p>Bounded: {@value #ACCOUNTS} accounts, of which one user's addresses may take half. Further
  * users share one <i>overflow account</i>, and so do the further addresses of each user.
- * Thread-safe: one lock guards all accounts.
+ * Thread-safe.
  */
 public final class Ledger {
     public static final int ACCOUNTS = 16_384;
 
     /**
-     * The fixed-point number that stands for 100 % of a pool. A pool counts what it has spent as a
-     * fraction of its size, because a setting, a further replica or a full heap can shrink it. A
-     * pool that counted bytes could then be overdrawn, and would refuse light clients.
+     * The number that stands for 100 % of a pool. A pool records what it has handed out as a
+     * fraction of its size, not in bytes, because its size can shrink at any time. A count in bytes
+     * could then exceed the pool, and light clients would be refused.
      */
     private static final double WHOLE_POOL = 1L << 48;
 
@@ -109,9 +109,9 @@ public final class Ledger {
     @GuardedBy("this")
     private final Account poolOfTransactions = new Account();
     /**
-     * The earliest time at which a rate-limited client is admitted, by {@link Kind#ordinal}. Each
-     * kind has its own time, because one transactional ID can delay the next by hours, and must not
-     * delay entries.
+     * The earliest time at which the next rate-limited client is admitted, by {@link Kind#ordinal}.
+     * Each kind has its own time, because transactional IDs may be admitted hours apart, and
+     * entries must not wait for them.
      */
     @GuardedBy("this")
     private final double[] nextAdmissionMs = new double[Kind.ALL.size()];
@@ -157,8 +157,8 @@ public final class Ledger {
     }
 
     /**
-     * Charges admitted state to the accounts of its user and address. If that state is
-     * rate-limited, this also takes it out of a pool.
+     * Charges admitted state to the accounts of its user and address. If the plan limits that kind
+     * of state, the bytes are also taken from a pool.
      *
      * @param client the client application, or null if it is no longer known
      */
@@ -248,7 +248,7 @@ public final class Ledger {
 
     /**
      * Returns the earliest time at which a rate-limited client may add this kind of state. It is at
-     * most one window away, because all earlier admissions can be freed by then.
+     * most one window away, because all earlier charges have expired by then.
      */
     private double nextAdmissionMs(Kind kind, Plan plan, long nowMs) {
         nextAdmissionMs[kind.ordinal()] =
@@ -292,8 +292,10 @@ public final class Ledger {
     }
 
     /**
-     * Reserves a new account if the limit allows it. Otherwise counts a use of an overflow account,
-     * and returns false.
+     * Counts a new account, and returns true, if the ledger is not full. Otherwise it counts a use
+     * of an overflow account.
+     *
+     * @param isAllowed false if the account's user has reached its own limit on addresses
      */
     private boolean tryOpenAccount(boolean isAllowed) {
         if (isAllowed && accounts < ACCOUNTS) {

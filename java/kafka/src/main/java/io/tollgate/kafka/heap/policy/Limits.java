@@ -24,8 +24,8 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
     public static final int VERIFICATION_BYTES = ObjectSizes.HERE.verification();
 
     /**
-     * The maximum refusal threshold, as a multiple of the budget. It allows one budget for leaked
-     * entries that are not idle yet, and one for the producers that keep writing.
+     * The maximum refusal threshold, as a multiple of the budget. Half of that is for leaked
+     * entries that are not idle yet, and half for the producers that keep writing.
      */
     private static final double MAX_REFUSAL_FACTOR = 2;
     /**
@@ -33,9 +33,15 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
      * producer snapshots need the rest of the heap.
      */
     private static final double MAX_LAST_RESORT_FACTOR = 2.5;
-    /** The fraction of the available heap above the budget that may fill before refusals begin. */
+    /**
+     * The cap on the refusal threshold in a small heap: it lies at most halfway between the budget
+     * and the whole available heap.
+     */
     private static final double REFUSAL_SPARE_HEAP_RATIO = 1.0 / 2;
-    /** The fraction of the available heap above the refusal threshold that may be headroom. */
+    /**
+     * The cap on the last resort in a small heap: it lies at most a quarter of the way from the
+     * refusal threshold to the whole available heap.
+     */
     private static final double HEADROOM_SPARE_HEAP_RATIO = 1.0 / 4;
     /** The minimum headroom, as a fraction of the budget, so that even a small heap has some. */
     private static final double MIN_HEADROOM_RATIO = 1.0 / 4;
@@ -74,7 +80,8 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
     private static final double STARTUP_FREE_HEAP_RATIO = 1.0 / 4;
 
     /**
-     * Returns the size in bytes to which unpacked entries may bring producer state during startup.
+     * Returns the size of all producer state, in bytes, above which entries are always packed
+     * during startup, even those of busy producers.
      *
      * @param reservedBytes the heap that is not available for producer state
      */

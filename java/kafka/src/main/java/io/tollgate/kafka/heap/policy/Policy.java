@@ -10,17 +10,20 @@ import io.tollgate.kafka.config.Settings;
 import java.util.Set;
 
 /**
- * The settings in force, and the thresholds and permissions that follow from them, for one heap.
- * Logs that are loading and logs that are open can have different policies ({@link Phase}).
+ * The settings in force for the heap, and the limits that follow from them. Logs that are loading
+ * and logs that are open can have different policies ({@link Phase}).
  *
  * <p>The <i>thresholds</i> ({@link Limits}) are the sizes at which the agent packs, refuses, and
- * evicts active entries. They follow from the <i>share</i>, the setting {@code
+ * evicts active entries. They follow from the <i>share</i>: the fraction of the heap in {@code
  * producer.id.quota.heap.share}.
  *
  * @param evictionLimits the thresholds for eviction. They equal {@code limits}, except during
  *     startup
- * @param maxUnpackedBytes the size to which unpacked entries may bring producer state. It is the
- *     refusal threshold, or less during startup if too little of the heap would stay free
+ * @param maxUnpackedBytes the size of all producer state above which even the entries of busy
+ *     producers are packed. It is the refusal threshold, or less during startup if too little of
+ *     the heap would stay free
+ * @param mode the setting {@code producer.id.quota.mode}
+ * @param allowed what the agent may do in that mode, such as pack or refuse
  * @param minIdleMs the time without a write after which an entry is idle
  */
 public record Policy(
@@ -60,8 +63,8 @@ public record Policy(
 
     /**
      * Returns the thresholds for loading logs and for sizing Kafka's producer snapshots. They use a
-     * share of at least 25 %, because a smaller share does not change what a broker without the
-     * agent can load.
+     * share of at least 25 %. They describe what the heap can hold, even without the agent, and a
+     * smaller share does not make the heap smaller.
      */
     public static Limits limitsForLoads(Settings settings, long heapBytes, long workingBytes) {
         double share = Math.max(settings.decimal(Setting.HEAP_SHARE), MIN_SHARE_FOR_LOADS);
@@ -73,9 +76,9 @@ public record Policy(
     }
 
     /**
-     * Returns this policy with two changes for startup. Eviction uses a share of at least 25 %,
-     * because a dynamic config that has not arrived yet may forbid it. And in a small heap, packing
-     * begins earlier.
+     * Returns this policy with two changes for startup. Eviction begins no earlier than with a
+     * share of 25 %, because dynamic configs have not arrived yet, and they may protect the
+     * entries. And in a small heap, packing begins earlier.
      */
     public Policy duringStartup(Settings settings, long heapBytes, long workingBytes) {
         Limits forLoads = limitsForLoads(settings, heapBytes, workingBytes);

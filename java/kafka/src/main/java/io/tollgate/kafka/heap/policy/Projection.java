@@ -11,12 +11,12 @@ import java.util.Optional;
  * Predicts when the broker begins its next harmful <i>step</i>: step 1 evicts idle entries, and
  * step 2 refuses new state. These are the numbers of the JMX attribute {@code HeapStep}.
  *
- * <p>It asks {@link Plan} what it would do with the state of a later time, so the forecast has no
- * thresholds of its own. It does not predict the last resort, because refusals change the growth
- * rate before that.
+ * <p>It extrapolates the size of the state, and asks {@link Plan} what it would do at that size. So
+ * the forecast has no thresholds of its own. It does not predict the last resort, because refusals
+ * change the growth rate before that.
  *
- * @param growths the growth in bytes of packed entries and of each kind of transaction state,
- *     including what a coordinator failover would add
+ * @param growths the expected growth of each kind of state, in bytes. It includes what a
+ *     coordinator failover would add
  * @param recentBytes the packed size of the entries that are too young to be idle
  */
 public record Projection(Plan plan, Map<Kind, Growth> growths, long recentBytes) {
@@ -72,8 +72,9 @@ public record Projection(Plan plan, Map<Kind, Growth> growths, long recentBytes)
     }
 
     /**
-     * Whether evicting idle entries keeps packed entries near their limit. That fails in mode pack,
-     * and if most entries are spared, such as those of compacted topics.
+     * Whether evicting idle entries is enough to keep packed entries near their limit. It is not if
+     * the settings forbid eviction, or if most entries are protected from it, as in compacted
+     * topics.
      */
     private boolean forgetsEnough() {
         SizeLimit limit = plan.idleLimit();

@@ -3,12 +3,12 @@ package io.tollgate.kafka.heap.policy;
 import io.tollgate.kafka.broker.Client;
 
 /**
- * The client that asks to add producer state.
+ * The sender of a request that adds producer state.
  *
- * @param client the client application, or null after {@link #withoutClient}
- * @param source the number that identifies the client's IP address
- * @param sensorBytes the bytes that the client adds to Kafka's quota sensors. It is 0 while those
- *     are below their limit
+ * @param client the sender's client ID and software, or null after {@link #withoutClient}
+ * @param source the number that identifies the sender's IP address
+ * @param sensorBytes the bytes of the metrics that Kafka creates for the sender's client quota. It
+ *     is 0 unless the broker has too many such metrics, because only then are they charged
  */
 public record Requester(String user, Client client, long source, boolean isTransactional, int sensorBytes) {
     public Requester(String user, Client client, long source, boolean isTransactional) {

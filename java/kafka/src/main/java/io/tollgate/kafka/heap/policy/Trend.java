@@ -18,8 +18,8 @@ public final class Trend {
 
     private static final int DAY = 24 * HOUR;
     /**
-     * The number of samples that are kept: 60 hours. If a job runs once, for less than twelve
-     * hours, that history has a whole day without it.
+     * The number of samples that are kept: 60 hours. That is long enough to tell a leak from a job
+     * that runs once for up to twelve hours, because only the leak grows in every 24-hour span.
      */
     private static final int SAMPLES = 60 * HOUR + 1;
     /**
@@ -42,7 +42,8 @@ public final class Trend {
     /**
      * Creates an empty history.
      *
-     * @param startupMs the time after the first sample whose growth does not count for daily rates
+     * @param startupMs the length of a warm-up period at the history's beginning. Daily rates
+     *     ignore it
      */
     public Trend(long startupMs) {
         this.startupSamples = startupMs / SAMPLE_MS;
@@ -61,8 +62,9 @@ public final class Trend {
     }
 
     /**
-     * Returns only the growth that has come on every day of the history. It ends when Kafka expires
-     * as much state as clients add.
+     * Returns a cautious forecast of the growth, which ignores short bursts. It has the last day's
+     * rate. It stops at the size that the slowest day's rate would reach within {@code
+     * expirationMs}, because Kafka then expires as much state as clients add.
      *
      * @param expirationMs the age at which Kafka removes this state
      */
@@ -75,8 +77,8 @@ public final class Trend {
     }
 
     /**
-     * Returns the fastest growth that the history supports, even if it began only recently. It
-     * assumes that the growth lasts for a whole expiration time.
+     * Returns a pessimistic forecast of the growth. It assumes that the current {@link #rate}
+     * continues for {@code expirationMs}, even if that growth began only minutes ago.
      */
     public Growth atWorst(long expirationMs) {
         double rate = rate();
@@ -98,11 +100,11 @@ public final class Trend {
     }
 
     /**
-     * Returns the growth rate of a leak that is still going on, or 0.
+     * Returns the current growth rate of a leak, or 0 if there is none.
      *
-     * <p>It finds the time in which the second half of the last day's rise came, and splits that
-     * time in two. The slower part counts, so a single burst has no rate, and neither has a leak
-     * that is over.
+     * <p>It looks back to the moment when half of the last day's rise had happened, and splits the
+     * time since then into two equal spans. The result is the lower of their two rates. So a single
+     * burst gives 0, and so does a leak that is over.
      */
     private double recentRate() {
         long lowest = at(0);

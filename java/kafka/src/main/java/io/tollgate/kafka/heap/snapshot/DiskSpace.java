@@ -28,8 +28,8 @@ public final class DiskSpace {
     /** The minimum disk headroom in bytes, for Kafka's indexes and checkpoints. */
     private static final long MIN_HEADROOM_BYTES = 1 << 20;
     /**
-     * The divisor of the free space that gives the largest file that {@link #borrow} allows without
-     * a claim. Even 32 threads together then leave half of the space free.
+     * The limit on a file that {@link #borrow} allows without a claim: {@code free space / 64}.
+     * Even 32 threads together then leave half of the space free.
      */
     private static final int LOAN_DIVISOR = 64;
 
@@ -57,9 +57,10 @@ public final class DiskSpace {
     }
 
     /**
-     * Claims disk space for the files of an open log's snapshot. If Kafka's own snapshot would fit,
-     * and these files are no larger, they cost Kafka nothing. Then they need to leave only the
-     * minimum headroom, and that of running recoveries.
+     * Claims disk space for the snapshot of an open log, including the agent's file beside it.
+     *
+     * <p>This claim is easier to get than others if it is no larger than the snapshot that Kafka
+     * would have written anyway. It then need not leave space for one more snapshot of each log.
      *
      * @param stockBytes the size of the snapshot that Kafka would write without the agent
      */
@@ -92,8 +93,9 @@ public final class DiskSpace {
     }
 
     /**
-     * Whether the free space beyond Kafka's headroom is smaller than the heap. If not, all logs can
-     * write their files at once, because all their entries fit into the heap.
+     * Whether the disk may be too full for all logs to write their files at the same time. Those
+     * files are never larger than the heap, so that is the free space that they need beyond Kafka's
+     * headroom.
      */
     boolean isShort(Path directory) {
         return jvm.freeBytes(directory) - headroom() < jvm.heapBytes();
@@ -104,8 +106,8 @@ public final class DiskSpace {
      * recovery fit on the disk. They leave {@link #MIN_HEADROOM_BYTES} free, because the broker
      * stops if it cannot write a checkpoint.
      *
-     * <p>A log without packed entries may use those bytes too, if its full snapshots then fit. A
-     * stock broker would write the same files, and smaller ones would lose producers that it keeps.
+     * <p>There is one exception. If the log has no packed entries, and Kafka's ordinary snapshots
+     * just fit on the disk, they are written as on a stock broker, so that no entry is lost.
      */
     long maxEntriesInLoad(TrackedLog log) {
         long ofOthers = logs.loading().stream()

@@ -20,15 +20,17 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Maintains the agent's files of packed entries between two snapshots. It syncs them, and
- * <i>cleans</i> them: it shrinks or deletes the files that no snapshot needs in full. Slow work
- * runs on the <i>file thread</i> ({@code tollgate-files}).
+ * Maintains the <i>packed files</i>: the agent's files beside Kafka's producer snapshots, which
+ * have the entries that those snapshots leave out. It syncs them, and <i>cleans</i> them: it
+ * shrinks or deletes them when Kafka has deleted snapshots or expired entries. Slow work runs on
+ * the <i>file thread</i> ({@code tollgate-files}).
  *
  * <p>It also puts a <i>flag file</i> on each disk of a broker that has packed. The next startup
- * then knows, in any mode, that the logs may hold more entries than fit into the heap.
+ * then knows that the logs may hold more entries than fit into the heap, even if packing was
+ * switched off meanwhile.
  *
- * <p>No disk error gets past this class. It logs one warning for each kind of error. Bounded: one
- * waiting task for each log, and one name for each disk.
+ * <p>No disk error gets past this class. It logs one warning for each kind of error. Bounded: each
+ * log has at most one cleaning in the file thread's queue.
  */
 public final class Disks {
     /** The name of the flag file, an empty file in each of Kafka's {@code log.dirs}. */
@@ -74,10 +76,7 @@ public final class Disks {
         this.faults = faults;
     }
 
-    /**
-     * Whether this broker's disks have held packed entries. If so, a load may find them in any
-     * mode.
-     */
+    /** Whether this broker's disks have held packed entries, in this run or an earlier one. */
     boolean hasPacked() {
         return planner.conditions().hasPacked();
     }
@@ -94,9 +93,9 @@ public final class Disks {
     }
 
     /**
-     * Prepares for Kafka's load of the log in this directory. It looks for the flag file, because
-     * after a crash a flood may be in the active segment alone, and have no packed file yet. It
-     * also protects the packed files of an interrupted segment swap.
+     * Prepares for Kafka's load of the log in this directory. It checks for the flag file, which
+     * may be the only sign that a crashed broker had a flood. It also renames packed files that
+     * Kafka would delete when it completes an interrupted segment swap.
      */
     public void willLoad(Path directory) {
         if (!hasPacked() && Files.exists(directory.resolveSibling(FLAG_FILE))) {

@@ -14,22 +14,22 @@ import java.util.Map;
  * Estimates what removing the agent would cost. After a clean shutdown, a broker without the agent
  * loads only the entries that fit into Kafka's own snapshots, and loses the others.
  *
- * <p>The estimate is the shortest idle time among those lost entries. In doubt, it is too short.
- * JMX shows it as {@code RemovalIdleSeconds}.
+ * <p>The estimate is the shortest time for which one of those lost entries has been idle. The
+ * longer that time, the less likely a retry that writes a duplicate. The estimate errs low. JMX
+ * shows it as {@code RemovalIdleSeconds}.
  */
 public final class RemovalEstimate {
     public static final long FORGETS_NOBODY = -1;
 
     /**
-     * The number of unpacked entries that add one millisecond to the pause between two estimates
-     * for a log. An estimate visits those entries under the log's lock, so a large log gets fewer
-     * estimates.
+     * The pause between two estimates for a log: {@code unpacked entries / 10} milliseconds. An
+     * estimate visits those entries under the log's lock, so a large log gets fewer estimates.
      */
     private static final int ENTRIES_PER_PAUSE_MS = 10;
 
     /**
-     * The estimate for one log, and the time when it is due again. Its idle time does not grow
-     * meanwhile, because a leak may push younger entries out of the snapshot.
+     * The estimate for one log, and the time when it must be renewed. Until then, its idle time is
+     * used unchanged, which errs low.
      */
     private record Estimate(long idleMs, long dueMs) {}
 
@@ -44,8 +44,8 @@ public final class RemovalEstimate {
     private Map<TrackedLog, Estimate> estimates = Map.of();
 
     /**
-     * The shortest idle time of all logs in milliseconds, or {@link #FORGETS_NOBODY}. It is 0 until
-     * the first estimate after producer state has outgrown the budget.
+     * The lowest estimate of all logs in milliseconds, or {@link #FORGETS_NOBODY}. It is 0 while no
+     * estimate is available.
      */
     private volatile long idleMs;
 

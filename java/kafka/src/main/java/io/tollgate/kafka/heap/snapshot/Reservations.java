@@ -9,15 +9,18 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Reserves the heap that threads take while they read producer snapshots, and that {@link Usage}
- * does not show. Kafka loads logs in many threads, and all of them must share one budget.
+ * Reserves temporary heap for the threads that read producer snapshots. Kafka loads logs in many
+ * threads, and together they must stay within the heap budget. {@link Usage} does not show this
+ * memory.
  *
- * <p>Threads that replay a log ignore these reservations, so loads can briefly take two budgets.
+ * <p>Either Kafka's own code reads a snapshot, into a list of unpacked entries, or the agent reads
+ * it through a <i>sort buffer</i>, and packs it.
  *
- * <p>Bounded: one item for each thread that reads. This class takes no log's lock.
+ * <p>Threads that replay a log ignore these reservations, so loads can briefly take twice the
+ * budget. Bounded: one item for each thread that reads. This class takes no log's lock.
  */
 final class Reservations {
-    /** The divisor of the budget that gives the smallest sort buffer of the first thread. */
+    /** The minimum size of a sort buffer: {@code budget / 16 / number of buffers in use}. */
     private static final int MIN_BUFFER_DIVISOR = 16;
 
     private final Usage usage;
@@ -52,9 +55,9 @@ final class Reservations {
     }
 
     /**
-     * Reserves a buffer in which the agent sorts a snapshot. It gets half of the free budget, but
-     * at least a minimum. That minimum shrinks with each further thread. With a fixed one, 16
-     * threads would take a whole budget even if none is free.
+     * Reserves a sort buffer. It gets half of the unused budget, but at least a minimum size. That
+     * minimum shrinks as more threads read, so that their buffers together stay small when the
+     * budget is used up.
      *
      * @return the size of the buffer in bytes
      */
@@ -72,9 +75,9 @@ final class Reservations {
     }
 
     /**
-     * Returns the reserved bytes, without the entries that Kafka has already added to the usage.
-     * Call this before reading the usage, so that an entry that is added in between counts twice
-     * rather than not at all.
+     * Returns the total of all reservations, in bytes. Kafka's reservation shrinks as its entries
+     * arrive in the {@link Usage}. Call this before reading the usage, so that an entry that is
+     * added in between counts twice rather than not at all.
      */
     private long reservedBytes() {
         long entries = readByKafka.entrySet().stream()

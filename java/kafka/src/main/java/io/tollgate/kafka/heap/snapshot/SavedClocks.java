@@ -14,10 +14,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Loads and saves the idle times of each log's entries ({@link SavedClock}). After a crash, Kafka
- * replays a log, and so brings evicted entries back. Only the saved clock tells that they are idle.
+ * Saves how long each log's entries have been idle, and restores that at startup. Each log keeps
+ * these times in a {@link SavedClock}.
  *
- * <p>No disk error gets past this class. Bounded: one waiting task for all logs.
+ * <p>After a crash, Kafka replays a log, and so brings evicted entries back. Without the saved
+ * times, they would look active, and could not be evicted again without harm.
+ *
+ * <p>No disk error gets past this class. Bounded: at most one task to save all clocks is queued.
  */
 public final class SavedClocks {
     private final Jvm jvm;

@@ -21,14 +21,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Loads the producer snapshots that Kafka's own code cannot load, in every mode: those that are too
- * large for the heap, and split ones. A <i>split</i> snapshot has some entries in Kafka's file, and
- * the others in a <i>packed file</i> of the agent. The caller holds the log's lock, unless the log
- * is still loading.
+ * Loads the producer snapshots that Kafka's own code cannot load: those that are too large for the
+ * heap, and split ones. A <i>split</i> snapshot has some entries in Kafka's file, and the others in
+ * a <i>packed file</i> of the agent. The caller holds the log's lock, unless the log is still
+ * loading.
  *
- * <p>An intact snapshot of Kafka always loads, even without its packed file. Replaying from an
- * older snapshot is no way to get those entries back: that can reopen a transaction whose marker
- * was compacted away. Nor may Kafka delete such a snapshot, because tiered storage needs one for
+ * <p>If the packed file is unusable, Kafka's file is loaded alone, and the other entries are lost.
+ * The alternative would be to delete the snapshot, and replay the log from an older one. But that
+ * can reopen a transaction whose marker was compacted away, and tiered storage needs a snapshot for
  * each segment.
  *
  * <p>Entries are added to the log in small <i>parts</i>, so that eviction can keep up with the
@@ -36,8 +36,8 @@ import java.util.List;
  */
 public final class SnapshotLoads {
     /**
-     * The most single entries in one part. A larger part would rewrite too many blocks of packed
-     * entries at once if its producer IDs are scattered.
+     * The maximum number of entries in one part, unless they come already packed. Each entry may
+     * make the log recompress its neighbours, so a larger part could take too much memory at once.
      */
     private static final int ENTRIES_IN_PART = 4_096;
 
@@ -84,7 +84,7 @@ public final class SnapshotLoads {
     }
 
     /**
-     * Begins Kafka's search for a snapshot of this log that loads.
+     * Begins the search for a log's latest usable snapshot.
      *
      * @param nowMs the time by which entries count as expired, and are left out
      */
@@ -213,8 +213,9 @@ public final class SnapshotLoads {
         private final List<PackedEntry> part = new ArrayList<>();
         private final List<Block> blocks = new ArrayList<>();
         /**
-         * The producer IDs to remove from the log with the next part. An earlier part has added an
-         * entry for each, which this snapshot replaces by a tombstone or an expired entry.
+         * The producer IDs whose entries are removed from the log with the next part. An earlier
+         * file of this snapshot had an entry for each, but a later file says that it is deleted or
+         * expired.
          */
         private final List<Long> hidden = new ArrayList<>();
 

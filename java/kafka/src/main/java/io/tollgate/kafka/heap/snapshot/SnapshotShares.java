@@ -19,35 +19,39 @@ import java.util.stream.Collectors;
  * <p>Each log gets a <i>grant</i>: the number of entries that its next snapshot may have. A log
  * with more entries writes a <i>split</i> snapshot, whose other entries are in a file of the agent.
  * Logs write their snapshots at different times, so this class keeps an <i>account</i> of each
- * log's latest one. After a crash, the logs that load first find no accounts, and may add about one
- * budget too much.
+ * log's latest one. All accounts together must stay within a <i>capacity</i>, which follows from
+ * the heap's size.
+ *
+ * <p>After a crash, the accounts are rebuilt as the logs load. The first logs cannot know of the
+ * later ones, so the total may exceed the capacity by about the heap budget.
  *
  * <p>Bounded: one account for each log. The limits stay when the budget is switched off, because
  * Kafka writes its last snapshots after that.
  */
 public final class SnapshotShares {
     /**
-     * The factor by which a log's grant must exceed its latest split snapshot before a shutdown
-     * rewrites that snapshot.
+     * The minimum gain for rewriting a split snapshot at shutdown: the new one must have more than
+     * twice as many entries in Kafka's file.
      */
     static final int ENLARGE_FACTOR = 2;
 
     /**
-     * The divisor of the free capacity that gives the largest grant for a split snapshot. The rest
-     * is left for other logs.
+     * The limit on a grant for a split snapshot: {@code unused capacity / 4}. The rest is left for
+     * other logs.
      */
     private static final int FREE_DIVISOR = 4;
     /**
-     * The divisor of the unused budget that gives the largest new grant while logs load. It is
-     * large, because nobody knows yet how many logs will follow.
+     * The limit on a larger grant during startup: {@code unused heap budget / 64}, in entries. That
+     * is little, because nobody knows yet how many logs will follow.
      */
     private static final int FREE_DIVISOR_AT_LOAD = 64;
 
     /** The most packed entries that DescribeProducers lists for one partition. */
     private static final int MAX_LISTED = 10_000;
     /**
-     * The divisor of {@link #maxEntriesPerLog} that gives the packed entries that DescribeProducers
-     * lists for a partition. So one response for all partitions stays well within the budget.
+     * The limit on the packed entries that DescribeProducers lists for a partition: a quarter of
+     * {@link #maxEntriesPerLog}. So a response for all partitions stays well within the heap
+     * budget.
      */
     private static final int LISTED_DIVISOR = 4;
 
@@ -84,15 +88,14 @@ public final class SnapshotShares {
     @GuardedBy("this")
     private volatile Limits limits;
     /**
-     * The largest grant for a split snapshot: the fair share of the budget, in entries, for each of
-     * the largest logs.
+     * The maximum grant for a split snapshot. It is the highest number at which the entries of all
+     * logs, each capped at that number, fit into the heap budget unpacked.
      */
     private volatile long maxEntriesPerLog = Long.MAX_VALUE;
 
     /**
-     * Sets the capacity of all snapshots together to the entries that fit below the refusal
-     * threshold. The agent counts more bytes for an entry than a loaded one takes, which covers
-     * Kafka's memory for reading the file.
+     * Sets the capacity to the number of unpacked entries that fit below the limit at which the
+     * agent refuses. That number is cautious enough to leave memory for reading the files.
      */
     public synchronized void configure(Limits limits) {
         this.limits = limits;
@@ -141,8 +144,8 @@ public final class SnapshotShares {
     /**
      * Returns how many entries the log's next snapshot may have, and records that in its account.
      *
-     * @param isLoading whether this is a startup that has to pack. The logs that load later have
-     *     snapshots too, but no account yet
+     * @param isLoading whether the broker is loading its logs and has packed entries. The grant is
+     *     then smaller, because the logs that load later have no account yet
      */
     synchronized long grant(ProducerState state, boolean isLoading) {
         Size size = Size.of(state);
@@ -163,8 +166,7 @@ public final class SnapshotShares {
 
     /**
      * Returns the smallest grant that each log would get if the broker shut down now, whatever the
-     * order in which its logs close. It leaves out the logs whose snapshots would have all their
-     * entries.
+     * order in which its logs close. It leaves out the logs whose snapshots would not be split.
      *
      * @param maySplitUnpacked whether a log without packed entries may get a split snapshot
      */

@@ -66,7 +66,7 @@ public final class Snapshots {
         this.space = space;
     }
 
-    /** Notes that a broker is running, so that the current usage decides about splitting again. */
+    /** Notes that a broker is running, which undoes {@link #stop}. */
     public void resume() {
         fittedAtStop = null;
     }
@@ -79,7 +79,7 @@ public final class Snapshots {
         fittedAtStop = fitsUnpacked();
     }
 
-    /** Whether the log has packed entries, or the current mode may pack some. */
+    /** Whether the log has packed entries, or may get some under the current settings. */
     public boolean mayBePacked(TrackedLog log) {
         return planner.policy().allows(Capability.PACK)
                 || !log.state().producers().packed().isEmpty();
@@ -134,9 +134,8 @@ public final class Snapshots {
      *
      * @param sync whether to sync the files now. If false, {@link Disks#flush} must follow
      * @return false if Kafka is to write the snapshot
-     * @throws IOException only if not even Kafka's file of a split snapshot can be written. Kafka
-     *     treats that as its own error: it fails the log directory, or in a recovery it empties a
-     *     segment
+     * @throws IOException if Kafka's own file cannot be written. Kafka treats that as its own
+     *     error: it fails the log directory, or in a recovery it empties a segment
      */
     public boolean write(TrackedLog log, Path file, boolean sync) throws IOException {
         ProducerState state = log.state();
@@ -167,8 +166,8 @@ public final class Snapshots {
 
     /**
      * Writes a snapshot of a log that is loading, and deletes the packed files that are no longer
-     * needed. A recovery writes a snapshot for each segment. The log is not open yet, so no other
-     * thread keeps its files small.
+     * needed. A recovery writes a snapshot for each segment. No background thread cleans the files
+     * of a log that is not open yet, so this thread must.
      */
     private void writeInLoad(TrackedLog log, Path file, long maxEntries) throws IOException {
         disks.cleanNow(log);
@@ -206,9 +205,9 @@ public final class Snapshots {
     }
 
     /**
-     * Returns how many entries the snapshot of a loading log may have. On a broker that packs, a
-     * recovery's snapshots may be larger than those that it has deleted. If they do not fit on the
-     * disk, it is better to lose entries than segments.
+     * Returns how many entries the snapshot of a loading log may have. A recovery writes a new
+     * snapshot for each segment, and Kafka deletes segments if those do not fit on the disk. So on
+     * a broker that has packed, the free disk space limits the grant too.
      */
     private long grantInLoad(TrackedLog log) {
         long granted = grant(log.state(), Phase.LOADING);

@@ -17,20 +17,19 @@ import java.util.concurrent.atomic.AtomicLong;
  * Measures the heap that the transaction coordinators take for transactional IDs and open
  * transactions.
  *
- * <p>Clients choose the names and the partitions, so no sample can be trusted, and a
- * <i>measurement</i> visits each ID. That takes time, so a pause follows, which grows with the
- * number of IDs. The pause is short if the state may have changed by enough to need a new {@link
- * Plan}.
+ * <p>A <i>measurement</i> visits every transactional ID, because clients decide how large each one
+ * is. That takes time, so the pause between two measurements grows with the number of IDs. There is
+ * a normal pause, and a short one for when the state is changing quickly.
  */
 public final class Coordinators {
     /**
-     * The number of transactional IDs that add one millisecond to the normal pause between two
-     * measurements. The measurements then take about a thousandth of a core.
+     * The normal pause between two measurements: {@code transactional IDs / 10} milliseconds. The
+     * measurements then take about a thousandth of a core.
      */
     private static final int IDS_PER_PAUSE_MS = 10;
     /**
-     * The number of transactional IDs that add one millisecond to the short pause between two
-     * measurements. The measurements then take about a tenth of a core.
+     * The short pause between two measurements: {@code transactional IDs / 1000} milliseconds. The
+     * measurements then take about a tenth of a core.
      */
     private static final int IDS_PER_SHORT_PAUSE_MS = 1_000;
 
@@ -134,17 +133,18 @@ public final class Coordinators {
     }
 
     /**
-     * Returns the factor by which the coordinator's state would grow in a failover.
+     * Returns the factor by which this coordinator's state would grow if other brokers failed. It
+     * is the number of partitions of {@code __transaction_state} that a broker may then lead,
+     * divided by the number that this one leads now.
      *
-     * <p>A follower keeps no IDs, but loads them all when it becomes the leader. A broker or a rack
-     * that fails takes one replica of each partition, so only the second replica takes over. IDs
-     * spread evenly, so each such partition is assumed to have as many as the partitions that this
-     * broker leads.
+     * <p>A follower keeps no IDs, but loads them all when it becomes the leader. A failed broker or
+     * rack holds only one replica of each partition, so a broker may lead those where it is the
+     * first or second replica. IDs spread evenly over the partitions.
      *
-     * <p>That holds only if all coordinators refuse at the same size of a partition. So each one
-     * plans for the broker that may get the most partitions, even if that is another broker.
+     * <p>All coordinators use the count of the broker with the most such partitions, even if that
+     * is another one. Otherwise they would let their partitions grow too large for that broker.
      *
-     * @param led the number of partitions of {@code __transaction_state} that this broker leads
+     * @param led the number of those partitions that this broker leads now
      */
     private double failoverFactor(int led) {
         long here = logs.open().stream()

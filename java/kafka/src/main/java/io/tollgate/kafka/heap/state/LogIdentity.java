@@ -13,8 +13,9 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * The topic and the latest leader epoch of a log at one moment. They tell later which offsets still
- * hold the records of that moment, also if the broker has run without the agent in between.
+ * The topic ID and the latest leader epoch of a log, saved beside some of its offsets. After a
+ * restart, they tell whether those offsets still hold the same records. That works even if the
+ * broker has run without the agent in between.
  *
  * <p>This is Kafka's own rule for replicas that diverge: records that replace truncated ones have a
  * higher leader epoch. Both values come from Kafka's files, because the agent needs them before

@@ -12,19 +12,21 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * An immutable view of one log's packed entries, with all that decides which of them may be
- * evicted. Do not keep a view, because it retains blocks of entries that the log has since
- * replaced.
+ * An immutable copy of one log's packed entries, with the facts that decide which may be evicted.
+ * Do not keep a view for long, because it retains memory that the log has since freed.
  *
- * <p>A {@link Scope} says which entries an eviction may take, such as only expired or idle ones.
+ * <p>An entry is <i>idle</i> if its producer has not written to the log for {@code
+ * producer.id.quota.min.idle.ms}. A {@link Scope} says which entries an eviction may take, such as
+ * only expired or idle ones. Packed entries are stored in compressed <i>blocks</i>, and blocks are
+ * grouped into <i>pages</i>.
  *
  * @param isCompacted whether the topic is compacted. The log cleaner keeps a producer's last batch
  *     only while that producer has an entry
  * @param expiredUpToMs the timestamp up to which Kafka considers entries expired
- * @param idle the sample of the log's end offset below which entries are idle, or null if no sample
- *     is old enough
- * @param history the entries that are idle by their record timestamps, or null if the replica has
- *     never been behind
+ * @param idle the log's end offset from long enough ago that all entries below it are idle. Null if
+ *     the log has not been observed for that long
+ * @param history the bounds of further idle entries, which a lagging replica has copied only
+ *     recently although their records are old. Null if the replica has never lagged
  */
 public record LogView(
         String topic,
@@ -44,7 +46,8 @@ public record LogView(
 
     /**
      * Returns the test for the entries that may be evicted within this scope. The log's newest
-     * entry stays until it expires, so that {@link ProducerMap#isEmpty} is right after a restart.
+     * entry always stays until it expires, because Kafka treats a log without any entry
+     * differently: see {@link ProducerMap#isEmpty}.
      */
     public Predicate<PackedEntry> evictable(Scope scope) {
         PackedEntry newest = packed.newest();
@@ -83,9 +86,9 @@ public record LogView(
      * Returns an upper bound on the bytes that an eviction within this scope can free. A block
      * counts in full if any of its entries may be evicted.
      *
-     * <p>The result is exactly 0 if no entry may be evicted. Otherwise eviction would never move on
-     * to a wider scope. That check usually decodes one block, and more only where new offsets have
-     * old timestamps.
+     * <p>If no entry may be evicted, the result is exactly 0, so that the caller knows to try a
+     * wider scope. To be sure of that, this method decodes blocks until it finds an evictable
+     * entry. That is usually in the first block.
      */
     public long evictableBytes(Scope scope) {
         Predicate<Summary> mayHave = part -> mayHaveEvictable(scope, part);

@@ -79,8 +79,9 @@ public final class Planner {
     }
 
     /**
-     * Notes that the disks have held packed entries, so that loads stay within the heap in every
-     * mode. Call it only if this Kafka version supports packing.
+     * Notes that the disks have held packed entries, and so may hold more entries than fit into the
+     * heap. The plan for loading logs then packs and evicts, even if the settings have switched
+     * that off. Call it only if this Kafka version supports packing.
      */
     public synchronized void foundPacked() {
         use(settings, conditions.withPackedDisks());

@@ -13,8 +13,9 @@ import java.util.function.Supplier;
  * <i>samples</i> of the log's end offset, which tell how long each entry has been idle.
  *
  * <p>A log has the file from its first eviction until Kafka would have expired all evicted entries.
- * Other logs have none. So their entries count as active during startup, and outlast the evicted
- * entries that a replay brings back.
+ * After a crash, Kafka's replay brings evicted entries back, and the file shows that they are idle.
+ * Logs that have never evicted have no file, so all their entries count as active, and are evicted
+ * last.
  *
  * <p>Only the file thread ({@code tollgate-files}) and {@link #close} take this object's monitor,
  * so no append waits for the file.

@@ -25,8 +25,8 @@ public record Size(
     /**
      * Returns the size of a log's state.
      *
-     * @param reverified the number of verifications that were used again. The agent keeps a time
-     *     for each, which counts as one more verification
+     * @param reverified the number of verifications that a second request has used. The agent keeps
+     *     a record for each of those, so they count twice
      */
     static Size of(ProducerState state, int reverified) {
         int open = state.openTransactions();

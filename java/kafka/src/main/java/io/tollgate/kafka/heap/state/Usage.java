@@ -28,10 +28,11 @@ public final class Usage {
     private static final int ENTRIES_FOR_MEAN = 256;
 
     /**
-     * The values that only the background thread determines, once in each tick. {@link
-     * UsageSnapshot} explains those that it passes on.
+     * The part of the usage that the background thread updates, once in each tick. The components
+     * without a description are copied into each {@link UsageSnapshot}.
      *
-     * @param oldUnpacks the number of lookups that unpacked an entry too long ago to count
+     * @param oldUnpacks the total of lookups that had unpacked an entry at the beginning of {@link
+     *     Plan#WORKING_SET_WINDOW_MS}. The current total minus this number gives the recent ones
      * @param failoverFactor the factor by which the coordinator's state would grow in a failover
      */
     public record TickReadings(

@@ -40,10 +40,10 @@ public final class Verifications {
     }
 
     /**
-     * Removes the verifications that were created before a sample of the log's {@link IdleClock},
-     * unless a recent request has reused them. The caller holds the log's lock.
+     * Removes the verifications that were created before a given moment, unless a request that may
+     * still be running has reused them. The caller holds the log's lock.
      *
-     * @param sample null if no sample is old enough; nothing is removed then
+     * @param sample that moment; if it is null, nothing is removed
      */
     public void removeIdleSince(OffsetSample sample) {
         if (sample != null) {

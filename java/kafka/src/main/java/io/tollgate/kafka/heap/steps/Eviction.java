@@ -14,11 +14,12 @@ import java.util.stream.IntStream;
 /**
  * The bytes that one eviction tier frees in one log.
  *
- * <p>A <i>tier</i> ({@link EvictionTier}) is a limit on all packed entries, with the scope of
- * entries that may be evicted above it. Tiers are ordered from the least to the most harmful. A
- * <i>view</i> ({@link LogView}) is an immutable copy of a log's packed entries.
+ * <p>A <i>tier</i> ({@link EvictionTier}) is a rule: above a limit on all packed entries, evict
+ * those within a <i>scope</i>, such as all idle ones. Tiers are ordered from the least to the most
+ * harmful. A <i>view</i> ({@link LogView}) is an immutable copy of a log's packed entries.
  *
- * @param scope the tier's scope, or a narrower one in a small topic
+ * @param scope the entries that may be evicted. {@link #decide} may make it narrower than the
+ *     tier's
  * @param log the log's index in the list of views
  * @param viewedBytes the packed bytes in the log's view
  * @param keptBytes the packed bytes that the log keeps after this tier and the tiers before it
@@ -28,16 +29,18 @@ record Eviction(EvictionTier tier, Scope scope, int log, long viewedBytes, long 
      * Returns the evictions that bring the packed entries within the tiers' limits, least harmful
      * first, and within a tier the fullest topics first.
      *
-     * <p>This is a pure function. It credits each tier with the most that it could free, so a more
-     * harmful tier gets only what the earlier ones cannot free.
+     * <p>This is a pure function. It assumes that each tier frees all that it can, and gives the
+     * next tier only the rest. There are two kinds of tier:
      *
-     * <p>A tier that spares small topics lowers the fullest topics to one common size. That size
-     * depends only on what each topic holds, not on what is idle. So a quiet topic loses nothing
-     * until its idle entries are the only way to avoid a greater harm.
-     *
-     * @param smallTopicBytes the size up to which a topic is small. A tier that spares no topic
-     *     still evicts from a small one only entries that the broker has observed to be idle. Old
-     *     record timestamps are not enough, because the active producers of a mirror have them too
+     * <ul>
+     *   <li>One that spares small topics lowers the fullest topics to a common size. That size
+     *       depends only on what each topic holds, not on what is idle. So a quiet topic is safe
+     *       from it.
+     *   <li>The other kind evicts from every topic. But in a topic of at most {@code
+     *       smallTopicBytes}, it takes only entries that are idle by the broker's own clock. It
+     *       does not trust old record timestamps there, because the active producers of a mirrored
+     *       topic have them too.
+     * </ul>
      */
     static List<Eviction> decide(List<LogView> views, List<EvictionTier> tiers, long smallTopicBytes) {
         long[] left =

@@ -17,7 +17,10 @@ import java.util.Map;
 final class ForecastLog {
     private static final long HOUR_MS = 3_600_000;
     private static final List<Long> WARNING_TIMES_MS = List.of(72 * HOUR_MS, 24 * HOUR_MS, HOUR_MS);
-    /** The milliseconds without a forecast of a step after which its warnings start over. */
+    /**
+     * The time after which a step's three warnings start over, if that step was not predicted
+     * meanwhile. In milliseconds.
+     */
     private static final long QUIET_MS = 24 * HOUR_MS;
 
     /**

@@ -32,34 +32,40 @@ import java.util.Optional;
  * the fix is. This class takes no log's lock.
  *
  * <p>It <i>blames</i> (names) a user only if this broker's own clients have recently added enough
- * state. Otherwise the cause lies with other leaders, or in the past. The <i>gauge</i> ({@link
- * Gauge}) is the percentage of its nearest limit that producer state has reached.
+ * state. That total must pass three minimums, which the constants below define. Otherwise the cause
+ * lies with other leaders, or in the past.
+ *
+ * <p>The <i>gauge</i> ({@link Gauge}) is the percentage that producer state has reached of the
+ * limit at which the agent evicts or refuses.
  */
 public final class HeapDiagnostics {
     /**
-     * The divisor of the budget that gives the packed bytes that all users together must have added
-     * recently before one is blamed.
+     * The first minimum for blaming a user: {@code heap budget / 30,000} bytes. It keeps a few new
+     * producers on an idle broker from being blamed.
      */
     private static final int BLAME_BUDGET_DIVISOR = 30_000;
     /**
-     * The divisor of the broker's recent growth that gives the bytes that its own clients must have
-     * added before one is blamed. The rest of that growth is replicated from other leaders.
+     * The second minimum for blaming a user: {@code the broker's recent growth / 30} bytes. If its
+     * own clients added less, nearly all growth is replicated from other leaders.
      */
     private static final int BLAME_GROWTH_DIVISOR = 30;
 
     /**
-     * The divisor of a kind's current size that gives the bytes that all users together must have
-     * added recently before one is blamed. Otherwise a new deployment would be blamed for a leak
-     * that has paused. A leak that has lasted a week on three replicas still adds more.
+     * The third minimum for blaming a user: {@code the size of the accumulated state / 3,000}
+     * bytes. It keeps a new deployment from being blamed for a leak that has paused. A leak that is
+     * still running passes it, even after a week with three replicas.
      */
     private static final int BLAME_STATE_DIVISOR = 3_000;
 
-    /** The milliseconds of a forecast's growth that count as the broker's recent growth. */
+    /**
+     * The time span of a forecast's recent growth, in milliseconds. The forecast's rate times this
+     * span gives the bytes for {@link #BLAME_GROWTH_DIVISOR}.
+     */
     private static final long GROWTH_MS = 15 * 60_000;
 
     /**
-     * The gauge's percentage from which it shows what fills the heap. A lower gauge says little,
-     * because unpacked entries do not count in it.
+     * The lowest gauge that is trusted to name the kind of state that fills the heap. Below it, the
+     * largest kind is named instead.
      */
     private static final int SIGNIFICANT_PERCENT = 25;
 
@@ -73,7 +79,10 @@ public final class HeapDiagnostics {
 
     /** The recent growth of the number of added entries. Only the background thread uses it. */
     private final RecentGrowth addedEntries = new RecentGrowth();
-    /** The number of entries that were added, replicated or loaded too recently to be idle. */
+    /**
+     * The number of entries that were added, replicated or loaded within {@code
+     * producer.id.quota.min.idle.ms}.
+     */
     private volatile long recentEntries;
 
     public HeapDiagnostics(

@@ -70,7 +70,8 @@ public final class Packer {
 
     /**
      * Packs up to {@link TrackedLog#SLICE} entries of the caller's log, if the unpacked entries are
-     * far above their limit. A loading log waits until it has that many, which is much faster.
+     * far above their limit. While the log is loading, it packs nothing until the log has that
+     * many, because packing in bulk is much faster.
      *
      * @return the bytes by which the packed entries have grown
      */
@@ -82,8 +83,8 @@ public final class Packer {
 
     /**
      * Packs all entries of a log that has just been loaded, if the unpacked entries are far above
-     * their limit. A startup may load thousands of logs that are too small to assist while they
-     * load.
+     * their limit. {@link #assist} skips small logs while they load, and a broker may have
+     * thousands of them.
      */
     public void assistAfterLoad(Plan plan, TrackedLog own) {
         assist(plan, own, 0);
@@ -112,7 +113,7 @@ public final class Packer {
     }
 
     /**
-     * Reports packed entries to the log and JMX.
+     * Tells the {@link StepReporter} that entries were packed, so that it can warn the operator.
      *
      * @param usedBytes the size of producer state before these entries were packed
      */

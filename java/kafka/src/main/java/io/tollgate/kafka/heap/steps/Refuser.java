@@ -69,8 +69,8 @@ public final class Refuser {
 
     /**
      * Returns the milliseconds that a client must wait before it creates a transactional ID, or 0.
-     * The ID's producer will pass as known afterwards, so its first entry and transaction count
-     * too.
+     * The decision includes one entry and one open transaction, because the ID's producer will not
+     * be checked again when it writes.
      */
     public long waitMsForTransactionalId(Requester requester, long idBytes, long nowMs) {
         Amounts ofId = Amounts.NONE
@@ -86,9 +86,8 @@ public final class Refuser {
     }
 
     /**
-     * Whether open transactions are rate-limited, so that each opening is charged in {@link
-     * #openInLogs}. Otherwise only new producers are charged for transactions, together with their
-     * entries and verifications.
+     * Whether the broker has too many open transactions, so that every producer must ask before
+     * each opening. Otherwise only new producers are charged for their transactions.
      */
     public boolean limitsOpenings() {
         return planner.latest().rateLimitedKinds().contains(Kind.TRANSACTIONS);
@@ -135,9 +134,9 @@ public final class Refuser {
     }
 
     /**
-     * Charges Kafka's verification entry for a transactional write to the client of a recently
-     * admitted producer. A producer that has an entry in the log was already charged for this
-     * partition, however many transactions follow.
+     * Charges a recently admitted producer for the {@code VerificationStateEntry} of a
+     * transactional write. It charges nothing if the producer has an entry in this log, because
+     * that entry's charge has covered the partition.
      */
     public void chargeVerification(TrackedLog log, long producerId) {
         Owner owner = owners.get(producerId);

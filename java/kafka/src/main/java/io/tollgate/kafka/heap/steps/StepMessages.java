@@ -114,7 +114,8 @@ public final class StepMessages {
      *
      * <p>A user is named only if this broker's clients caused a good part of the growth. Otherwise
      * a follower would blame whoever started a producer lately. If no user stands out, the sentence
-     * names the top application of all users, because each pod may have its own user.
+     * names the top client application instead. One leaking application may run under many users,
+     * such as one for each pod.
      *
      * @param users the bytes that each user has added, the largest first
      * @param minBytes the bytes that all users together must have added before one is named

@@ -21,8 +21,10 @@ import java.util.function.Predicate;
  * <p>A step ends when it has not been needed for {@code producer.id.quota.min.idle.ms}, but at
  * least ten seconds. So a flood that comes in waves gets no more messages than a steady one.
  *
- * <p>A step is <i>taken</i> if the mode allows it. Otherwise it is only <i>announced</i>: the
- * message says what mode enforce would do. JMX shows the same steps as the log.
+ * <p>The <i>mode</i> ({@code producer.id.quota.mode}) says which steps are allowed: all in {@code
+ * enforce}, the two harmless ones in {@code pack}, and none in {@code observe}. An allowed step is
+ * <i>taken</i>. Any other is only <i>announced</i>: the message says what the agent would do. JMX
+ * shows the same steps as the log.
  */
 public final class StepReporter {
     /**
@@ -81,9 +83,9 @@ public final class StepReporter {
         }
 
         /**
-         * Whether this step continues under a policy. A change of the mode ends a step at once. But
-         * a taken eviction continues while the budget is on, because its risk of duplicates
-         * remains.
+         * Whether this step is still reported under a new policy. A change of the mode normally
+         * ends a step at once. But an eviction that has happened is still reported, because its
+         * risk of duplicates remains.
          */
         boolean outlasts(Policy policy) {
             if (heldBackBy != null) {
@@ -195,9 +197,9 @@ public final class StepReporter {
     }
 
     /**
-     * Returns a further piece of advice for a step's message, or an empty string. Mode observe is
-     * advised to switch to pack, because enforce could harm clients at once, and only pack shows
-     * whether it would.
+     * Returns a further piece of advice for a step's message, or an empty string. In mode {@code
+     * observe}, it advises a switch to {@code pack}, not to {@code enforce}, which could harm
+     * clients at once.
      */
     private static String otherFix(Step step, Policy policy) {
         if (!policy.allows(Capability.PACK)) {
@@ -251,8 +253,8 @@ public final class StepReporter {
     }
 
     /**
-     * Returns the {@code HeapStep} number of the most harmful step that mode enforce takes or would
-     * take now, or 0.
+     * Returns the {@code HeapStep} number of the most harmful step that is needed now, or 0. In
+     * mode {@code enforce} that is a taken step, and otherwise an announced one.
      */
     public long highest() {
         Policy policy = planner.policy();
