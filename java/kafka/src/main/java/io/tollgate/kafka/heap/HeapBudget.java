@@ -196,8 +196,8 @@ public final class HeapBudget {
     }
 
     /**
-     * Stops the background thread. The limits stay in force, because Kafka writes its last producer
-     * snapshots afterwards.
+     * Stops the background thread. The limits on the size of producer snapshots stay in force,
+     * because Kafka writes its last snapshots afterwards.
      */
     synchronized void stop() {
         snapshots.stop();

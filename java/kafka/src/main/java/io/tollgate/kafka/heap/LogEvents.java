@@ -91,8 +91,8 @@ public final class LogEvents implements TrackedLog.Listener {
     /**
      * Begins to track a log whose {@code ProducerStateManager} Kafka has just created.
      *
-     * @param newState replaces that manager's map of entries by the agent's, and returns a wrapper
-     *     of the manager
+     * @param newState a factory for the agent's wrapper of that manager. It gets the new {@link
+     *     TrackedLog}
      */
     public TrackedLog created(Function<ProducerMap.Owner, ProducerState> newState) {
         TrackedLog log = logs.create(newState, this);

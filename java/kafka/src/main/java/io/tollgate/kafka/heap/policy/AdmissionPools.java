@@ -53,14 +53,14 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
     }
 
     /**
-     * The bytes that an address may have added recently and still count as new. That is enough for
-     * an application to start: about 18 transactional IDs, or 500 packed entries.
+     * The bytes that an IP address can add even when the pool of addresses is drained. That is
+     * enough for an application to start: about 18 transactional IDs, or 500 packed entries.
      */
     private static final long NEW_ADDRESS_BYTES = 8_000;
     /**
-     * How far addresses that have added almost nothing may overdraw the pool of addresses: up to
-     * 150 % of its size. A leaking job changes its addresses with each deployment, and so drains
-     * the pool. The overdraft still lets thousands of other applications start.
+     * How far those first {@link #NEW_ADDRESS_BYTES} of each address may overdraw the pool of
+     * addresses: up to 150 % of its size. A leaking job changes its addresses with each deployment,
+     * and so drains the pool. The overdraft still lets thousands of other applications start.
      */
     private static final double NEW_ADDRESS_POOL_FACTOR = 1.5;
 

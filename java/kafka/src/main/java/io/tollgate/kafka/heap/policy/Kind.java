@@ -46,7 +46,10 @@ public enum Kind {
     }
 
     public final Remedy remedy;
-    /** Returns for how many milliseconds new state of this kind cannot be freed without harm. */
+    /**
+     * The time for which new state of this kind stays charged to its client, in milliseconds. After
+     * that time, the state is idle or has ended.
+     */
     final ToLongFunction<Policy> windowMs;
 
     Kind(Remedy remedy, ToLongFunction<Policy> windowMs) {

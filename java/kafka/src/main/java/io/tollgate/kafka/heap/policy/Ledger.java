@@ -160,7 +160,8 @@ public final class Ledger {
      * Charges admitted state to the accounts of its user and address. If the plan limits that kind
      * of state, the bytes are also taken from a pool.
      *
-     * @param client the client application, or null if it is no longer known
+     * @param client the application's client ID and address, which only log messages use. It may be
+     *     null
      */
     public synchronized void charge(Requester requester, Member client, Amounts amounts, Plan plan, long nowMs) {
         if (amounts.of(plan.rateLimitedKinds()) > 0) {

@@ -34,13 +34,12 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
      */
     private static final double MAX_LAST_RESORT_FACTOR = 2.5;
     /**
-     * The cap on the refusal threshold in a small heap: it lies at most halfway between the budget
-     * and the whole available heap.
+     * The cap on the refusal threshold in a small heap: {@code budget + (available heap - budget) /
+     * 2}.
      */
     private static final double REFUSAL_SPARE_HEAP_RATIO = 1.0 / 2;
     /**
-     * The cap on the last resort in a small heap: it lies at most a quarter of the way from the
-     * refusal threshold to the whole available heap.
+     * The cap on the headroom in a small heap: {@code (available heap - refusal threshold) / 4}.
      */
     private static final double HEADROOM_SPARE_HEAP_RATIO = 1.0 / 4;
     /** The minimum headroom, as a fraction of the budget, so that even a small heap has some. */

@@ -9,14 +9,14 @@ import java.util.Optional;
 
 /**
  * Predicts when the broker begins its next harmful <i>step</i>: step 1 evicts idle entries, and
- * step 2 refuses new state. These are the numbers of the JMX attribute {@code HeapStep}.
+ * step 2 refuses new state. JMX numbers the steps in the same way.
  *
  * <p>It extrapolates the size of the state, and asks {@link Plan} what it would do at that size. So
  * the forecast has no thresholds of its own. It does not predict the last resort, because refusals
  * change the growth rate before that.
  *
- * @param growths the expected growth of each kind of state, in bytes. It includes what a
- *     coordinator failover would add
+ * @param growths the expected growth of each kind of state, in bytes per millisecond. It includes
+ *     what a coordinator failover would add
  * @param recentBytes the packed size of the entries that are too young to be idle
  */
 public record Projection(Plan plan, Map<Kind, Growth> growths, long recentBytes) {

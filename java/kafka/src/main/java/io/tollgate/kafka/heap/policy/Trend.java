@@ -100,10 +100,8 @@ public final class Trend {
     }
 
     /**
-     * Returns the current growth rate of a leak, or 0 if there is none.
-     *
-     * <p>It looks back to the moment when half of the last day's rise had happened, and splits the
-     * time since then into two equal spans. The result is the lower of their two rates. So a single
+     * Returns the rate at which the amount is growing right now, or 0 if it is not growing
+     * steadily. It takes the lower rate of two consecutive time spans that end now. So a single
      * burst gives 0, and so does a leak that is over.
      */
     private double recentRate() {
@@ -115,6 +113,7 @@ public final class Trend {
         if (rise <= at(0) / NOISE_DIVISOR) {
             return 0;
         }
+        // The two spans together cover the time in which the second half of the rise came.
         long halfway = at(0) - rise / 2;
         int age = 0;
         while (at(age) > halfway) {

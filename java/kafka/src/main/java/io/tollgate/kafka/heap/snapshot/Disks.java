@@ -22,12 +22,12 @@ import java.util.function.Consumer;
 /**
  * Maintains the <i>packed files</i>: the agent's files beside Kafka's producer snapshots, which
  * have the entries that those snapshots leave out. It syncs them, and <i>cleans</i> them: it
- * shrinks or deletes them when Kafka has deleted snapshots or expired entries. Slow work runs on
- * the <i>file thread</i> ({@code tollgate-files}).
+ * shrinks or deletes them after Kafka has deleted a snapshot, or after entries have expired. Slow
+ * work runs on the <i>file thread</i> ({@code tollgate-files}).
  *
- * <p>It also puts a <i>flag file</i> on each disk of a broker that has packed. The next startup
- * then knows that the logs may hold more entries than fit into the heap, even if packing was
- * switched off meanwhile.
+ * <p>It also puts a <i>flag file</i> on each disk of a broker that has packed entries. The next
+ * startup then knows that the logs may hold more entries than fit into the heap, even if packing
+ * was switched off meanwhile.
  *
  * <p>No disk error gets past this class. It logs one warning for each kind of error. Bounded: each
  * log has at most one cleaning in the file thread's queue.

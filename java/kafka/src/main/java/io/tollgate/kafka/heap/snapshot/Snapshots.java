@@ -91,7 +91,7 @@ public final class Snapshots {
         return atStop != null ? atStop : usage.isBelowBudget(shares.limits());
     }
 
-    /** Whether each snapshot that is taken now has all entries of its log in Kafka's own file. */
+    /** Whether no snapshot needs to be split at present. */
     boolean keepsAll() {
         return usage.packedEntries() == 0 && !maySplitUnpacked(Phase.RUNNING);
     }

@@ -68,8 +68,8 @@ public final class Planner {
     }
 
     /**
-     * Applies the settings of a broker that runs without a heap budget. Its logs may still have
-     * packed entries from an earlier run.
+     * Applies the settings of a broker for which the agent does not bound the heap. The plans then
+     * do nothing, except while a log loads packed entries from an earlier run.
      */
     public synchronized void standBy(Settings next) {
         use(

@@ -31,8 +31,8 @@ public final class Usage {
      * The part of the usage that the background thread updates, once in each tick. The components
      * without a description are copied into each {@link UsageSnapshot}.
      *
-     * @param oldUnpacks the total of lookups that had unpacked an entry at the beginning of {@link
-     *     Plan#WORKING_SET_WINDOW_MS}. The current total minus this number gives the recent ones
+     * @param oldUnpacks the total of lookups that had unpacked an entry at the beginning of {@code
+     *     Plan.WORKING_SET_WINDOW_MS}. The current total minus this number gives the recent ones
      * @param failoverFactor the factor by which the coordinator's state would grow in a failover
      */
     public record TickReadings(

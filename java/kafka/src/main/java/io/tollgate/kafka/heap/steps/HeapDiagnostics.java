@@ -77,7 +77,7 @@ public final class HeapDiagnostics {
     private final Ledger ledger;
     private final Parts parts;
 
-    /** The recent growth of the number of added entries. Only the background thread uses it. */
+    /** The counter behind {@link #recentEntries}. Only the background thread uses it. */
     private final RecentGrowth addedEntries = new RecentGrowth();
     /**
      * The number of entries that were added, replicated or loaded within {@code
