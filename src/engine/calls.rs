@@ -1,6 +1,6 @@
 //! The public calls about keys. admit/ has what they share.
 
-use super::principal::{Ask, PrincipalId, View};
+use super::principal::{Operation, PrincipalId, View};
 use super::Engine;
 use crate::decision::{Decision, Refusal, Touch};
 use crate::quota::SourceCount;
@@ -36,7 +36,7 @@ impl Engine {
     /// [Progress](crate::engine_guide#progress).
     #[inline]
     pub fn track(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Charge { source: None }, now_ms, |outcome, spread| {
+        self.decide_one(id, key, Operation::Charge { source: None }, now_ms, |outcome, spread| {
             self.decision(outcome, spread)
         })
     }
@@ -58,7 +58,7 @@ impl Engine {
     /// [`track`](Self::track) answers as if no call named a source.
     #[inline]
     pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Charge { source: Some(source) }, now_ms, |outcome, spread| {
+        self.decide_one(id, key, Operation::Charge { source: Some(source) }, now_ms, |outcome, spread| {
             self.decision(outcome, spread)
         })
     }
@@ -83,7 +83,7 @@ impl Engine {
     /// ```
     #[inline]
     pub fn touch(&self, id: PrincipalId, key: u64, now_ms: u64) -> Touch {
-        self.ask(id, key, Ask::Touch, now_ms, |outcome, _| outcome.touch())
+        self.decide_one(id, key, Operation::Touch, now_ms, |outcome, _| outcome.touch())
     }
 
     /// Records a key without charging it, because the host knows it already.
@@ -92,7 +92,9 @@ impl Engine {
     /// [`Stats::re_recorded`](crate::Stats::re_recorded), since it decides nothing. Without a key
     /// limit, a call of `track` that is already under way may still be charged for the key.
     pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.ask(id, key, Ask::Record, now_ms, |outcome, spread| self.decision(outcome, spread))
+        self.decide_one(id, key, Operation::Remember, now_ms, |outcome, spread| {
+            self.decision(outcome, spread)
+        })
     }
 
     /// Ends an active key, such as a session at its logout. Its place under the key limit is free

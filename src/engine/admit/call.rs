@@ -2,7 +2,7 @@
 
 use crate::decision::{Refusal, Touch};
 use crate::engine::keys::Found;
-use crate::engine::principal::{Ask, Loaded, Plan, PrincipalId, Published, State};
+use crate::engine::principal::{Loaded, Operation, Plan, PrincipalId, Published, State};
 use crate::engine::registry::SlotRef;
 use crate::quota::state::Refused;
 use crate::ring::{HashedKey, Window};
@@ -35,7 +35,7 @@ pub(crate) struct Call<'a> {
     pub(crate) id: PrincipalId,
     pub(crate) slot: SlotRef<'a>,
     pub(crate) window: Window,
-    pub(crate) ask: Ask,
+    pub(crate) operation: Operation,
 }
 
 impl Call<'_> {
@@ -51,7 +51,7 @@ impl Call<'_> {
     #[inline(always)]
     pub(super) fn count_known(&self, known: usize) {
         // `remember` decides nothing.
-        if known > 0 && self.ask != Ask::Record {
+        if known > 0 && self.operation != Operation::Remember {
             self.slot.add_known(known as u64);
         }
     }

@@ -5,7 +5,9 @@
 
 use super::call::{set_bits, Call, Counts};
 use crate::decision::Decision;
-use crate::engine::principal::{Ask, Attempt, Plan, Principal, PrincipalId, Published, State, View, Write};
+use crate::engine::principal::{
+    Attempt, Operation, Plan, Principal, PrincipalId, Published, State, View, Write,
+};
 use crate::engine::Engine;
 use crate::ring::{HashedKey, GROUP};
 
@@ -35,7 +37,7 @@ impl Engine {
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
     pub fn track_many(&self, id: PrincipalId, keys: &[u64], now_ms: u64, decisions: &mut [Decision]) {
-        self.ask_many(id, None, keys, now_ms, decisions);
+        self.decide_many(id, None, keys, now_ms, decisions);
     }
 
     /// Like [`track_many`](Self::track_many), with one [`track_from`](Self::track_from) for each
@@ -51,10 +53,10 @@ impl Engine {
         now_ms: u64,
         decisions: &mut [Decision],
     ) {
-        self.ask_many(id, Some(source), keys, now_ms, decisions);
+        self.decide_many(id, Some(source), keys, now_ms, decisions);
     }
 
-    fn ask_many(
+    fn decide_many(
         &self,
         id: PrincipalId,
         source: Option<u64>,
@@ -63,7 +65,7 @@ impl Engine {
         decisions: &mut [Decision],
     ) {
         assert_eq!(keys.len(), decisions.len(), "each key needs a place for its decision");
-        let Some(call) = self.begin(id, Ask::Charge { source }, now_ms) else {
+        let Some(call) = self.begin(id, Operation::Charge { source }, now_ms) else {
             decisions.fill(Decision::Stale);
             return;
         };
@@ -148,7 +150,7 @@ impl Engine {
                 principal.prefetch_layers(later);
             }
             let state = next.as_ref().map_or(**view, |next| State::of_unpublished(next, view.window));
-            let Ok(plan) = state.plan(key, call.ask, &Attempt::default()) else { break };
+            let Ok(plan) = state.plan(key, call.operation, &Attempt::default()) else { break };
             *has_recorded |= plan.records_key();
             match &plan {
                 Plan::SetBits(found) => set_bits(view, key, *found),

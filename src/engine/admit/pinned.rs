@@ -3,7 +3,7 @@
 use super::Call;
 use crate::decision::Decision;
 use crate::engine::keys::table::ProbeDepth;
-use crate::engine::principal::{Ask, Loaded, PrincipalId};
+use crate::engine::principal::{Loaded, Operation, PrincipalId};
 use crate::engine::Engine;
 use crate::sync::Ordering::Relaxed;
 
@@ -44,7 +44,7 @@ impl Engine {
     /// ```
     #[inline]
     pub fn pin(&self, id: PrincipalId, now_ms: u64) -> Pinned<'_> {
-        let call = self.begin(id, Ask::Charge { source: None }, now_ms);
+        let call = self.begin(id, Operation::Charge { source: None }, now_ms);
         let loaded = call.as_ref().and_then(load_unless_stale);
         Pinned { engine: self, call, loaded, known: 0 }
     }
@@ -82,7 +82,7 @@ impl<'a> Pinned<'a> {
             self.known += 1;
             return Decision::Known;
         }
-        let call = Call { ask: Ask::Charge { source }, ..*call };
+        let call = Call { operation: Operation::Charge { source }, ..*call };
         self.decide_on_newest_value(call, key)
     }
 

@@ -9,7 +9,7 @@ mod state;
 mod view;
 
 pub(crate) use descriptor::Write;
-pub(crate) use plan::{Ask, Attempt, End, Missing, Plan};
+pub(crate) use plan::{Attempt, EndPlan, Missing, Operation, Plan};
 pub(crate) use state::State;
 pub(crate) use view::{Loaded, Published, View};
 

@@ -10,10 +10,10 @@ use crate::ring::{HashedKey, Window};
 
 /// What a call wants to do with a key that is not known.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Ask {
+pub(crate) enum Operation {
     Charge { source: Option<u64> },
     Touch,
-    Record,
+    Remember,
 }
 
 /// What a call has tried to get memory for one key.
@@ -118,7 +118,7 @@ impl Principal {
 }
 
 /// How a key ends.
-pub(crate) enum End {
+pub(crate) enum EndPlan {
     /// It is not live, or a layer would go on calling it known.
     Impossible,
     InSet,
@@ -127,13 +127,18 @@ pub(crate) enum End {
 
 impl State<'_> {
     #[inline(always)]
-    pub(crate) fn plan(&self, key: HashedKey, ask: Ask, attempt: &Attempt) -> Result<Plan, Missing> {
+    pub(crate) fn plan(
+        &self,
+        key: HashedKey,
+        operation: Operation,
+        attempt: &Attempt,
+    ) -> Result<Plan, Missing> {
         let principal = self.principal;
         let lookup = principal.keys.find(key, self.window);
-        let source = match (lookup.found, ask) {
+        let source = match (lookup.found, operation) {
             (Found::Recent, _) => return Ok(Plan::Known),
-            (Found::Absent, Ask::Touch) => return Ok(Plan::New),
-            (Found::Absent, Ask::Charge { source }) => source,
+            (Found::Absent, Operation::Touch) => return Ok(Plan::New),
+            (Found::Absent, Operation::Charge { source }) => source,
             _ => return self.plan_without_charge(&lookup, attempt),
         };
         if source.is_some() && principal.sources.is_none() && !attempt.has_asked_for_source_counts {
@@ -214,14 +219,14 @@ impl State<'_> {
     }
 
     #[inline(always)]
-    pub(crate) fn plan_end(&self, key: HashedKey) -> Result<End, Missing> {
+    pub(crate) fn plan_end(&self, key: HashedKey) -> Result<EndPlan, Missing> {
         let keys = &self.principal.keys;
         let lookup = keys.find(key, self.window);
         if lookup.found == Found::Absent || keys.find_in_layers(key.hash, self.window) != Found::Absent {
-            return Ok(End::Impossible);
+            return Ok(EndPlan::Impossible);
         }
         let in_table = lookup.in_table.filter(|held| self.window.is_live(held.recorded_ms));
-        let Some((table, held)) = self.table().zip(in_table) else { return Ok(End::InSet) };
-        Ok(End::InTable(Write::Table(table.word_to_end(held).ok_or(Missing::Page)?)))
+        let Some((table, held)) = self.table().zip(in_table) else { return Ok(EndPlan::InSet) };
+        Ok(EndPlan::InTable(Write::Table(table.word_to_end(held).ok_or(Missing::Page)?)))
     }
 }
