@@ -42,13 +42,13 @@ pub(crate) enum WaitPolicy {
 
 #[derive(PartialEq)]
 enum Eviction {
-    Unhindered,
+    Unrestricted,
     /// Active keys under a key limit hold memory, and no wait will free that.
-    HasSpared,
+    SkippedKeyLimited,
 }
 
 /// What came of a try to add a layer.
-pub(crate) enum LayerTry {
+pub(crate) enum AddLayerResult {
     Added,
     NoMemory,
     /// Another thread has added it, or dropped the principal.
@@ -58,30 +58,30 @@ pub(crate) enum LayerTry {
 impl Engine {
     /// Takes one step towards a layer with room.
     #[cold]
-    pub(crate) fn grow(&self, slot: &Slot, id: PrincipalId, window: Window, attempt: &mut Attempt) {
+    pub(crate) fn provide_layer(&self, slot: &Slot, id: PrincipalId, window: Window, attempt: &mut Attempt) {
         // If each thread made a layer, they would evict for memory that nobody needs. But the
         // thread that makes it may be gone, so nobody waits for long.
         let is_another_growing = slot.growing.swap(true, Relaxed);
-        if is_another_growing && attempt.pauses < LONG_WAIT_STEPS {
-            pause(attempt.pauses);
-            attempt.pauses += 1;
+        if is_another_growing && attempt.wait_steps < LONG_WAIT_STEPS {
+            pause(attempt.wait_steps);
+            attempt.wait_steps += 1;
             attempt.overfill = Overfill::Double;
             return;
         }
         match self.try_to_add_layer(id, window) {
-            LayerTry::Added | LayerTry::NoMemory => attempt.overfill = Overfill::Any,
-            LayerTry::NotNeeded => {}
+            AddLayerResult::Added | AddLayerResult::NoMemory => attempt.overfill = Overfill::Any,
+            AddLayerResult::NotNeeded => {}
         }
         slot.growing.store(false, Relaxed);
     }
 
-    fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> LayerTry {
+    fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> AddLayerResult {
         let next_layer = |principal: Principal| {
             let per_hour = principal.quota_state.quota().map(|quota| quota.rate_per_hour());
             self.growth.next_layer(&principal.keys, per_hour, self.budget.used(), window)
         };
         let Some((start_ms, shape)) = self.copy_of(id).and_then(next_layer) else {
-            return LayerTry::NotNeeded;
+            return AddLayerResult::NotNeeded;
         };
         // A full layer of this period will do for a while, so only the first one is waited for.
         let wait_policy = if shape.growth == 0 { WaitPolicy::Long } else { WaitPolicy::Short };
@@ -89,12 +89,12 @@ impl Engine {
         let is_missing = |principal: Principal| principal.keys.ring.free_capacity(window) == 0;
         let is_needed = || self.copy_of(id).is_some_and(is_missing);
         let Some(memory) = self.reserve_while(Layer::bytes_for(shape), wait_policy, &is_needed) else {
-            return if is_needed() { LayerTry::NoMemory } else { LayerTry::NotNeeded };
+            return if is_needed() { AddLayerResult::NoMemory } else { AddLayerResult::NotNeeded };
         };
         self.publish_layer(id, &Layer::reserved(start_ms, shape, memory), window)
     }
 
-    pub(crate) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> LayerTry {
+    pub(crate) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> AddLayerResult {
         let added = self.change(id, |next, _| {
             if !next.keys.ring.is_next(layer, window) {
                 return None;
@@ -104,9 +104,9 @@ impl Engine {
         });
         if added.is_some() {
             self.shortage.end();
-            LayerTry::Added
+            AddLayerResult::Added
         } else {
-            LayerTry::NotNeeded
+            AddLayerResult::NotNeeded
         }
     }
 
@@ -166,11 +166,11 @@ impl Engine {
         wait_policy: WaitPolicy,
         is_needed: IsNeeded<'_>,
     ) -> Option<Reservation> {
-        let pauses = match wait_policy {
+        let wait_steps = match wait_policy {
             WaitPolicy::Short => SHORT_WAIT_STEPS,
             WaitPolicy::Long => LONG_WAIT_STEPS,
         };
-        for paused in 0..pauses {
+        for wait_step in 0..wait_steps {
             if let Some(reserved) = self.budget.reserve(bytes) {
                 return Some(reserved);
             }
@@ -181,10 +181,10 @@ impl Engine {
             if let Some(reserved) = self.budget.reserve(bytes) {
                 return Some(reserved);
             }
-            if eviction == Eviction::HasSpared && !self.budget.will_fit(bytes) {
+            if eviction == Eviction::SkippedKeyLimited && !self.budget.will_fit(bytes) {
                 return None;
             }
-            pause(paused);
+            pause(wait_step);
         }
         if wait_policy == WaitPolicy::Short {
             return None;
@@ -198,7 +198,7 @@ impl Engine {
     /// Expired layers go first. If they make room for `bytes`, all live ones stay.
     fn evict(&self, bytes: u64, is_needed: IsNeeded<'_>) -> Eviction {
         let wanted = bytes.saturating_add(self.budget.limit / EVICTION_HEADROOM_DIVISOR);
-        let mut eviction = Eviction::Unhindered;
+        let mut eviction = Eviction::Unrestricted;
         if self.budget.will_fit(wanted) {
             return eviction;
         }
@@ -206,7 +206,7 @@ impl Engine {
         let victim_of = |id: PrincipalId| Some((self.view(id, |view| victim(view))??, id.raw()));
         for id in self.registry.handles() {
             if self.key_limit(id).is_some() {
-                eviction = Eviction::HasSpared;
+                eviction = Eviction::SkippedKeyLimited;
             }
             // The host may not sweep.
             if self.read_table(id, |table, window| Some(table.has_expired(window))) == Some(true) {
@@ -255,8 +255,8 @@ struct Victim {
 fn victim(principal: &State<'_>) -> Option<Victim> {
     let oldest = principal.layers().last()?;
     let is_expired = !principal.window.is_live(oldest.start_ms);
-    let may_go = is_expired || principal.key_limit().is_none();
-    may_go.then(|| Victim {
+    let is_evictable = is_expired || principal.key_limit().is_none();
+    is_evictable.then(|| Victim {
         is_expired,
         bytes_of_all_layers: principal.layers().iter().map(Layer::bytes).sum(),
     })

@@ -8,8 +8,8 @@ use crate::stats::Swept;
 use crate::sync::Ordering::Relaxed;
 
 /// A cursor has the number of a slot, and below it the high bits of a fingerprint in its table.
-const CURSORS_OF_A_SLOT: u64 = 1 << 40;
-const FINGERPRINTS_OF_A_CURSOR: u64 = (1 << FINGERPRINT_BITS) / CURSORS_OF_A_SLOT;
+const CURSORS_PER_SLOT: u64 = 1 << 40;
+const FINGERPRINTS_PER_CURSOR: u64 = (1 << FINGERPRINT_BITS) / CURSORS_PER_SLOT;
 
 impl Engine {
     /// Drops expired layers and idle principals. Call it once per layer period.
@@ -30,24 +30,24 @@ impl Engine {
         if let Some(reserved) = &self.limits.reserved {
             reserved.free_if_expired(self.window(self.time.latest_ms()));
         }
-        let start = cursor - cursor % CURSORS_OF_A_SLOT;
-        let slot = self.registry.slot_at((cursor / CURSORS_OF_A_SLOT) as usize)?;
-        if let Some(id) = self.worth_sweeping(&slot) {
+        let start = cursor - cursor % CURSORS_PER_SLOT;
+        let slot = self.registry.slot_at((cursor / CURSORS_PER_SLOT) as usize)?;
+        if let Some(id) = self.principal_to_sweep(&slot) {
             self.drop_expired(id, swept);
-            if let Some(next) = self.shrink_page(id, (cursor - start) * FINGERPRINTS_OF_A_CURSOR) {
-                return Some(start + next.div_ceil(FINGERPRINTS_OF_A_CURSOR));
+            if let Some(next) = self.shrink_page(id, (cursor - start) * FINGERPRINTS_PER_CURSOR) {
+                return Some(start + next.div_ceil(FINGERPRINTS_PER_CURSOR));
             }
         }
-        Some(start + CURSORS_OF_A_SLOT)
+        Some(start + CURSORS_PER_SLOT)
     }
 
     pub(crate) fn is_between_slots(cursor: u64) -> bool {
-        cursor.is_multiple_of(CURSORS_OF_A_SLOT)
+        cursor.is_multiple_of(CURSORS_PER_SLOT)
     }
 
     /// The principal of a slot, unless the slot shows that it has nothing to free. Among many small
     /// tenants, that saves the cache misses of nearly all.
-    fn worth_sweeping(&self, slot: &Slot) -> Option<PrincipalId> {
+    fn principal_to_sweep(&self, slot: &Slot) -> Option<PrincipalId> {
         let is_small = self.config.has_only_tables && !slot.has_grown.load(Relaxed);
         if is_small && !slot.is_idle(self.window(self.time.latest_ms())) {
             return None;

@@ -24,7 +24,7 @@ pub(crate) struct Attempt {
     pub(crate) has_no_page: bool,
     pub(crate) has_asked_for_source_counts: bool,
     /// How often it has waited for another thread's layer.
-    pub(crate) pauses: u32,
+    pub(crate) wait_steps: u32,
 }
 
 /// What must come first, with a swap of its own.
