@@ -15,7 +15,7 @@ use limits::Limits;
 use maintenance::Shortage;
 use principal::{Loaded, Principal, View, NO_KEY_LIMIT};
 use registry::{Registry, Rows, Slot};
-use totals::LastingCounts;
+use totals::CumulativeCounts;
 
 mod admit;
 mod calls;
@@ -67,11 +67,11 @@ pub struct Engine {
     ignored_sources: AtomicU64,
     refused_for_memory: AtomicU64,
     /// Counts of dropped principals.
-    dropped: LastingCounts,
+    dropped_counts: CumulativeCounts,
     /// Known keys that a pinned handle reported after its principal was dropped.
     known_of_dropped: AtomicU64,
     /// The highest counts that `totals` has returned.
-    returned: LastingCounts,
+    max_reported_counts: CumulativeCounts,
     /// The memory of the registry and its counters.
     _fixed: Reservation,
 }
@@ -103,9 +103,9 @@ impl Engine {
             evicted_layers: AtomicU64::new(0),
             refused_for_memory: AtomicU64::new(0),
             ignored_sources: AtomicU64::new(0),
-            dropped: LastingCounts::default(),
+            dropped_counts: CumulativeCounts::default(),
             known_of_dropped: AtomicU64::new(0),
-            returned: LastingCounts::default(),
+            max_reported_counts: CumulativeCounts::default(),
         };
         engine.set_limits(&mut overflow, engine.limits.defaults(), engine.window(0));
         engine.registry.insert(overflow, 0);
@@ -181,8 +181,8 @@ impl Engine {
             .slot(id)?
             .load()
             .as_ref()
-            .filter(|held| held.id() == id)
-            .map(|held| Arc::clone(held.name()))
+            .filter(|published| published.id() == id)
+            .map(|published| Arc::clone(published.name()))
     }
 
     /// Calls `visit` with the handle and name of each principal, except the overflow principal.
@@ -205,7 +205,7 @@ impl Engine {
         id: PrincipalId,
         window: Window,
     ) -> Option<View<'a>> {
-        loaded.as_ref().filter(|held| held.id() == id)?;
+        loaded.as_ref().filter(|published| published.id() == id)?;
         View::new(&slot.principal, loaded, window, &self.time)
     }
 

@@ -5,7 +5,7 @@ use super::principal::Principal;
 use crate::config::{Config, BYTES_PER_ENGINE, MIN_MEMORY_BYTES};
 
 /// The names for which the result holds.
-const NAME_BYTES: u64 = 64;
+const MAX_NAME_BYTES: u64 = 64;
 /// Calls that race to enlarge a table each reserve the bytes for a moment.
 const BYTES_FOR_GROWTH: u64 = 256 << 10;
 
@@ -29,7 +29,7 @@ impl Config {
         let principals = u64::from(principals);
         // One more for the overflow principal.
         let names = (principals + 1)
-            * (Principal::bytes_for("", Principal::prepaid_keys_for(keys, self), self) + NAME_BYTES);
+            * (Principal::bytes_for("", Principal::prepaid_keys_for(keys, self), self) + MAX_NAME_BYTES);
         let tables = principals.saturating_mul(table::max_bytes(keys, self.window()));
         let all = tables.saturating_add(BYTES_PER_ENGINE + slots + names + BYTES_FOR_GROWTH);
         // Names may take half of the memory.

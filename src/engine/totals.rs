@@ -8,10 +8,10 @@ use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 
 /// The counts of a principal that stay in the totals when it is dropped.
-pub(super) type LastingCounts = [AtomicU64; 4];
+pub(super) type CumulativeCounts = [AtomicU64; 4];
 
 /// The fields that [`LastingCounts`] stands for, in its order.
-fn lasting_counts(stats: &mut Stats) -> [&mut u64; 4] {
+fn cumulative_counts(stats: &mut Stats) -> [&mut u64; 4] {
     [&mut stats.admitted, &mut stats.throttled, &mut stats.re_recorded, &mut stats.ghost_hits]
 }
 
@@ -44,7 +44,7 @@ impl Engine {
         let window = self.window(self.time.at(now_ms));
         let known = self.registry.known_total().saturating_add(self.known_of_dropped.load(Relaxed));
         let mut sum = Stats { known, tokens: f64::NAN, quota_per_hour: f64::NAN, ..Stats::default() };
-        for (count, dropped) in lasting_counts(&mut sum).into_iter().zip(&self.dropped) {
+        for (count, dropped) in cumulative_counts(&mut sum).into_iter().zip(&self.dropped_counts) {
             // Before the principals, so that none is counted both here and there.
             *count = dropped.load(Acquire);
         }
@@ -55,8 +55,8 @@ impl Engine {
         }
         // A principal that is being dropped may be missed. A monitoring system would take a counter
         // that falls for a restart.
-        for (count, returned) in lasting_counts(&mut sum).into_iter().zip(&self.returned) {
-            let highest_before = returned.fetch_max(*count, Relaxed);
+        for (count, max_reported) in cumulative_counts(&mut sum).into_iter().zip(&self.max_reported_counts) {
+            let highest_before = max_reported.fetch_max(*count, Relaxed);
             *count = highest_before.max(*count);
         }
         Totals {
@@ -84,7 +84,7 @@ impl Engine {
     /// For a principal that a sweep has taken out of its slot.
     pub(super) fn keep_counts_of_dropped(&self, principal: &Principal, window: Window) {
         let mut stats = principal.stats(0, window);
-        for (dropped, last) in self.dropped.iter().zip(lasting_counts(&mut stats)) {
+        for (dropped, last) in self.dropped_counts.iter().zip(cumulative_counts(&mut stats)) {
             // Whoever reads these counts must not find the principal and count it twice.
             dropped.fetch_add(*last, Release);
         }

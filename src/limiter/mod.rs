@@ -163,7 +163,7 @@ impl KeyLimiter {
     pub(crate) fn forget_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> bool {
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
-        self.engine.forget_of(name, key.number(self.engine.config().seed()), now_ms)
+        self.engine.forget_by_name(name, key.number(self.engine.config().seed()), now_ms)
     }
 
     /// Returns the active keys and what is left of each quota, for [`KeyLimiterBuilder::restore`].

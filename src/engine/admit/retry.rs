@@ -9,9 +9,9 @@ use crate::quota::state::Refused;
 /// caller that comes too early is only told to wait again.
 #[inline(always)]
 pub(crate) fn retry_after(Refused { wait_ms, interval_ms }: Refused, spread: u16, max_ms: u32) -> u32 {
-    let most = u64::from(max_ms);
-    let stretch = interval_ms.clamp(1, most);
-    let latest = wait_ms.saturating_add(stretch).min(most);
+    let max = u64::from(max_ms);
+    let stretch = interval_ms.clamp(1, max);
+    let latest = wait_ms.saturating_add(stretch).min(max);
     let earliest = wait_ms.min(latest - stretch.min(latest) / 2).max(1);
     let offset = (latest - earliest.min(latest)) * u64::from(spread) / u64::from(u16::MAX);
     u32::try_from(earliest + offset).unwrap_or(u32::MAX).clamp(1, max_ms)
@@ -29,9 +29,9 @@ mod tests {
     #[test]
     fn retry_is_within_one_and_the_limit() {
         for wait in [1, 2, 999, 36_000, u64::MAX] {
-            for most in [1, 2, 30_000, u32::MAX] {
-                let all = [1, 36_000, u64::MAX].map(|interval| retries(wait, interval, most));
-                assert!(all.iter().flatten().all(|ms| (1..=most).contains(ms)), "{wait} {most}: {all:?}");
+            for max in [1, 2, 30_000, u32::MAX] {
+                let all = [1, 36_000, u64::MAX].map(|interval| retries(wait, interval, max));
+                assert!(all.iter().flatten().all(|ms| (1..=max).contains(ms)), "{wait} {max}: {all:?}");
             }
         }
     }

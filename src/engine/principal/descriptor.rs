@@ -13,9 +13,9 @@ use crate::ring::Place;
 
 pub(super) const CLOSED: u128 = 1 << 127;
 const NUMBER_SHIFT: u32 = 112;
-const LAST_NUMBER: u16 = (1 << 15) - 1;
+const MAX_NUMBER: u16 = (1 << 15) - 1;
 const TIME_SHIFT: u32 = 81;
-const LAST_MS: u64 = (1 << 31) - 1;
+const MAX_MS: u64 = (1 << 31) - 1;
 const CHARGED: u128 = 1 << 80;
 const TO_TABLE: u128 = 1 << 79;
 const TO_LAYER: u128 = 1 << 78;
@@ -47,7 +47,7 @@ impl Descriptor {
     /// key. `None` if this descriptor is closed, or has run out of numbers or of time.
     #[inline(always)]
     pub(super) fn next(self, write: Write, charged_ms: Option<u64>) -> Option<Self> {
-        if self.is_closed() || self.number() == LAST_NUMBER || charged_ms > Some(LAST_MS) {
+        if self.is_closed() || self.number() == MAX_NUMBER || charged_ms > Some(MAX_MS) {
             return None;
         }
         let write = match write {
@@ -66,11 +66,11 @@ impl Descriptor {
 
     #[inline(always)]
     pub(super) fn number(self) -> u16 {
-        (self.0 >> NUMBER_SHIFT) as u16 & LAST_NUMBER
+        (self.0 >> NUMBER_SHIFT) as u16 & MAX_NUMBER
     }
 
     pub(super) fn charged_ms(self) -> Option<u64> {
-        (self.0 & CHARGED != 0).then_some((self.0 >> TIME_SHIFT) as u64 & LAST_MS)
+        (self.0 & CHARGED != 0).then_some((self.0 >> TIME_SHIFT) as u64 & MAX_MS)
     }
 
     pub(super) fn write(self) -> Write {
@@ -114,11 +114,11 @@ mod tests {
     #[test]
     fn a_descriptor_holds_its_largest_numbers_and_refuses_larger_ones() {
         let word = Word { index: 16_383, bits: u64::MAX };
-        let next = |descriptor: &Descriptor| descriptor.next(Write::Table(word), Some(LAST_MS));
+        let next = |descriptor: &Descriptor| descriptor.next(Write::Table(word), Some(MAX_MS));
         let last = std::iter::successors(Some(Descriptor::default()), next).last().unwrap();
-        assert_eq!((last.number(), last.charged_ms(), last.is_closed()), (32_767, Some(LAST_MS), false));
+        assert_eq!((last.number(), last.charged_ms(), last.is_closed()), (32_767, Some(MAX_MS), false));
         assert!(matches!(last.write(), Write::Table(read) if read == word));
-        assert!(Descriptor::default().next(Write::Pending, Some(LAST_MS + 1)).is_none());
+        assert!(Descriptor::default().next(Write::Pending, Some(MAX_MS + 1)).is_none());
         assert!(Descriptor(CLOSED).next(Write::Pending, None).is_none());
 
         let write = Write::to_layer(Place::unpack((1 << 78) - 1)).unwrap();

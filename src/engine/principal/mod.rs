@@ -22,13 +22,13 @@ use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
 
 /// Its published value, its `Shared`, and the counts of three `Arc`s. Neither this number nor the
 /// next may grow, or a snapshot would not fit into the memory that held it.
-const BYTES_OF_A_PRINCIPAL: u64 = 472;
+const PRINCIPAL_BYTES: u64 = 472;
 /// An exact set, or a table of as many keys with the counts of up to eight periods.
 const PREPAID_KEYS_BYTES: u64 = 976;
 
 #[cfg(not(tollgate_loom))]
 const _: () =
-    assert!((size_of::<Published>() + size_of::<Shared>()) as u64 + 3 * ARC_BYTES <= BYTES_OF_A_PRINCIPAL);
+    assert!((size_of::<Published>() + size_of::<Shared>()) as u64 + 3 * ARC_BYTES <= PRINCIPAL_BYTES);
 
 /// The handle of a principal, as a number that a host can keep.
 ///
@@ -128,7 +128,7 @@ impl Principal {
         } else {
             PREPAID_KEYS_BYTES
         };
-        BYTES_OF_A_PRINCIPAL + name.len() as u64 + samples + keys
+        PRINCIPAL_BYTES + name.len() as u64 + samples + keys
     }
 
     pub(crate) fn new(
@@ -165,7 +165,7 @@ impl Principal {
     }
 
     /// What a source brought recently. Without memory for the counts, each has brought nothing.
-    fn count_of(&self, source: u64, window: Window) -> f64 {
+    fn source_count(&self, source: u64, window: Window) -> f64 {
         let Some(sources) = &self.sources else { return 0.0 };
         sources.counts.count(source, self.quota_state.period_ms(window.window_ms), window.now_ms)
     }
@@ -173,14 +173,14 @@ impl Principal {
     /// The places under the key limit that a source must leave to others: as many as it brings in a
     /// window, up to a tenth of the limit. A source that has always been alone leaves none.
     #[inline]
-    fn places_to_leave(&self, brought: Option<f64>, window: Window) -> u64 {
-        let (Some(brought), Some(sources)) = (brought, &self.sources) else { return 0 };
+    fn headroom_for_others(&self, source_count: Option<f64>, window: Window) -> u64 {
+        let (Some(source_count), Some(sources)) = (source_count, &self.sources) else { return 0 };
         if sources.counts.seen() < 2 {
             return 0;
         }
         // Under a quota with a small burst, a count covers only a part of the window.
         let periods = window.window_ms as f64 / self.quota_state.period_ms(window.window_ms);
-        ((brought * periods.max(1.0)) as u64).min(self.key_limit / 10)
+        ((source_count * periods.max(1.0)) as u64).min(self.key_limit / 10)
     }
 
     /// Whether a refused source would be the first to show that another one is not alone.

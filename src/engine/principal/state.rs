@@ -93,9 +93,9 @@ impl<'a> State<'a> {
     pub(super) fn payment(&self, source: Option<u64>) -> Result<Payment, (Refusal, Refused)> {
         /// Room comes for many keys at once, so those who wait for it may come back close together.
         const SPREAD_MS: u64 = 1000;
-        let brought = source.map(|source| self.principal.count_of(source, self.window));
-        let wait_ms = self.key_limit_wait_ms(brought, 0);
-        match self.principal.quota_state.payment(brought, self.finished.spent, self.window.now_ms) {
+        let source_count = source.map(|source| self.principal.source_count(source, self.window));
+        let wait_ms = self.key_limit_wait_ms(source_count, 0);
+        match self.principal.quota_state.payment(source_count, self.finished.spent, self.window.now_ms) {
             Ok(payment) if wait_ms == 0 => Ok(payment),
             Err(refused) if refused.wait_ms >= wait_ms => Err((Refusal::Quota, refused)),
             _ => Err((Refusal::KeyLimit, Refused { wait_ms, interval_ms: SPREAD_MS })),
@@ -110,17 +110,17 @@ impl<'a> State<'a> {
 
     /// Milliseconds until a new key would pass, after `ahead` others. 0 means at once.
     pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32) -> u64 {
-        let brought = source.map(|source| self.principal.count_of(source, self.window));
+        let source_count = source.map(|source| self.principal.source_count(source, self.window));
         self.quota_state()
-            .wait_ms(brought, ahead, self.window.now_ms)
-            .max(self.key_limit_wait_ms(brought, ahead))
+            .wait_ms(source_count, ahead, self.window.now_ms)
+            .max(self.key_limit_wait_ms(source_count, ahead))
     }
 
     #[inline(always)]
-    fn key_limit_wait_ms(&self, brought: Option<f64>, ahead: u32) -> u64 {
+    fn key_limit_wait_ms(&self, source_count: Option<f64>, ahead: u32) -> u64 {
         let Some(key_limit) = self.key_limit() else { return 0 };
         match key_limit
-            .checked_sub(self.principal.places_to_leave(brought, self.window) + u64::from(ahead) + 1)
+            .checked_sub(self.principal.headroom_for_others(source_count, self.window) + u64::from(ahead) + 1)
         {
             Some(max_live) => self.principal.keys.wait_for_at_most(max_live, self.window),
             // The others fill the limit by themselves, or it is 0.
