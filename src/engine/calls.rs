@@ -1,4 +1,11 @@
-//! The public calls about keys. admit/ has what they share.
+//! The public calls about keys. admit/ has the code that they share.
+//!
+//! The *host* is the program that calls the engine. A *principal* owns keys and limits, and a
+//! *handle* ([`PrincipalId`]) stands for it. The handle is *stale* once the principal has been
+//! dropped. A key is *known* (or *active*, or *live*) while the engine remembers it: for up to a
+//! *window* after its last use. To keep a key known, a call records it again once in each *layer
+//! period*, which is a fraction of the window. A new key is *charged* one token of the principal's
+//! quota. A *source* is one of several callers that share a principal.
 
 use super::principal::{Operation, PrincipalId, View};
 use super::Engine;
@@ -6,11 +13,12 @@ use crate::decision::{Decision, Refusal, Touch};
 use crate::quota::SourceCount;
 use crate::ring::{key_of, HashedKey};
 
-/// `wait_ms` is wait-free. So after so many tries it takes counts that were changing meanwhile.
+/// The maximum number of times that [`Engine::wait_ms`] reads a principal that other threads keep
+/// changing. It then answers from the last reading, so that it stays wait-free.
 const MAX_WAIT_MS_TRIES: u32 = 16;
 
 impl Engine {
-    /// Turns bytes into a key or a source: a session, a series, a device's name or an address.
+    /// Hashes bytes, such as a session ID, a device's name or an address, into a key or a source.
     ///
     /// It uses the engine's secret seed, so strangers can't make two strings collide. A restored
     /// engine has the same seed, and gives the same keys. Wait-free.
@@ -30,7 +38,8 @@ impl Engine {
         key_of(bytes, self.config.seed())
     }
 
-    /// Decides about one key. Remembers an admitted key, and records a known one again when due.
+    /// Decides whether one key is known, admitted or throttled. Remembers an admitted key, and
+    /// records a known one again once in each layer period.
     ///
     /// Wait-free for most known keys, and otherwise lock-free: see
     /// [Progress](crate::engine_guide#progress).
@@ -41,16 +50,16 @@ impl Engine {
         })
     }
 
-    /// Decides about one key that comes from a source within the principal.
+    /// Like [`track`](Self::track), for a key that comes from a source within the principal.
     ///
     /// A source is any 64-bit number, such as a hash of the caller's address. Sources share the
     /// principal's quota. The more new keys a source brought recently, the more tokens it has to
     /// leave for the others. A source that brought none is refused only when all tokens are gone.
     ///
-    /// To make that possible, the bucket holds up to twice as much. One source alone can have what
-    /// [`Quota::capacity`](crate::Quota::capacity) allows at once, and all sources together twice
-    /// that. The rate is the same. With [`Limiter::Windowed`](crate::Limiter::Windowed) sources are
-    /// counted, but not held back.
+    /// To make that possible, the token bucket holds up to twice its usual capacity. One source
+    /// alone can have what [`Quota::capacity`](crate::Quota::capacity) allows at once, and all
+    /// sources together twice that. The rate is the same. With
+    /// [`Limiter::Windowed`](crate::Limiter::Windowed) sources are counted, but not held back.
     ///
     /// Under a key limit, a source leaves as many places free as it brought keys recently, up to a
     /// tenth of the limit. A source that has always been alone may fill the limit.
@@ -120,8 +129,8 @@ impl Engine {
         self.end(load, self.hashed(key), now_ms)
     }
 
-    /// Returns why [`track`](Self::track) would refuse a key, or with a source
-    /// [`track_from`](Self::track_from). Changes nothing.
+    /// Returns why [`track`](Self::track) would refuse a key, or, if there is a `source`, why
+    /// [`track_from`](Self::track_from) would. Changes nothing.
     ///
     /// Ask after [`Decision::Throttled`], with the same arguments. If both the quota and the key
     /// limit refuse, the result is the one with the longer wait. `None` means that the key would
@@ -149,14 +158,16 @@ impl Engine {
         })?
     }
 
+    /// Returns [`Refusal::Memory`] if the principal's table must grow to take the key, that memory
+    /// is not free, and a call has failed to get memory within the last second.
     fn refusal_for_memory(&self, view: &View<'_>, key: HashedKey) -> Option<Refusal> {
         let key_limit = view.key_limit().filter(|_| self.shortage.is_fresh(view.window.now_ms))?;
         let need = view.table()?.plan_rebuild(key.hash, key_limit, view.window)?;
         (!self.budget.has_free(need.small.wanted_bytes)).then_some(Refusal::Memory)
     }
 
-    /// Returns `true` if [`track`](Self::track) would answer Known, and `false` for a stale handle.
-    /// Changes nothing. Wait-free on most processors: see
+    /// Returns whether [`track`](Self::track) would answer Known. Returns `false` for a stale
+    /// handle. Changes nothing. Wait-free on most processors: see
     /// [Progress](crate::engine_guide#progress).
     #[must_use]
     pub fn contains(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
@@ -177,8 +188,8 @@ impl Engine {
 
     /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key.
     ///
-    /// Like [`wait_ms`](Self::wait_ms), but the `ahead` others come from the same source. If there
-    /// are any, or under a key limit, the result is an estimate.
+    /// Like [`wait_ms`](Self::wait_ms), but the `ahead` other keys come from the same source. The
+    /// result is an estimate if `ahead` is above 0, or if the principal has a key limit.
     #[must_use]
     pub fn wait_ms_from(&self, id: PrincipalId, source: u64, ahead: u32, now_ms: u64) -> Option<u64> {
         self.wait(id, Some(source), ahead, now_ms)
@@ -196,9 +207,10 @@ impl Engine {
     /// Returns the sources that brought most of a principal's new keys, the heaviest first, or
     /// `None` for a stale handle.
     ///
-    /// Only admitted keys count. A count falls to 1/e in the time in which the quota's burst
+    /// Only admitted keys count. A count decays to 1/e in the time in which the quota's burst
     /// refills. Without a quota, and with [`Limiter::Windowed`](crate::Limiter::Windowed), that
-    /// time is a window. At most 64 sources are counted. Those below half a key are left out.
+    /// time is a window. At most 64 sources are counted. Sources whose count has decayed below 0.5
+    /// are left out.
     #[must_use]
     pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
         let now_ms = self.time.at(now_ms);

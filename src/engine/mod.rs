@@ -1,8 +1,26 @@
-//! The engine, and its principals by name. calls.rs has the calls about keys.
+//! The [`Engine`], and its calls that find or create a principal. calls.rs has the calls about
+//! keys.
 //!
-//! Each call first turns the host's time into the engine's own (src/time). Then it finds the
-//! principal's slot by its handle (registry/), and decides (admit/). Each memory ordering has
-//! its reason beside it, and loom-tests/weaken.py names the model that fails without it.
+//! Each call first turns the host's time into the engine's own, which never goes back (src/time).
+//! Then it finds the principal's slot by its handle (registry/), and decides (admit/). Each memory
+//! ordering has its reason beside it, and loom-tests/weaken.py names the model that fails without
+//! it.
+//!
+//! All of src/engine uses these terms:
+//!
+//! - The *host* is the program that calls the engine.
+//! - A *principal* is a named owner of keys and limits, such as a Kafka user. All names that get no
+//!   principal of their own share the *overflow principal*.
+//! - A *handle* ([`PrincipalId`]) is the number of a principal. It is *stale* once that principal
+//!   has been dropped. A *slot* is the registry's place for one principal.
+//! - A key is *live* for a *window* after it was recorded. The window is cut into *layer periods*.
+//! - A principal keeps its keys in an *exact set* of up to 64, in *layers* of Bloom filters, or,
+//!   under a key limit, in a hash *table*. Its *prepaid keys* are those whose memory it reserves
+//!   when it is created.
+//! - A [`Principal`] is an immutable *value* in an arc-swap cell, and a *swap* replaces that value.
+//!   Small changes need no swap: they go through the value's atomic *descriptor*.
+//! - A [`View`] is the way to read and change a value together with its descriptor's changes.
+//! - A principal is *listed* once it has its current limits. Only then do callers get its handle.
 
 use crate::config::{Config, BYTES_PER_ENGINE};
 use crate::memory::{Budget, NameMemory, Reservation};
@@ -45,34 +63,38 @@ pub(crate) use tenants::Usage;
 /// counts as the latest one. [`Totals::time_jumps`](crate::Totals::time_jumps) counts times that
 /// cannot be right. The engine reads no clock and does no I/O.
 ///
-/// Decisions never fail. If there is no room for a new principal or layer, the call is decided
-/// without it. If no layer can take a key, the engine does not remember it. Under a key limit
-/// it refuses such a key instead, and never forgets an active one early.
+/// Decisions never fail. If there is no slot or memory for a new principal, the name shares the
+/// overflow principal. If there is no memory for a layer and no other layer can take a key, the
+/// engine does not remember the key. Under a key limit it refuses such a key instead, and never
+/// forgets an active one early.
 pub struct Engine {
     config: Config,
-    /// Kept, because to compute it takes a division.
+    /// The length of a layer period. It is cached, because computing it takes a division.
     period_ms: u64,
-    /// Boxed, because a restore has several copies of an engine on a stack that may be small.
+    /// The rules that size new layers. They are boxed, because a restore has several copies of an
+    /// engine on a stack that may be small.
     growth: Box<SharedGrowth>,
     registry: Registry,
     limits: Limits,
+    /// The limit of `max_memory_bytes`, and how much of it is used.
     budget: Budget,
-    /// The part of the memory that names and principals may take.
+    /// The limit on the memory of names and principals, which is half of `budget`. Their bytes
+    /// count in both.
     names_budget: Budget,
     shortage: Shortage,
-    /// On a cache line of its own, because each call reads it.
+    /// The engine's own time. It has a cache line to itself, because each call reads it.
     time: CachePadded<EngineTime>,
     overflow_interns: AtomicU64,
     evicted_layers: AtomicU64,
     ignored_sources: AtomicU64,
     refused_for_memory: AtomicU64,
-    /// Counts of dropped principals.
+    /// The summed counters of all dropped principals, which stay in [`Engine::totals`].
     dropped_counts: CumulativeCounts,
-    /// Known keys that a pinned handle reported after its principal was dropped.
+    /// The number of Known answers that a [`Pinned`] reported after its principal was dropped.
     known_of_dropped: AtomicU64,
-    /// The highest counts that `totals` has returned.
+    /// The highest counters that [`Engine::totals`] has returned, so that it never returns less.
     max_reported_counts: CumulativeCounts,
-    /// The memory of the registry and its counters.
+    /// The reservation for the engine's fixed memory, including the registry and its counters.
     _fixed: Reservation,
 }
 
@@ -126,8 +148,8 @@ impl Engine {
     /// Returns the handle of the principal with this name. Creates the principal if it is missing.
     ///
     /// If there is no slot or no memory for it, returns [`PrincipalId::OVERFLOW`]. All names
-    /// without a principal share that one, under the default quota. Do not keep this handle: there
-    /// may be room when the name is interned again.
+    /// without a principal share that one, under the default limits. Do not keep this handle: the
+    /// name may get a principal when it is interned again.
     ///
     /// A name with a [key limit of its own](Self::set_key_limit) also gets a slot beyond
     /// `max_principals`.
@@ -140,7 +162,7 @@ impl Engine {
     fn intern_new(&self, name: &str, now_ms: u64) -> PrincipalId {
         let window = self.window(self.time.advance(now_ms));
         if let Some(id) = self.registry.find(name) {
-            // Another thread has added it, and may have been stopped since.
+            // Another thread has added the principal, but may have stalled before listing it.
             self.list(id, None);
             return id;
         }
@@ -150,6 +172,8 @@ impl Engine {
         })
     }
 
+    /// Creates and lists the principal of a name, or lists the one that a faster thread has added.
+    /// Returns `None` if there is no slot or no memory for it.
     fn add_principal(&self, name: &str, window: Window) -> Option<PrincipalId> {
         let changes = self.limits.changes();
         let limits = self.limits.of(name);
@@ -195,8 +219,9 @@ impl Engine {
     }
 }
 
-/// The ways to a principal. Each returns `None` for a stale handle.
+/// Helpers that read or change a principal. Those that take a handle return `None` if it is stale.
 impl Engine {
+    /// Returns a view of the value that was loaded from `slot`, if that is the principal `id`.
     #[inline(always)]
     fn view_of<'a>(
         &self,
@@ -209,7 +234,8 @@ impl Engine {
         View::new(&slot.principal, loaded, window, &self.time)
     }
 
-    /// Calls `call` with a new view until it has a result. The time is at least the engine's own.
+    /// Calls `call` with a fresh view of the principal until it returns `Some`. Each view's time is
+    /// `at_ms` or the engine's own, whichever is later.
     fn retry<T>(
         &self,
         id: PrincipalId,
@@ -224,23 +250,25 @@ impl Engine {
         }
     }
 
-    /// Reads one view. Wait-free.
+    /// Calls `read` once with a view of the principal, and returns its result. Wait-free.
     fn view<T>(&self, id: PrincipalId, read: impl Fn(&View<'_>) -> T) -> Option<T> {
         self.retry(id, 0, |view| Some(read(view)))
     }
 
-    /// The principal with the counts of one moment. Lock-free.
+    /// Returns a copy of the principal in which all counts belong to the same moment. Lock-free.
     fn copy_of(&self, id: PrincipalId) -> Option<Principal> {
         self.retry(id, 0, |view| Some(view.copy()).filter(|_| view.is_consistent()))
     }
 
-    /// Copies of all listed principals, and of the overflow principal.
+    /// Returns a copy of each listed principal, including the overflow principal.
     fn principals(&self) -> impl Iterator<Item = Principal> + '_ {
         self.registry.handles().filter(|&id| self.registry.is_listed(id)).filter_map(|id| self.copy_of(id))
     }
 
-    /// Swaps in a copy that `change` has changed, unless that returns `None`. Lock-free: `change`
-    /// runs again if another thread was faster.
+    /// Applies `change` to a copy of the principal, swaps the copy in, and returns the result of
+    /// `change`. If that result is `None`, the principal stays as it is.
+    ///
+    /// Lock-free: `change` runs again if another thread has changed the principal meanwhile.
     fn change<T>(&self, id: PrincipalId, change: impl Fn(&mut Principal, Window) -> Option<T>) -> Option<T> {
         self.retry(id, 0, |view| {
             let mut next = view.copy();

@@ -1,20 +1,21 @@
-//! Calculates the memory that an engine needs to keep its key limits.
+//! Calculates the memory that an engine needs so that each principal can reach its key limit.
 
 use super::keys::table;
 use super::principal::Principal;
 use crate::config::{Config, BYTES_PER_ENGINE, MIN_MEMORY_BYTES};
 
-/// The names for which the result holds.
+/// The length of the longest name that [`Config::memory_for_keys`] allows for, in bytes.
 const MAX_NAME_BYTES: u64 = 64;
-/// Calls that race to enlarge a table each reserve the bytes for a moment.
+/// The extra bytes for calls that race to enlarge a table of keys. Each such call reserves the
+/// memory for a moment, although only one of them keeps it.
 const BYTES_FOR_GROWTH: u64 = 256 << 10;
 
 impl Config {
-    /// Returns the `max_memory_bytes` with which `principals` may each have `keys` active keys,
-    /// under a key limit of `keys` and a `max_principals` of `principals`.
+    /// Returns the `max_memory_bytes` that an engine needs for `principals` principals with `keys`
+    /// active keys each. It assumes a key limit of `keys`, and a `max_principals` of `principals`.
     ///
-    /// It holds for names of up to 64 bytes. Limits of single names, and the counts of sources,
-    /// take more.
+    /// The result allows for names of up to 64 bytes. Limits that are set for single names, and the
+    /// counts of sources, take more memory.
     ///
     /// # Examples
     /// ```

@@ -1,26 +1,30 @@
-//! Calculates how much memory a filter will take.
+//! Calculates how much memory a principal's filter will take.
+//!
+//! A filter consists of Bloom filter *layers*. It has one live layer for each period of the window,
+//! and [`Config::layers`] is the number of those periods.
 
 use crate::config::Config;
 use crate::ring::shape::{rate_of_load, Sizing};
 
-/// The calculated size of one principal's filter, from [`Config::size_of_filter`].
+/// The calculated size of one principal's filter. [`Config::size_of_filter`] returns it.
 ///
-/// It holds once the principal has outgrown the exact set of 64 keys. [`Stats`](crate::Stats) say
-/// what an engine really uses.
+/// The size applies once the principal has more than the 64 keys that it stores without a filter.
+/// [`Stats`](crate::Stats) say what an engine really uses.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct FilterSize {
-    /// Keys for which one layer has room, at least as many as were asked for.
+    /// The capacity of one layer, in keys. It is at least one period's share of the requested keys.
     pub layer_pids: u64,
-    /// Size of one layer in bits.
+    /// The size of one layer in bits.
     pub layer_bits: u64,
-    /// Size of one layer in bytes.
+    /// The size of one layer in bytes.
     pub layer_bytes: u64,
-    /// Layers held at once: L, and one expired layer that is kept to count ghosts.
+    /// The number of layers held at once: [`Config::layers`] live ones, and one expired layer that
+    /// is kept to count [`Stats::ghost_hits`](crate::Stats::ghost_hits).
     pub layers: u64,
-    /// Size of all these layers in bytes.
+    /// The size of the whole filter in bytes: `layers` times `layer_bytes`.
     pub bytes: u64,
-    /// The share of never-seen keys that is called Known when L layers are full. It is at most the
-    /// config's rate, and far below that for a quota of up to 100,000 an hour.
+    /// The fraction of never-seen keys that are answered Known when all live layers are full. It is
+    /// at most the configured rate, and far below that for a quota of up to 100,000 an hour.
     pub false_positive_rate: f64,
 }
 
@@ -28,7 +32,7 @@ impl Config {
     /// Returns the size of a filter that remembers `keys` keys at once, for a principal with a
     /// quota.
     ///
-    /// The keys are expected to come evenly over a window. The size is not limited to
+    /// The keys are expected to come evenly over a window. The result may exceed
     /// `max_memory_bytes`. An engine for one principal needs these bytes and 1 MiB more.
     ///
     /// src/ring/shape.rs has the formula. docs/library-measurements.md has the bytes for each key.

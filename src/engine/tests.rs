@@ -1,4 +1,9 @@
-//! Stops a thread at each step of a call, and checks that all other calls still return.
+//! Tests the progress guarantees: a thread that stalls at any step of a call holds up no other
+//! call.
+//!
+//! A *step* is a call of `sync::step`, where a test can stop the thread and run others. A *swap*
+//! replaces the value in an arc-swap cell, which is slow. Further tests count the steps and swaps
+//! that calls take.
 
 use crate::sync::{AtomicU64, Ordering::Relaxed, BUILT_PAGES, STEP, SWAPS};
 use crate::{Config, Decision, Engine, Key, KeyLimiter, LayeredBloomFilter, PrincipalId, Quota};
@@ -11,8 +16,8 @@ fn quota(per_hour: f64) -> Option<Quota> {
     Some(Quota::per_hour(per_hour, 1.0).unwrap())
 }
 
-/// Alice has layers that are all but full, bob a full exact set, and carol nothing.
-/// Under a key limit, alice has a table in place of the layers.
+/// Returns an engine in which alice's layers are nearly full, bob's exact set is full, and carol
+/// has no keys. Under a key limit, their keys are in tables instead.
 fn engine(key_limit: Option<u64>) -> Engine {
     let config = Config::builder().seed(7).default_quota(quota(400.0)).max_principals(8);
     let config = config.default_key_limit(key_limit);
@@ -24,13 +29,13 @@ fn engine(key_limit: Option<u64>) -> Engine {
     engine
 }
 
-/// Brings the key 1,000 for each name. 1 stands for Admitted.
+/// Tracks the key 1,000 for alice, bob and carol. Returns 1 for each for whom it was admitted.
 fn track_all(engine: &Engine, now: u64) -> [u8; 3] {
     let track = |name| engine.track_from(engine.intern(name, now), 5, 1000, now);
     ["alice", "bob", "carol"].map(|name| (track(name) == Decision::Admitted).into())
 }
 
-/// Like [`track_all`], with more new keys after that one.
+/// Like [`track_all`], but uses `track_many_from` with two more new keys after the key 1,000.
 fn track_all_among_many(engine: &Engine) -> [u8; 3] {
     ["alice", "bob", "carol"].map(|name| {
         let mut decisions = [Decision::Stale; 3];
@@ -64,7 +69,8 @@ fn call(engine: &Engine, name: &str) -> [u8; 3] {
     [0; 3]
 }
 
-/// All that others may do meanwhile.
+/// Makes each kind of call that other threads may make while one is stopped. Returns the result of
+/// [`track_all`].
 fn all_calls(engine: &Engine) -> [u8; 3] {
     let answers = track_all(engine, HOUR / 4);
     for name in ["alice", "bob", "carol", "dave", "erin"] {
@@ -122,7 +128,8 @@ fn stop_at_each_step(key_limit: Option<u64>) {
     }
 }
 
-/// A copy takes long, so another thread records a known key again during each one.
+/// Copying a page of a table takes long. So another thread records a known key again during each
+/// copy, which must not force a second copy.
 #[test]
 fn other_swaps_do_not_make_a_call_copy_its_page_again() {
     for keys in [1_000, 30_000] {
@@ -152,8 +159,8 @@ fn other_swaps_do_not_make_a_call_copy_its_page_again() {
     }
 }
 
-/// Lets `others` run in another thread while `slow` stands before its step number `stop`. Returns
-/// `false` if it has fewer steps.
+/// Runs `slow`, stops it before its step number `stop`, and runs `others` in another thread
+/// meanwhile. Returns `false` if `slow` ended before that step.
 fn overtake(stop: u32, slow: impl FnOnce(), others: impl FnOnce() + Send + 'static) -> bool {
     let (done, is_done) = mpsc::channel();
     let mut others = Some(others);
@@ -169,8 +176,8 @@ fn overtake(stop: u32, slow: impl FnOnce(), others: impl FnOnce() + Send + 'stat
     is_done.recv().is_ok()
 }
 
-/// The memory has room for five layers. The thread stops while it adds the fifth, and holds on to
-/// that and to the four before it while the others add three.
+/// The memory limit allows five layers. A thread stops while it adds the fifth, and so keeps all
+/// five in memory while other threads add three more.
 #[test]
 fn a_thread_that_is_stopped_anywhere_costs_a_filter_no_key() {
     const LIMIT: u64 = 1 << 20;
@@ -195,7 +202,8 @@ fn a_thread_that_is_stopped_anywhere_costs_a_filter_no_key() {
     assert!((0..).take_while(stops_at).count() > 8);
 }
 
-/// The memory has room for one more layer, which another thread adds before the slow one reserves.
+/// The memory limit allows one more layer. Another thread adds that layer before the slow thread
+/// reserves memory for it.
 #[test]
 fn nothing_is_evicted_for_a_layer_that_another_thread_has_added() {
     let is_before_the_reservation = |&stop: &u32| {
@@ -226,7 +234,8 @@ fn steps_of(call: impl FnOnce()) -> u64 {
     steps.load(Relaxed)
 }
 
-/// Another thread changes the principal before each step, so a call that begins again never ends.
+/// Another thread changes the principal before each step. So a call that retried after a change
+/// would never end.
 #[test]
 fn a_known_key_is_wait_free() {
     for keys in [1, 50, 5_000] {
@@ -250,7 +259,8 @@ fn a_known_key_is_wait_free() {
     }
 }
 
-/// The others end the same key, and then bring more keys than the limit has room for.
+/// A thread is stopped while it ends a key and adds new ones. Another thread ends the same key, and
+/// then brings more keys than the limit allows.
 #[test]
 fn a_stopped_logout_or_login_leaves_the_limit_exact() {
     for limit in [1, 8, 200] {
@@ -274,7 +284,8 @@ fn a_stopped_logout_or_login_leaves_the_limit_exact() {
     }
 }
 
-/// The call stops for two windows, in which the key keeps coming and its page is replaced.
+/// The call is stopped for two windows. Meanwhile another thread keeps using the key, and replaces
+/// the table's page that holds it.
 #[test]
 fn a_call_that_is_stopped_finds_a_key_that_was_always_active() {
     for call in [Engine::contains, Engine::forget] {
@@ -297,8 +308,8 @@ fn swaps_of(calls: impl FnOnce()) -> u64 {
     SWAPS.get() - before
 }
 
-/// The period has several layers, so most keys miss the fast path. A swap can fail, and its call
-/// would begin again.
+/// Known keys must take no swap, because a swap can fail and force a retry. Alice has several
+/// layers in one period here, so most of her keys miss the fast path.
 #[test]
 #[cfg(target_os = "linux")]
 fn a_recent_key_takes_no_swap_while_a_layer_goes_back_to_the_system() {
@@ -316,7 +327,8 @@ fn a_recent_key_takes_no_swap_while_a_layer_goes_back_to_the_system() {
     assert_eq!(swaps_of(new_keys), 1, "new keys give the layer back");
 }
 
-/// A tenant that has grown replaces a key in each period, and renews the others.
+/// In each period, a tenant whose table has reached its size replaces one key and renews all
+/// others. None of that may take a swap.
 #[test]
 fn no_new_key_renewal_or_end_takes_a_swap() {
     for (keys, layers) in [(1, 4), (5, 4), (64, 3), (1_000, 4), (100, 64)] {
@@ -337,7 +349,7 @@ fn no_new_key_renewal_or_end_takes_a_swap() {
     }
 }
 
-/// A page is copied when keys that have ended have used up its spare words.
+/// A table copies a page, with a swap, only when ended keys have used up the page's spare words.
 #[test]
 fn logins_at_the_limit_seldom_copy_a_page() {
     for keys in [1, 5, 7, 8, 14, 64, 93, 1_000, 20_000] {
@@ -376,7 +388,8 @@ fn an_active_key_takes_no_swap_while_other_tenants_expire() {
     assert_eq!(limiter.engine.principal_count(), 101);
 }
 
-/// To look at a slot is a step.
+/// Loading a tenant's slot counts as one step, so a call that visited all 500 tenants would exceed
+/// the bound of 250 steps.
 #[test]
 fn no_call_of_a_full_limiter_looks_at_all_tenants() {
     let settings = KeyLimiter::builder().key_limit(u64::MAX).clock(|| Duration::ZERO);
@@ -389,7 +402,8 @@ fn no_call_of_a_full_limiter_looks_at_all_tenants() {
     assert_eq!(steps_of(|| assert_eq!(limiter.tenants(), 500)), 0);
 }
 
-/// Two rounds fall due in a period of 20 minutes. Only each tenth tenant has grown.
+/// Two sweeps of all slots fall due in a period of 20 minutes. Only every tenth tenant has enough
+/// keys that a sweep must load it.
 #[test]
 fn a_refusal_in_a_full_limiter_sweeps_only_for_the_time_since_the_last_one() {
     let limiter = KeyLimiter::builder().key_limit(100).max_tenants(6_000).build().unwrap();
@@ -413,7 +427,8 @@ fn a_lookup_in_a_filter_only_loads_even_if_a_sweep_is_due() {
     }
 }
 
-/// The lookup stops for two windows while it reads the clock, and the key keeps coming meanwhile.
+/// The lookup is stopped for two windows while it reads the clock. Meanwhile the key is inserted
+/// again and again.
 #[test]
 fn a_lookup_that_is_stopped_finds_a_key_that_was_always_live() {
     for keys in [1, 1_000] {

@@ -1,4 +1,7 @@
-//! The statistics of one principal, and their sums.
+//! The statistics of one principal, and their sums over the whole engine.
+//!
+//! A principal is *dropped* when a sweep finds it idle, or when a limiter resets it. Its counters
+//! stay in the sums.
 
 use super::principal::{Principal, PrincipalId};
 use super::Engine;
@@ -7,15 +10,17 @@ use crate::stats::{Stats, Totals};
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 
-/// The counts of a principal that stay in the totals when it is dropped.
+/// The four counters that stay in the totals when a principal is dropped: `admitted`, `throttled`,
+/// `re_recorded` and `ghost_hits`.
 pub(super) type CumulativeCounts = [AtomicU64; 4];
 
-/// The fields that [`LastingCounts`] stands for, in its order.
+/// Returns the fields of `stats` that correspond to a [`CumulativeCounts`], in the same order.
 fn cumulative_counts(stats: &mut Stats) -> [&mut u64; 4] {
     [&mut stats.admitted, &mut stats.throttled, &mut stats.re_recorded, &mut stats.ghost_hits]
 }
 
-/// Adds the statistics of one principal. Sums saturate, because a restored count may be any number.
+/// Adds the statistics of one principal to `sum`. The sums saturate, because a count from a
+/// snapshot may be any number.
 fn add(sum: &mut Stats, one: &Stats) {
     sum.admitted = sum.admitted.saturating_add(one.admitted);
     sum.throttled = sum.throttled.saturating_add(one.throttled);
@@ -45,7 +50,8 @@ impl Engine {
         let known = self.registry.known_total().saturating_add(self.known_of_dropped.load(Relaxed));
         let mut sum = Stats { known, tokens: f64::NAN, quota_per_hour: f64::NAN, ..Stats::default() };
         for (count, dropped) in cumulative_counts(&mut sum).into_iter().zip(&self.dropped_counts) {
-            // Before the principals, so that none is counted both here and there.
+            // Read these before the principals, so that none is counted both as dropped and as
+            // present.
             *count = dropped.load(Acquire);
         }
         let mut principals = 0;
@@ -53,8 +59,8 @@ impl Engine {
             add(&mut sum, &principal.stats(0, window));
             principals += u64::from(principal.has_name());
         }
-        // A principal that is being dropped may be missed. A monitoring system would take a counter
-        // that falls for a restart.
+        // The sum may miss a principal that is being dropped. Never report less than before,
+        // because a monitoring system would mistake a falling counter for a restart.
         for (count, max_reported) in cumulative_counts(&mut sum).into_iter().zip(&self.max_reported_counts) {
             let highest_before = max_reported.fetch_max(*count, Relaxed);
             *count = highest_before.max(*count);
@@ -69,7 +75,8 @@ impl Engine {
         }
     }
 
-    /// Returns how often a source was ignored, because there was no memory to count it.
+    /// Returns how often the `source` of a call was ignored, because there was no memory to count
+    /// it.
     #[must_use]
     pub fn ignored_sources(&self) -> u64 {
         self.ignored_sources.load(Relaxed)
@@ -81,11 +88,13 @@ impl Engine {
         self.refused_for_memory.load(Relaxed)
     }
 
-    /// For a principal that a sweep has taken out of its slot.
+    /// Adds the counters of a dropped principal to the engine's totals. Call it after the principal
+    /// has been removed from its slot.
     pub(super) fn keep_counts_of_dropped(&self, principal: &Principal, window: Window) {
         let mut stats = principal.stats(0, window);
         for (dropped, last) in self.dropped_counts.iter().zip(cumulative_counts(&mut stats)) {
-            // Whoever reads these counts must not find the principal and count it twice.
+            // Release: whoever reads these counts must see the slot emptied, or it would count the
+            // principal twice.
             dropped.fetch_add(*last, Release);
         }
     }
