@@ -1,4 +1,8 @@
-//! What all keys of a call share, what it can be answered, and what it counts.
+//! The arguments, the outcome and the statistics of one call about keys.
+//!
+//! A [`Plan`] is what a call has decided to do with one key (principal/plan.rs). A *slot* is the
+//! registry's place for a principal, and a *handle* is *stale* once its principal has left that
+//! slot. A *sweep* drops the principals that are *idle*: those without a call for a window.
 
 use crate::decision::{Refusal, Touch};
 use crate::engine::keys::Found;
@@ -8,13 +12,16 @@ use crate::quota::state::Refused;
 use crate::ring::{HashedKey, Window};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 
+/// The engine's internal answer about one key. Each public call converts it into its own type.
 #[derive(Clone, Copy)]
 pub(crate) enum Outcome {
     Known,
     Admitted,
+    /// The key is new and was refused, with the reason and the time to wait.
     Refused(Refusal, Refused),
     Stale,
-    /// Only for a touch.
+    /// The key is new, and was neither admitted nor refused. Only [`Operation::Touch`] has this
+    /// outcome.
     New,
 }
 
@@ -30,6 +37,7 @@ impl Outcome {
     }
 }
 
+/// The arguments that all keys of one call share.
 #[derive(Clone, Copy)]
 pub(crate) struct Call<'a> {
     pub(crate) id: PrincipalId,
@@ -39,8 +47,8 @@ pub(crate) struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// The call's principal in a loaded value. `None` if the handle is stale. It notes the time of
-    /// the call, so that the principal is not idle.
+    /// Returns the call's principal from the loaded contents of its slot, or `None` if the handle
+    /// is stale. Also notes the time of the call in the slot, so that the principal is not idle.
     #[inline(always)]
     pub(crate) fn enter<'v>(&self, loaded: &'v Loaded) -> Option<&'v Published> {
         let principal = loaded.as_deref().filter(|principal| principal.id() == self.id)?;
@@ -48,16 +56,18 @@ impl Call<'_> {
         Some(principal)
     }
 
+    /// Adds `known` to the principal's count of Known answers.
     #[inline(always)]
     pub(super) fn count_known(&self, known: usize) {
-        // `remember` decides nothing.
+        // `remember` decides nothing, so its answers do not count.
         if known > 0 && self.operation != Operation::Remember {
             self.slot.add_known(known as u64);
         }
     }
 }
 
-/// What the plans of a call add to the statistics, once they hold.
+/// The statistics of one call's keys. The call collects them here, and adds them to the principal's
+/// only once its plans have taken effect.
 #[derive(Default)]
 pub(crate) struct Counts {
     known: u32,
@@ -68,7 +78,7 @@ pub(crate) struct Counts {
 }
 
 impl Counts {
-    /// Counts a plan, and returns its outcome.
+    /// Counts one plan in these statistics, and returns the plan's outcome.
     #[inline(always)]
     pub(super) fn add(&mut self, plan: &Plan) -> Outcome {
         match *plan {
@@ -90,6 +100,7 @@ impl Counts {
         }
     }
 
+    /// Adds these counts to the principal's statistics.
     #[inline(always)]
     pub(super) fn publish(self, call: &Call<'_>, state: &State<'_>) {
         let add = |counter: &AtomicU64, count: u32| {
@@ -108,8 +119,10 @@ impl Counts {
     }
 }
 
-/// Carries out [`Plan::SetBits`]. No change of the descriptor is needed to keep sweeps away: the
-/// call that added the layer noted its time, and the layer is live.
+/// Carries out [`Plan::SetBits`]: records a key in the newest Bloom filter layer.
+///
+/// This publishes no change that would make a racing sweep fail, and needs none. The layer is live,
+/// and the call that added it noted its time, so the principal is not idle.
 #[inline(always)]
 pub(super) fn set_bits(state: &State<'_>, key: HashedKey, found: Found) {
     let layers = state.layers();

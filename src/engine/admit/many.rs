@@ -1,7 +1,10 @@
 //! Decides about many keys in one call.
 //!
-//! The keys go in groups. A group loads its principal once, and its cache misses overlap. Its
-//! leading known keys take the fast path. The others share one swap, unless they go to a table.
+//! The keys are processed in groups of up to 64. A group loads its principal once, and its cache
+//! misses overlap. The *fast path* answers the group's leading *recent* keys: those that were
+//! recorded in the current layer period. The other keys share one *swap*, which replaces the
+//! principal by a changed copy. Keys that go to a table are decided one by one instead, because
+//! there a key needs only a compare-and-swap of the principal's *descriptor* (principal/view.rs).
 
 use super::call::{set_bits, Call, Counts};
 use crate::decision::Decision;
@@ -11,15 +14,15 @@ use crate::engine::principal::{
 use crate::engine::Engine;
 use crate::ring::{HashedKey, GROUP};
 
-/// The cache lines of so many keys are on their way while one is decided. A processor has room for
-/// only a few dozen such requests.
+/// The number of keys whose cache lines are prefetched while an earlier key is decided. It is
+/// small, because a processor can have only a few dozen such requests in flight.
 const PREFETCHED_KEYS: usize = 4;
 
 impl Engine {
     /// Decides about many keys of one principal, and writes a decision for each.
     ///
-    /// The decisions are those of one [`track`](Self::track) for each key, in their order. That is
-    /// faster than such calls. Calls of other threads may come in between.
+    /// The decisions are the same as if [`track`](Self::track) were called for each key in order,
+    /// but this is faster. Calls of other threads may take effect between two keys.
     ///
     /// # Panics
     /// Panics if `keys` and `decisions` differ in length.
@@ -40,8 +43,8 @@ impl Engine {
         self.decide_many(id, None, keys, now_ms, decisions);
     }
 
-    /// Like [`track_many`](Self::track_many), with one [`track_from`](Self::track_from) for each
-    /// key.
+    /// Like [`track_many`](Self::track_many), but decides each key as
+    /// [`track_from`](Self::track_from) does for this source.
     ///
     /// # Panics
     /// Panics if `keys` and `decisions` differ in length.
@@ -78,21 +81,24 @@ impl Engine {
                 self.decide_rest(call, &keys[known..], &mut decisions[known..], &mut has_recorded);
             }
         }
-        // The engine's memory counts no list of pending keys, so none may outlive its call. Recent
-        // keys make none, and their call must stay wait-free.
+        // A swap leaves a list of its keys in the principal. The memory limit does not count that
+        // list, so drop it before the call returns. A call with only recent keys makes no list, and
+        // must stay wait-free.
         if has_recorded {
             self.retry(id, 0, |view| (!view.has_pending_keys() || view.replace(view.copy())).then_some(()));
         }
     }
 
+    /// Runs the fast path for one group. Returns how many of its leading keys are certainly recent.
     #[inline(always)]
     fn count_recent(&self, call: &Call<'_>, keys: &[u64]) -> usize {
         let loaded = call.slot.load();
         let Some(view) = self.view_of(&call.slot, &loaded, call.id, call.window) else { return 0 };
         call.slot.note_call(view.window.now_ms);
         let known = view.count_recent(keys, self.config.seed());
-        // One of them may have ended before an earlier one came. Then they go one by one, which is
-        // wait-free for known keys, as a second try would not be.
+        // After a concurrent change, the keys may never have been known all at once: one may have
+        // ended before an earlier one was admitted. Then decide them one by one. That is wait-free
+        // for known keys, and a second try would not be.
         if view.is_consistent() {
             known
         } else {
@@ -100,6 +106,8 @@ impl Engine {
         }
     }
 
+    /// Decides about the keys of a group that the fast path has not answered. Sets `has_recorded`
+    /// if a key may have been recorded together with others.
     #[inline(never)]
     fn decide_rest(&self, call: Call<'_>, keys: &[u64], decisions: &mut [Decision], has_recorded: &mut bool) {
         let hashed = &mut [HashedKey::default(); GROUP][..keys.len()];
@@ -126,8 +134,11 @@ impl Engine {
         }
     }
 
-    /// Decides with one swap about the keys before the first that needs memory. Returns how many
-    /// those are, or 0 if another call was faster or the descriptor is the better way.
+    /// Decides about several keys with at most one swap, and returns how many it has decided. It
+    /// stops before the first key that needs memory.
+    ///
+    /// Returns 0 if the caller should decide the first key alone: that key needs memory, another
+    /// call won the race, the principal has a table, or there is only one key.
     #[inline(always)]
     fn decide_together(
         &self,

@@ -1,4 +1,8 @@
 //! Keeps a principal loaded for the keys of one request.
+//!
+//! A principal is an immutable *value*, which other calls may replace by a newer one. A [`Pinned`]
+//! holds on to one value, and answers from it for *recent* keys: those that were recorded in the
+//! current layer period. For any other key it loads the newest value.
 
 use super::Call;
 use crate::decision::Decision;
@@ -7,23 +11,23 @@ use crate::engine::principal::{Loaded, Operation, PrincipalId};
 use crate::engine::Engine;
 use crate::sync::Ordering::Relaxed;
 
-/// A principal at one time, for the keys of one request. [`Engine::pin`] creates it.
+/// A principal that stays loaded for the keys of one request. [`Engine::pin`] creates it.
 ///
-/// Its answers are those of the engine's own calls with that time. Known keys are about twice as
-/// fast, because the principal stays loaded. They count in the statistics when the handle is
-/// dropped. A key that [ends](Engine::forget) meanwhile may still be known to it.
+/// It answers like the engine's own calls with the time that was passed to `pin`. Known keys are
+/// about twice as fast, because the principal stays loaded. They count in the statistics when this
+/// handle is dropped. A key that [ends](Engine::forget) meanwhile may still be known to it.
 ///
 /// Drop it when the request ends. While it lives, it keeps the principal's layers in memory, even
-/// evicted ones. If the memory is full, one call waits a tenth of a second for them, and later ones
-/// do without that memory.
+/// evicted ones. If the memory is full, one other call waits about 100 ms for that memory, and
+/// later calls do without it.
 #[must_use]
 pub struct Pinned<'a> {
     engine: &'a Engine,
-    /// `None` if the number is no handle.
+    /// The arguments that all keys share, or `None` if the principal's handle names no slot.
     call: Option<Call<'a>>,
-    /// `None` if the handle is stale.
+    /// The pinned value of the principal, or `None` if the principal's handle is stale.
     loaded: Option<Loaded>,
-    /// Known keys that the engine has not counted yet.
+    /// The number of Known answers that are not in the engine's statistics yet.
     known: usize,
 }
 
@@ -76,7 +80,8 @@ impl<'a> Pinned<'a> {
         let Some(principal) = self.loaded.as_deref().and_then(Option::as_deref) else {
             return Decision::Stale;
         };
-        // A sweep moves the time by a window, so no key of a dropped principal is recent then.
+        // Use the engine's latest time. A sweep drops a principal only a window after its last
+        // call, so at that time no key of a dropped principal is recent.
         call.window.now_ms = self.engine.time.latest_ms();
         if principal.is_recent(self.engine.hashed(key), ProbeDepth::TwoBuckets, call.window) {
             self.known += 1;
@@ -86,10 +91,11 @@ impl<'a> Pinned<'a> {
         self.decide_on_newest_value(call, key)
     }
 
-    /// The pinned value may be out of date, so it can't admit or refuse.
+    /// Decides about a key that is not recent in the pinned value. That value may be out of date,
+    /// so this decides on the principal's newest value, and then pins the newest one.
     #[inline(never)]
     fn decide_on_newest_value(&mut self, mut call: Call<'a>, key: u64) -> Decision {
-        // Otherwise the call could wait for memory that this handle holds.
+        // Unpin first, or the call could wait for memory that this handle holds.
         self.loaded = None;
         let key = self.engine.hashed(key);
         let outcome = self.engine.decide(call, call.slot.load(), key);

@@ -1,12 +1,17 @@
 //! Calculates when a throttled caller should try again.
+//!
+//! A quota admits one new key for each *token*. The next token comes after `wait_ms`, and then one
+//! comes every `interval_ms`.
 
 use crate::quota::state::Refused;
 
-/// Returns a wait that ends between the next token and the one after it. The key decides where, so
-/// that a crowd comes back one after the other.
+/// Returns the milliseconds until a refused caller should retry, from 1 to `max_ms`. The wait ends
+/// between the next token and the one after it. `spread`, a part of the key's hash, decides where,
+/// so that refused callers do not all return at once.
 ///
-/// If `max_ms` is too short for that, the wait ends within half an interval before the limit. A
-/// caller that comes too early is only told to wait again.
+/// If `max_ms` is too short for that, the waits are spread over at least half an interval that ends
+/// at `max_ms`. An interval counts as at most `max_ms`. A caller that returns too early is only
+/// told to wait again.
 #[inline(always)]
 pub(crate) fn retry_after(Refused { wait_ms, interval_ms }: Refused, spread: u16, max_ms: u32) -> u32 {
     let max = u64::from(max_ms);
@@ -21,7 +26,7 @@ pub(crate) fn retry_after(Refused { wait_ms, interval_ms }: Refused, spread: u16
 mod tests {
     use super::*;
 
-    /// The earliest retry, the next one, and the latest.
+    /// Returns the retry times for the lowest spread, the second lowest, and the highest.
     fn retries(wait_ms: u64, interval_ms: u64, max_ms: u32) -> [u32; 3] {
         [0, 1, u16::MAX].map(|spread| retry_after(Refused { wait_ms, interval_ms }, spread, max_ms))
     }
