@@ -1,11 +1,16 @@
-//! The two words of 128 bits through which a principal changes. view.rs has the protocol.
+//! The two 128-bit words through which a principal changes without being replaced.
+//!
+//! A principal is published as an immutable *value*. Its [`Descriptor`] describes the last small
+//! *change* to that value, such as one admitted key. Any thread may *finish* that change: it
+//! carries out the change's [`Write`], and adds the change to the sums in [`Finished`]. A *closed*
+//! descriptor takes no more changes, so the value must be replaced. view.rs has the protocol.
 //!
 //! ```text
-//! descriptor     | closed: 1 | number: 15 | milliseconds: 31 | charged: 1 | kind: 2 | write: 78 |
-//! finished | number: 16 | keys in the newest layer: 16 | admitted keys: 16 | spent ticks: 64 |
+//! descriptor | closed: 1 | number: 15 | milliseconds: 31 | charged: 1 | kind: 2 | write: 78 |
+//! finished   | number: 16 | keys in the newest layer: 16 | admitted keys: 16 | spent ticks: 64 |
 //! ```
 //!
-//! The number, the time and the sums all count from when the value was published.
+//! The change's number, its time and the sums all count from when the value was published.
 
 use crate::engine::keys::table::Word;
 use crate::quota::Spent;
@@ -20,31 +25,36 @@ const CHARGED: u128 = 1 << 80;
 const TO_TABLE: u128 = 1 << 79;
 const TO_LAYER: u128 = 1 << 78;
 
-/// What a change writes into the memory that all values of the principal share.
+/// What a change writes to the principal's Bloom filter layers or its hash table of keys. All
+/// values of the principal share that memory.
 #[derive(Clone, Copy)]
 pub(crate) enum Write {
-    /// The bits of the value's pending keys. Mostly there are none.
+    /// Sets the bits of the value's *pending* keys: those that `track_many` has admitted together.
+    /// Usually there are none, and nothing is written.
     Pending,
-    /// The bits of one key in the newest layer.
+    /// Sets the bits of one key in the newest layer.
     Layer(Place),
+    /// Writes one word of the table, which records or ends a key.
     Table(Word),
 }
 
 impl Write {
-    /// `None` for a place beyond the first 64 GiB of a layer, which the descriptor cannot hold.
+    /// Returns the write that sets a key's bits at `place` in the newest layer. Returns `None` for
+    /// a place beyond the layer's first 64 GiB, which does not fit into a descriptor.
     #[inline(always)]
     pub(super) fn to_layer(place: Place) -> Option<Self> {
         (place.pack() < TO_LAYER).then_some(Self::Layer(place))
     }
 }
 
-/// The last change.
+/// The last change to a published value, packed into one word. The default means "no change yet".
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(super) struct Descriptor(pub(super) u128);
 
 impl Descriptor {
-    /// The descriptor after one more change. `charged_ms` is the time of a change that admits a
-    /// key. `None` if this descriptor is closed, or has run out of numbers or of time.
+    /// Returns the descriptor of the next change. If that change admits a key, `charged_ms` is its
+    /// time since the value was published. Returns `None` if this descriptor is closed, or if the
+    /// change's number or time does not fit into its bits.
     #[inline(always)]
     pub(super) fn next(self, write: Write, charged_ms: Option<u64>) -> Option<Self> {
         if self.is_closed() || self.number() == MAX_NUMBER || charged_ms > Some(MAX_MS) {
@@ -64,11 +74,13 @@ impl Descriptor {
         self.0 & CLOSED != 0
     }
 
+    /// Returns the number of this change, counted from 1, or 0 if the value has had no change.
     #[inline(always)]
     pub(super) fn number(self) -> u16 {
         (self.0 >> NUMBER_SHIFT) as u16 & MAX_NUMBER
     }
 
+    /// Returns the milliseconds from the value's publication to this change, if it admitted a key.
     pub(super) fn charged_ms(self) -> Option<u64> {
         (self.0 & CHARGED != 0).then_some((self.0 >> TIME_SHIFT) as u64 & MAX_MS)
     }
@@ -83,13 +95,15 @@ impl Descriptor {
     }
 }
 
-/// What the finished changes add to their value.
+/// The sums of all finished changes to one value. A reader adds them to the value's own counts.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Finished {
-    /// That of the last one.
+    /// The number of the last finished change, or 0 if there is none.
     pub(super) number: u16,
+    /// The number of keys that the finished changes have recorded in the newest layer.
     pub(super) keys_in_layer: u16,
-    /// Its tokens are the admitted keys, also without a quota.
+    /// What the finished changes have taken from the quota. `spent.tokens` is the number of
+    /// admitted keys, even if the principal has no quota.
     pub(super) spent: Spent,
 }
 

@@ -1,7 +1,16 @@
-//! One owner of keys at one moment: what it remembers, its quota, and its counts of new keys.
+//! One principal: the keys that it remembers, its limits, and its counts of new keys.
 //!
-//! A [`Principal`] is a plain value, and view.rs shares it between threads. The statistics that
-//! decide nothing stand beside it, in [`Shared`].
+//! A [`Principal`] is a plain *value*: the principal at one moment. To change it, a thread
+//! publishes a changed copy, or a descriptor of the change (view.rs). The statistics that decide
+//! nothing are in [`Shared`], which all values of a principal share.
+//!
+//! - A *slot* is the registry's place for one principal at a time. It counts the Known answers of
+//!   all principals that it has ever held.
+//! - A key is *live* while the principal remembers it. The *key limit* bounds the live keys.
+//! - The *prepaid keys* are those whose memory a principal reserves when it is created. They are
+//!   stored in an *exact set*, or under a key limit in a hash *table*.
+//! - A *source* is one of the callers that share a principal, such as an IP address. Its *count* is
+//!   the number of new keys that it has brought recently, and decays with time.
 
 mod descriptor;
 mod plan;
@@ -20,33 +29,35 @@ use crate::ring::Window;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
 use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
 
-/// Its published value, its `Shared`, and the counts of three `Arc`s. Neither this number nor the
-/// next may grow, or a snapshot would not fit into the memory that held it.
+/// The bytes reserved for a principal without its name and keys: its [`Published`] value, its
+/// [`Shared`], and the reference counts of three `Arc`s. This number must not grow, or an older
+/// snapshot would not fit into the memory limit under which it was taken.
 const PRINCIPAL_BYTES: u64 = 472;
-/// An exact set, or a table of as many keys with the counts of up to eight periods.
+/// The bytes reserved for 64 prepaid keys: an exact set, or a table with the counts of up to eight
+/// layer periods. Like [`PRINCIPAL_BYTES`], this number must not grow.
 const PREPAID_KEYS_BYTES: u64 = 976;
 
 #[cfg(not(tollgate_loom))]
 const _: () =
     assert!((size_of::<Published>() + size_of::<Shared>()) as u64 + 3 * ARC_BYTES <= PRINCIPAL_BYTES);
 
-/// The handle of a principal, as a number that a host can keep.
+/// The handle of a principal: a number that a caller can keep, and pass in place of the name.
 ///
-/// A handle is good until its principal had no call for a window and was swept. After that, calls
-/// answer [`Decision::Stale`](crate::Decision::Stale).
+/// A handle is valid until its principal has had no call for a window, and a sweep has dropped it.
+/// After that the handle is *stale*, and calls answer [`Decision::Stale`](crate::Decision::Stale).
 ///
-/// # Reuse of slots
-/// The number holds the principal's slot and the slot's generation. The slot takes as many of the
-/// 32 bits as twice `max_principals` need. The generation has the rest: 17 bits at the default of
-/// 10,000 principals, 11 at 1,000,000. A principal holds its slot for at least a window. So an old
-/// handle could only be taken for another principal's if its holder did not use it for 2^17 (2^11)
-/// windows. Threads that intern one new name at once use up a generation each.
+/// The number holds the principal's slot and the slot's *generation*, which grows each time that
+/// the slot is reused. The slot takes as many of the 32 bits as twice `max_principals` need. The
+/// generation has the rest: 17 bits at the default of 10,000 principals, and 11 bits at 1,000,000.
+/// A principal holds its slot for at least a window. So an old handle could only be mistaken for
+/// another principal's after it was unused for 2^17 or 2^11 windows. Threads that intern one new
+/// name at once use up a generation each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct PrincipalId(pub(crate) u32);
 
 impl PrincipalId {
-    /// The handle of the overflow principal, which all names beyond `max_principals` share, under
-    /// the default quota. It is never stale.
+    /// The handle of the overflow principal. A name shares that principal if there is no slot or no
+    /// memory for its own. It has the default limits, and its handle is never stale.
     pub const OVERFLOW: Self = Self(u32::MAX);
 
     /// Returns the handle as a number.
@@ -56,32 +67,34 @@ impl PrincipalId {
     }
 
     /// Returns the handle for a number that [`raw`](Self::raw) returned. A number that never was a
-    /// handle gives a stale one.
+    /// handle gives a stale handle.
     #[must_use]
     pub const fn from_raw(raw: u32) -> Self {
         Self(raw)
     }
 }
 
-/// No count gets so far.
+/// The key limit that stands for "no limit". No count of keys can reach it.
 pub(crate) const NO_KEY_LIMIT: u64 = u64::MAX;
 
-/// What all values of a principal share.
+/// The memory reservation and the statistics that all values of one principal share.
 pub(crate) struct Shared {
     memory: NameMemory,
-    /// The slot's Known count when this principal moved in.
+    /// The slot's count of Known answers when this principal was created. Those belong to the
+    /// slot's earlier principals.
     known_before: u64,
     pub(crate) throttled: AtomicU64,
     pub(crate) re_recorded: AtomicU64,
     pub(crate) ghost_hits: AtomicU64,
+    /// The measured rate of admitted keys.
     pub(crate) rate: Sliding,
 }
 
-/// The counts of a principal's sources, and their memory.
+/// The counts of a principal's sources, together with the memory reservation for them.
 #[derive(Clone)]
 pub(crate) struct CountedSources {
     pub(crate) counts: Sources,
-    /// All later counts of the principal share it.
+    /// The reservation for the counts. All copies of the counts share it.
     _memory: Arc<NameMemory>,
 }
 
@@ -94,33 +107,39 @@ impl CountedSources {
     }
 }
 
+/// One value of a principal: its keys, limits and counts at one moment.
 #[repr(C)] // what a known key reads comes first
 pub(crate) struct Principal {
-    /// The same in all values. It is not in `shared`, because `intern` compares it, and would have
-    /// one more cache miss there.
+    /// The principal's name, which is the same in all its values. It is not in `shared`, because
+    /// each lookup by name compares it, and would take one more cache miss there.
     pub(crate) name: Arc<str>,
     pub(crate) id: PrincipalId,
-    /// So many keys need no memory beyond its own.
+    /// The number of keys whose memory was reserved when the principal was created, at most 64.
     pub(crate) prepaid_keys: u8,
     pub(crate) keys: Keys,
     pub(crate) quota_state: QuotaState,
-    /// A new key is refused while so many are live. [`NO_KEY_LIMIT`] if there is no limit.
+    /// The number of live keys at which new keys are refused, or [`NO_KEY_LIMIT`].
     pub(crate) key_limit: u64,
-    /// Made for the first new key whose call names a source.
+    /// The counts of the principal's sources. `None` until a call with a source brings a new key,
+    /// and while there is no memory for them.
     pub(crate) sources: Option<Arc<CountedSources>>,
+    /// The number of new keys that were admitted up to the publication of this value.
     pub(crate) admitted: u64,
     pub(crate) shared: Arc<Shared>,
 }
 
 impl Principal {
-    /// A principal that needs no exact set pays for no more keys than it may have. It pays at least
-    /// for the configured limit, which it gets if its own is cleared.
+    /// Returns the number of prepaid keys for a new principal with this key limit, from 1 to 64.
+    ///
+    /// A `KeyLimiter` uses no exact sets, so its principals prepay no more keys than they may have.
+    /// They prepay at least the default key limit, which applies if their own is cleared. All other
+    /// principals prepay 64.
     pub(crate) fn prepaid_keys_for(key_limit: u64, config: &Config) -> u8 {
         let configured = config.default_key_limit().filter(|_| config.has_only_tables);
         key_limit.max(configured.unwrap_or(NO_KEY_LIMIT)).clamp(1, SMALL_CAPACITY as u64) as u8
     }
 
-    /// The bytes of a principal with its prepaid keys.
+    /// Returns the bytes to reserve for a new principal, including its name and its prepaid keys.
     pub(crate) fn bytes_for(name: &str, prepaid_keys: u8, config: &Config) -> u64 {
         let samples = if config.limiter() == Limiter::Windowed { SAMPLES_BYTES } else { 0 };
         let keys = if config.has_only_tables {
@@ -164,14 +183,16 @@ impl Principal {
         self.key_limit != NO_KEY_LIMIT
     }
 
-    /// What a source brought recently. Without memory for the counts, each has brought nothing.
+    /// Returns how many new keys a source has brought recently. Returns 0 if the principal has no
+    /// counts of sources.
     fn source_count(&self, source: u64, window: Window) -> f64 {
         let Some(sources) = &self.sources else { return 0.0 };
         sources.counts.count(source, self.quota_state.period_ms(window.window_ms), window.now_ms)
     }
 
-    /// The places under the key limit that a source must leave to others: as many as it brings in a
-    /// window, up to a tenth of the limit. A source that has always been alone leaves none.
+    /// Returns how many keys below the key limit a source with this count must leave for other
+    /// sources. That is as many as it brings in a window, up to a tenth of the limit. Returns 0 for
+    /// a call without a source, and for a source that has always been the only one.
     #[inline]
     fn headroom_for_others(&self, source_count: Option<f64>, window: Window) -> u64 {
         let (Some(source_count), Some(sources)) = (source_count, &self.sources) else { return 0 };
@@ -183,14 +204,16 @@ impl Principal {
         ((source_count * periods.max(1.0)) as u64).min(self.key_limit / 10)
     }
 
-    /// Whether a refused source would be the first to show that another one is not alone.
+    /// Returns whether the principal has a key limit, has seen exactly one source so far, and
+    /// `source` is another one. From then on, the first source must leave keys for others.
     fn is_second_source(&self, source: u64) -> bool {
         let is_second =
             |sources: &Arc<CountedSources>| sources.counts.seen() == 1 && !sources.counts.has_seen(source);
         self.has_key_limit() && self.sources.as_ref().is_some_and(is_second)
     }
 
-    /// `None` if another call was faster.
+    /// Records that a second source exists, although its key was refused. Returns `None` and
+    /// changes nothing if `source` is not the second one, as when another call was faster.
     pub(crate) fn note_second_source(&mut self, source: u64) -> Option<()> {
         if !self.is_second_source(source) {
             return None;
@@ -199,7 +222,8 @@ impl Principal {
         Some(())
     }
 
-    /// Counts one more key of a source, if the principal has memory for the counts.
+    /// Adds one key to the count of a source. Does nothing if the principal has no counts of
+    /// sources.
     fn count_source(&mut self, source: u64, window: Window) {
         if let Some(sources) = &mut self.sources {
             let period_ms = self.quota_state.period_ms(window.window_ms);
@@ -207,12 +231,12 @@ impl Principal {
         }
     }
 
-    /// The principal's part of its slot's Known count.
+    /// Returns the number of this principal's Known answers, given the count of its whole slot.
     pub(crate) fn known(&self, of_slot: u64) -> u64 {
         of_slot.wrapping_sub(self.shared.known_before)
     }
 
-    /// `known` is the slot's Known count.
+    /// Returns the principal's statistics. `known` is the count of Known answers of its whole slot.
     pub(crate) fn stats(&self, known: u64, window: Window) -> Stats {
         let sources_bytes = if self.sources.is_some() { CountedSources::BYTES } else { 0 };
         let of_keys = self.keys.stats(window);
@@ -230,7 +254,7 @@ impl Principal {
         }
     }
 
-    /// `false` for the overflow principal.
+    /// Returns whether the principal has a name. Only the overflow principal has none.
     pub(crate) fn has_name(&self) -> bool {
         self.id != PrincipalId::OVERFLOW
     }

@@ -1,4 +1,13 @@
-//! Decides what a call does with one key. These functions write nothing that others can see.
+//! Decides what a call does with one key. These functions write nothing that other threads can see.
+//!
+//! The result is a [`Plan`], which view.rs publishes. A small change goes through the principal's
+//! *descriptor*, which is one atomic word. A larger one takes a *swap*, which replaces the
+//! principal by a changed copy.
+//!
+//! A principal stores its keys in an *exact set* of up to 64, in Bloom filter *layers*, or under a
+//! key limit in a hash *table*, which consists of *pages*. A key is *live* for a window after it
+//! was recorded. To *renew* it, a call records it again, once in each layer period. A new key is
+//! *charged* one token of the quota. A *source* is one of the callers that share a principal.
 
 use super::descriptor::Write;
 use super::state::State;
@@ -8,43 +17,59 @@ use crate::engine::keys::{Destination, Found, Lookup, Overfill};
 use crate::quota::state::{Payment, Refused};
 use crate::ring::{HashedKey, Window};
 
-/// What a call wants to do with a key that is not known.
+/// What a call does with its key if that is not known. All operations renew a known key.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Operation {
+    /// Admits and charges the key if the limits allow it, as `track` and `track_from` do.
     Charge { source: Option<u64> },
+    /// Only reports that the key is new, as `touch` does.
     Touch,
+    /// Records the key without a charge, as `remember` does.
     Remember,
 }
 
-/// What a call has tried to get memory for one key.
+/// What a call has already tried in order to get memory for one key. Its next plan uses this, so
+/// that it does not ask for the same memory forever.
 #[derive(Default)]
 pub(crate) struct Attempt {
+    /// How far the call may fill the newest layer beyond its capacity.
     pub(crate) overfill: Overfill,
-    /// Apart from `overfill`, because a key limit may come after the call has added a layer.
+    /// Whether the call has found no memory for a page of the table. This is separate from
+    /// `overfill`, because the principal may get a key limit after the call has added a layer.
     pub(crate) has_no_page: bool,
     pub(crate) has_asked_for_source_counts: bool,
-    /// How often it has waited for another thread's layer.
+    /// The number of back-off steps for which the call has waited while another thread adds a
+    /// layer.
     pub(crate) wait_steps: u32,
 }
 
-/// What must come first, with a swap of its own.
+/// What a principal lacks before a key can be planned. The call provides it with a separate swap,
+/// and then plans again.
 #[derive(Clone, Copy)]
 pub(crate) enum Missing {
+    /// A layer of the current period with free capacity.
     Layer,
-    /// A page of the table that takes the key.
+    /// A page of the table to which the key can be written.
     Page,
+    /// The counts of how many new keys each source has brought.
     SourceCounts,
-    /// A count for this refused source, which shows that the first one is not alone.
+    /// A record of this refused source, which is the principal's second. Once that record exists,
+    /// the first source must leave a part of the key limit to others.
     SecondSource(u64),
 }
 
+/// What a call has decided to do with one key.
 pub(crate) enum Plan {
+    /// Answer Known, and write nothing.
     Known,
-    /// The key is absent, and the call only asked.
+    /// Answer that the key is new, and write nothing. Only [`Operation::Touch`] has this plan.
     New,
+    /// Refuse the new key, with this reason and this wait.
     Refuse(Refusal, Refused),
-    /// The key is known anyway, so its bits may be set in the newest layer at any time.
+    /// Set the key's bits in the newest layer. The engine or the caller already knows the key, so
+    /// nothing is charged, and the write needs no descriptor or swap.
     SetBits(Found),
+    /// Record the key through the descriptor or with a swap, and take its payment if it has one.
     Record(Record),
 }
 
@@ -55,19 +80,23 @@ impl Plan {
     }
 }
 
+/// A planned change that records one key: where the key was found, where it goes, and its charge.
 #[derive(Clone, Copy)]
 pub(crate) struct Record {
     key: u64,
     found: Found,
     destination: Destination,
-    /// `None` if the key is known, to the engine or to the host.
+    /// What the key takes from the quota. `None` if the key is not charged, because the engine or
+    /// the caller already knows it.
     pub(crate) payment: Option<Payment>,
     source: Option<u64>,
     pub(crate) is_ghost: bool,
 }
 
 impl Record {
-    /// `None` if no descriptor can name the key.
+    /// Returns the write to a layer or the table that records the key. Returns `None` if a
+    /// descriptor cannot express it: the key goes to the exact set, nowhere, or too far into a huge
+    /// layer.
     #[inline(always)]
     pub(super) fn write(&self) -> Option<Write> {
         match self.destination {
@@ -77,7 +106,8 @@ impl Record {
         }
     }
 
-    /// Whether nothing changes beside the key's bits or word, and a token bucket.
+    /// Returns whether a descriptor can express this whole change. It can if the change only writes
+    /// the key, and at most takes a token from a token bucket.
     #[inline(always)]
     pub(super) fn fits_into_descriptor(&self) -> bool {
         matches!(self.found, Found::Absent | Found::OlderInTable)
@@ -87,14 +117,15 @@ impl Record {
 }
 
 impl Principal {
-    /// `false` if each of its changes takes a swap.
+    /// Returns whether any change to this principal could go through its descriptor. That needs a
+    /// table, or else a layer and no windowed limiter. Otherwise each change takes a swap.
     #[inline(always)]
     pub(super) fn can_use_descriptor(&self) -> bool {
         self.keys.table().is_some() || !(self.keys.ring.is_empty() || self.quota_state.is_windowed())
     }
 
-    /// Makes all changes of a record in this copy, except the `write` that its descriptor will
-    /// name.
+    /// Applies a planned change to this unpublished copy of the principal. It leaves out `write`,
+    /// which the copy's first descriptor carries out after the swap.
     #[inline(always)]
     pub(crate) fn apply(&mut self, record: &Record, write: Write, window: Window) {
         if let Some(payment) = record.payment {
@@ -117,15 +148,18 @@ impl Principal {
     }
 }
 
-/// How a key ends.
+/// What a call must do to end a key, so that the key is no longer known.
 pub(crate) enum EndPlan {
-    /// It is not live, or a layer would go on calling it known.
+    /// The key cannot be ended: it is not live, or it is in a layer, which cannot remove one key.
     Impossible,
+    /// Remove the key from the exact set, with a swap.
     InSet,
+    /// Mark the key as ended in the table, with this write.
     InTable(Write),
 }
 
 impl State<'_> {
+    /// Returns the plan for one key, or what the call must provide before there can be one.
     #[inline(always)]
     pub(crate) fn plan(
         &self,
@@ -152,9 +186,10 @@ impl State<'_> {
             (Err((refusal, refused)), _) => return Ok(Plan::Refuse(refusal, refused)),
         };
         let destination = self.destination(&lookup, attempt)?;
-        // A key that is not remembered would not count, and the limit would refuse nobody.
+        // Refuse a key that cannot be stored. It would not count, so the limit would never be
+        // reached.
         if matches!(destination, Destination::Nowhere) && principal.has_key_limit() {
-            // Memory comes free as keys expire, which they do once in a period.
+            // Memory becomes free when keys expire, which happens once in each period.
             let wait_ms = self.window.period_ms;
             return Ok(Plan::Refuse(Refusal::Memory, Refused { wait_ms, interval_ms: wait_ms }));
         }
@@ -169,6 +204,7 @@ impl State<'_> {
         }))
     }
 
+    /// Returns the plan for a key that is recorded for free: one to renew, or one to `remember`.
     #[inline(always)]
     fn plan_without_charge(&self, lookup: &Lookup, attempt: &Attempt) -> Result<Plan, Missing> {
         let Lookup { key: HashedKey { key, .. }, found, .. } = *lookup;
@@ -181,6 +217,7 @@ impl State<'_> {
         })
     }
 
+    /// Returns where a key is to be recorded, or the layer or page that is missing for it.
     #[inline(always)]
     fn destination(&self, lookup: &Lookup, attempt: &Attempt) -> Result<Destination, Missing> {
         let keys = &self.principal.keys;
@@ -190,14 +227,16 @@ impl State<'_> {
         }
         match keys.word_to_record(lookup, self.window) {
             Some(word) => Ok(Destination::Table(word)),
-            // The page of a live key can always be copied, whatever a try for memory has given.
+            // The page of a live key can be copied without more memory, so an earlier failure to
+            // get memory does not matter for it.
             None if is_in_table || !attempt.has_no_page => Err(Missing::Page),
             None if lookup.found == Found::OlderInSet => Ok(Destination::Set),
             None => Ok(Destination::Nowhere),
         }
     }
 
-    /// `None` if the key needs another layer.
+    /// Returns where a key is to be recorded if it does not go to a table: in the exact set, in the
+    /// newest layer, or for lack of memory nowhere. Returns `None` if it needs a new layer.
     #[inline(always)]
     fn set_or_layer(&self, key: HashedKey, overfill: Overfill) -> Option<Destination> {
         let keys = &self.principal.keys;
@@ -218,6 +257,7 @@ impl State<'_> {
         takes_it.then(|| Destination::NewestLayer(newest.place_of(key.hash)))
     }
 
+    /// Returns how to end a key, or [`Missing::Page`] if the key's page must be copied first.
     #[inline(always)]
     pub(crate) fn plan_end(&self, key: HashedKey) -> Result<EndPlan, Missing> {
         let keys = &self.principal.keys;

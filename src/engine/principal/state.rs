@@ -1,4 +1,12 @@
-//! What can be read of a principal: its value together with the changes of its descriptor.
+//! Reads a principal's current state: its keys, its tokens, and the waits that follow from them.
+//!
+//! A [`Principal`] is an immutable *value*. Small changes since its publication are summed up
+//! beside it, in a [`Finished`] (view.rs). A [`State`] combines both.
+//!
+//! A key is *live* for a window after it was recorded, and *recent* in the layer period in which it
+//! was recorded. Keys are stored in Bloom filter *layers*, or under a key limit in a hash *table*.
+//! A *source* is one of the callers that share a principal, and `source_count` is the number of new
+//! keys that it has brought recently.
 
 use super::descriptor::Finished;
 use super::{Principal, Shared};
@@ -8,7 +16,8 @@ use crate::quota::state::{Payment, QuotaState, Refused};
 use crate::ring::{HashedKey, Layer, Window};
 use crate::sync::Arc;
 
-/// A view has one, and so has a value that is not published yet.
+/// A principal's value together with the changes since its publication, at one time. A
+/// [`View`](super::View) derefs to this.
 #[derive(Clone, Copy)]
 pub(crate) struct State<'a> {
     pub(super) principal: &'a Principal,
@@ -17,12 +26,14 @@ pub(crate) struct State<'a> {
 }
 
 impl<'a> State<'a> {
+    /// Returns the state of a copy that no other thread can see, and that has no changes beside it.
     #[inline(always)]
     pub(crate) fn of_unpublished(principal: &'a Principal, window: Window) -> Self {
         Self { principal, finished: Finished::default(), window }
     }
 
-    /// A plain value with all its counts, to read or to change. It may allocate.
+    /// Returns a copy of the principal that includes all changes since its publication. The caller
+    /// may change the copy and publish it. This may allocate.
     #[inline(always)]
     pub(crate) fn copy(&self) -> Principal {
         let old = self.principal;
@@ -39,6 +50,7 @@ impl<'a> State<'a> {
         }
     }
 
+    /// Returns the principal's quota state, less the tokens that were spent since its publication.
     #[inline(always)]
     pub(crate) fn quota_state(&self) -> QuotaState {
         let mut quota_state = self.principal.quota_state.clone();
@@ -61,7 +73,7 @@ impl<'a> State<'a> {
         self.principal.keys.table()
     }
 
-    /// The newest first.
+    /// Returns the principal's layers, the newest first.
     #[inline(always)]
     pub(crate) fn layers(&self) -> &'a [Layer] {
         &self.principal.keys.ring
@@ -75,23 +87,28 @@ impl<'a> State<'a> {
         !self.principal.keys.pending().is_empty()
     }
 
-    /// A call that does not check its view must pass a time from before its load. By a later one, a
-    /// key may have expired here that was renewed in a newer value.
+    /// Returns whether a key is live at the time of `window`.
+    ///
+    /// A caller that does not check [`View::is_consistent`](super::View::is_consistent) must pass a
+    /// time from before it loaded the value. At a later time, a key may look expired here although
+    /// a newer value has renewed it.
     pub(crate) fn contains(&self, key: HashedKey, window: Window) -> bool {
         self.principal.keys.find(key, window).found != Found::Absent
     }
 
-    /// How many of the first keys are recent for sure.
+    /// Returns how many keys at the start of `keys` are certainly recent.
     #[inline]
     pub(crate) fn count_recent(&self, keys: &[u64], seed: u64) -> usize {
         self.principal.keys.count_recent(keys, seed, self.window)
     }
 
-    /// What a new key takes from the quota, if both the quota and the key limit let one pass. If
-    /// both refuse, the one with the longer wait counts.
+    /// Returns what one new key would take from the quota, if both the quota and the key limit
+    /// admit it. Otherwise returns the reason for the refusal, and the wait. If both refuse, the
+    /// reason is the one with the longer wait.
     #[inline(always)]
     pub(super) fn payment(&self, source: Option<u64>) -> Result<Payment, (Refusal, Refused)> {
-        /// Room comes for many keys at once, so those who wait for it may come back close together.
+        /// The time over which retries are spread after a refusal by the key limit. It is short,
+        /// because the keys of a period expire together, which admits many callers at once.
         const SPREAD_MS: u64 = 1000;
         let source_count = source.map(|source| self.principal.source_count(source, self.window));
         let wait_ms = self.key_limit_wait_ms(source_count, 0);
@@ -102,13 +119,15 @@ impl<'a> State<'a> {
         }
     }
 
-    /// Which limit keeps a new key waiting. `None` if neither does.
+    /// Returns why a new key would be refused now, or `None` if the quota and the key limit both
+    /// admit it. For the overflow principal, the reason is always [`Refusal::Overflow`].
     pub(crate) fn refusal(&self, source: Option<u64>) -> Option<Refusal> {
         let (refusal, _) = self.payment(source).err()?;
         Some(if self.principal.has_name() { refusal } else { Refusal::Overflow })
     }
 
-    /// Milliseconds until a new key would pass, after `ahead` others. 0 means at once.
+    /// Returns the milliseconds until a new key would be admitted, if `ahead` other new keys are
+    /// admitted first. 0 means at once.
     pub(crate) fn wait_ms(&self, source: Option<u64>, ahead: u32) -> u64 {
         let source_count = source.map(|source| self.principal.source_count(source, self.window));
         self.quota_state()
@@ -116,6 +135,8 @@ impl<'a> State<'a> {
             .max(self.key_limit_wait_ms(source_count, ahead))
     }
 
+    /// Returns the milliseconds until enough keys have expired that the key limit admits a new key
+    /// after `ahead` others. Returns 0 without a key limit.
     #[inline(always)]
     fn key_limit_wait_ms(&self, source_count: Option<f64>, ahead: u32) -> u64 {
         let Some(key_limit) = self.key_limit() else { return 0 };
@@ -123,7 +144,8 @@ impl<'a> State<'a> {
             .checked_sub(self.principal.headroom_for_others(source_count, self.window) + u64::from(ahead) + 1)
         {
             Some(max_live) => self.principal.keys.wait_for_at_most(max_live, self.window),
-            // The others fill the limit by themselves, or it is 0.
+            // No expiry is enough: the keys ahead and the headroom for other sources fill the limit
+            // by themselves, or the limit is 0.
             None => self.window.window_ms,
         }
     }
