@@ -1,8 +1,8 @@
-//! The numbers of the free slots: a stack in one atomic word (Treiber, 1986).
+//! The numbers of the registry's free slots, as a lock-free stack (Treiber, 1986).
 //!
-//! The word has the top of the stack and a tag. Each change raises the tag. So a thread that was
-//! stopped between reading the top and replacing it can't put an old one back. A thread that is
-//! stopped anywhere holds up nobody.
+//! One atomic word has the top of the stack and a *tag*, which each change increments. So a thread
+//! that stalled between reading the top and replacing it cannot put an old top back (the ABA
+//! problem). A stalled thread holds up no other.
 //!
 //! A slot is emptied and linked, then pushed with release. It is popped with acquire, so the next
 //! thread sees both.
@@ -12,23 +12,25 @@ use crate::sync::{
     Ordering::{AcqRel, Acquire, Relaxed},
 };
 
-/// Below the last slot.
+/// The slot number that marks the bottom of the stack.
 const NONE: u32 = u32::MAX;
 
 pub(crate) struct FreeSlots {
-    /// The tag in the upper half, the top in the lower.
+    /// The tag in the upper 32 bits, and the number of the top slot in the lower 32 bits.
     top: AtomicU64,
+    /// For each free slot, the number of the slot below it on the stack.
     below: Box<[AtomicU32]>,
 }
 
 impl FreeSlots {
-    /// All slots are free, the first on top.
+    /// Creates a stack in which all `count` slots are free, with slot 0 on top.
     pub(crate) fn new(count: u32) -> Self {
         let below = (1..=count).map(|next| AtomicU32::new(if next == count { NONE } else { next }));
         Self { top: AtomicU64::new(0), below: below.collect() }
     }
 
-    /// Puts `next` on top in place of what was there. Lock-free.
+    /// Replaces the top of the stack by `next(top)`, and returns the old top. If `next` returns
+    /// `None`, it changes nothing and returns `None`. Lock-free.
     fn replace(&self, next: impl Fn(u32) -> Option<u32>) -> Option<u32> {
         let tagged = |top: u64| {
             let next = next(top as u32)?;
@@ -39,8 +41,8 @@ impl FreeSlots {
     }
 
     pub(crate) fn pop(&self) -> Option<u32> {
-        // If another thread has taken the top, the tag has changed, and what is below does not
-        // matter.
+        // If another thread has taken the top, `below` may be wrong. But then the tag has changed,
+        // and the compare-and-swap fails.
         self.replace(|top| self.below.get(top as usize).map(|below| below.load(Relaxed)))
     }
 

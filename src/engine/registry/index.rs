@@ -1,8 +1,9 @@
-//! Finds the slot of a name by its hash. It has only atomic words, so no change scans the threads.
+//! A hash index from the names of principals to their slots in the registry. It consists of atomic
+//! words, so a change needs no arc-swap write, which would scan all threads.
 //!
-//! The hash chooses a bucket. An *entry* of the bucket has a slot's number and some bits of the
-//! hash, so the caller must still compare the name in that slot. The bucket's *members* word says
-//! which entries count:
+//! A name's hash chooses a bucket. An *entry* of the bucket has a slot's number and some bits of
+//! the hash, so the caller must still compare the name in that slot. The bucket's *members* word
+//! says which entries are valid:
 //!
 //! ```text
 //! | version: 32 bits | a bit for each entry: 32 bits |
@@ -12,21 +13,24 @@
 //! if the bucket has changed since the thread searched it. So no name is added twice.
 //!
 //! A name whose bucket is full gets no principal. With `max_principals` names that happens to one
-//! in 10^16, and with a full spare row to one in 400 million.
+//! in 10^16. With twice as many, which is the registry's maximum, it happens to one in 400 million.
 
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{step, AtomicU32, AtomicU64};
 
+/// The average number of names in a bucket when there are `max_principals` names.
 const NAMES_PER_BUCKET: u32 = 4;
-/// Two cache lines, of which a search seldom reads the second. Fewer under a model checker.
+/// The number of entries in a bucket. They fill two cache lines, of which a search seldom reads the
+/// second. A model checker gets fewer.
 const ENTRIES: usize = if cfg!(tollgate_loom) { 8 } else { 30 };
-/// No slot number has all its bits set.
+/// The value of an unused entry. No used entry equals it, because no slot's number has all its bits
+/// set.
 const EMPTY: u32 = u32::MAX;
 const NEXT_VERSION: u64 = 1 << 32;
 
 pub(super) struct Index {
     buckets: Box<[Bucket]>,
-    /// The bits of an entry that hold the slot's number.
+    /// The mask of the bits of an entry that hold the slot's number.
     slot_mask: u32,
 }
 
@@ -36,10 +40,12 @@ struct Bucket {
     entries: [AtomicU32; ENTRIES],
 }
 
-/// The bucket of one hash at one moment. It iterates over the slots that may hold the name.
+/// A search for one name, in its bucket as that was when the search began. It iterates over the
+/// numbers of the slots that may hold the name.
 pub(super) struct Search<'a> {
     bucket: &'a Bucket,
     members: u64,
+    /// A bit for each valid entry that the search has not read yet.
     unread: u32,
     hash_bits: u32,
     slot_mask: u32,
@@ -52,11 +58,12 @@ impl Index {
         Self { buckets, slot_mask: (1 << slot_bits) - 1 }
     }
 
-    /// The high half of the hash chooses the bucket, and the low half goes into the entry.
+    /// Starts a search for the name with this hash. The high half of the hash chooses the bucket,
+    /// and bits of the low half are compared with the entries.
     #[inline(always)]
     pub(super) fn search(&self, hash: u64) -> Search<'_> {
         let bucket = &self.buckets[(((hash >> 32) * self.buckets.len() as u64) >> 32) as usize];
-        // The search must see each member's entry, and the principal in its slot.
+        // Acquire: the search must see each member's entry, and the principal in its slot.
         let members = bucket.members.load(Acquire);
         let hash_bits = hash as u32 & !self.slot_mask;
         Search { bucket, members, unread: members as u32, hash_bits, slot_mask: self.slot_mask }
@@ -71,7 +78,8 @@ impl Iterator for Search<'_> {
         loop {
             let entry = self.bucket.entries.get(self.unread.trailing_zeros() as usize)?;
             self.unread &= self.unread - 1;
-            // If the entry has a new owner, `is_current` must see that the last one has gone.
+            // Acquire: if the entry has a new owner, `is_current` must see that the last one was
+            // removed.
             let slot = entry.load(Acquire) ^ self.hash_bits;
             if slot < self.slot_mask {
                 return Some(slot as usize);
@@ -81,13 +89,14 @@ impl Iterator for Search<'_> {
 }
 
 impl Search<'_> {
-    /// Whether no name has come or gone. If one has, the search may have read an entry of no
-    /// member.
+    /// Returns whether the bucket has the same members as when the search began. If not, the search
+    /// may have read an entry that is not valid.
     pub(super) fn is_current(&self) -> bool {
         self.bucket.members.load(Relaxed) == self.members
     }
 
-    /// `false` if the bucket is full, or has changed since this search began.
+    /// Adds an entry that maps the searched name to `slot`. Returns `false` if the bucket is full,
+    /// or has changed since this search began.
     #[must_use]
     pub(super) fn add(&self, slot: u32) -> bool {
         let take = |entry: &AtomicU32| entry.compare_exchange(EMPTY, self.hash_bits | slot, Relaxed, Relaxed);
@@ -103,7 +112,8 @@ impl Search<'_> {
         is_added
     }
 
-    /// Frees the entry of a slot, if it has one. Only for the thread that adds or frees the slot.
+    /// Removes the entry that maps the searched name to `slot`, if there is one. Only the thread
+    /// that is adding or freeing that slot may call this.
     pub(super) fn remove(&self, slot: u32) {
         let is_own = |entry: &AtomicU32| entry.load(Relaxed) == self.hash_bits | slot;
         let Some(index) = self.bucket.entries.iter().position(is_own) else { return };

@@ -1,21 +1,23 @@
-//! Counts the calls that were answered Known, for each slot. Nearly every request causes this
-//! write, so it must be cheap.
+//! Counts the calls that were answered Known, for each slot of the registry. Nearly every request
+//! causes this write, so it must be cheap.
 //!
-//! Each of the first few threads (`OWN_ROWS`) has a row of counts of its own. A count there is a
-//! load and a store; a locked instruction would cost as much as the rest of a lookup's arithmetic.
-//! All other threads share a few rows. So threads that ask about the same principal seldom write to
-//! the same cache line.
+//! The counters are striped: a *row* has one counter for each slot, and a slot's count is the sum
+//! over all rows. Each of the first [`OWN_ROWS`] threads has an *own row*, in which it counts with
+//! a plain load and store. A locked instruction would cost as much as the rest of a lookup's
+//! arithmetic. All other threads use a few *shared rows*. So threads that ask about the same
+//! principal seldom write to the same cache line.
 //!
-//! Only its own thread writes to a row. When the thread ends, another one takes the row over, with
-//! release and acquire (`own_row` in src/sync.rs), so no count is lost.
+//! Only its thread writes to an own row. When that thread ends, another one takes the row over,
+//! with release and acquire (`own_row` in src/sync.rs), so no count is lost.
 
 use crate::sync::{own_row, thread_number, AtomicU64, Ordering::Relaxed, OWN_ROWS};
 
 const SHARED_ROWS: usize = OWN_ROWS.div_ceil(2);
-/// Unused counts after each row. Without them, the rows of a small engine share cache lines.
+/// The number of unused counters after each row. Without them, the rows of a small engine would
+/// share cache lines.
 const PADDING: usize = if cfg!(tollgate_loom) { 0 } else { 16 };
 
-/// The own rows, then the shared ones.
+/// The rows of counters: first the own rows, and then the shared rows.
 pub(crate) struct KnownCounts([Box<[AtomicU64]>; OWN_ROWS + SHARED_ROWS]);
 
 impl KnownCounts {
@@ -23,7 +25,7 @@ impl KnownCounts {
         Self(std::array::from_fn(|_| (0..slots + PADDING).map(|_| AtomicU64::new(0)).collect()))
     }
 
-    /// Wait-free.
+    /// Adds `known` to the count of a slot. Wait-free.
     #[inline]
     pub(crate) fn add(&self, slot: usize, known: u64) {
         let Some(row) = own_row() else { return self.add_to_shared_row(slot, known) };
@@ -36,7 +38,8 @@ impl KnownCounts {
         self.0[row][slot].fetch_add(known, Relaxed);
     }
 
-    /// Goes on from the count in a snapshot. That may be any number, so sums saturate.
+    /// Sets the count of an unused slot to the one from a snapshot. That may be any number, so the
+    /// sums over the rows saturate.
     pub(crate) fn restore(&self, slot: usize, count: u64) {
         if let Some(held) = self.0[OWN_ROWS].get(slot) {
             held.store(count, Relaxed);
@@ -56,7 +59,7 @@ impl KnownCounts {
 mod tests {
     use super::*;
 
-    /// More threads than rows, in several generations: rows change hands and are shared.
+    /// Runs 20 rounds of more threads than there are rows, so rows are both shared and taken over.
     #[test]
     fn no_count_is_lost_by_threads_that_come_and_go() {
         let counts = KnownCounts::new(2);

@@ -1,23 +1,34 @@
-//! Publishes the values of one principal at a time.
+//! A *slot*: the registry's place for one principal at a time.
 //!
-//! The cell swaps with release and loads with acquire. So whoever loads a value sees the bits that
-//! were set and the times that were noted before it was published.
+//! The principal is an immutable value in an arc-swap cell. The cell swaps with release and loads
+//! with acquire. So whoever loads a value sees the bits that were set and the times that were noted
+//! before it was published.
+//!
+//! A *handle* consists of the slot's number and its *generation*, which grows with each principal.
+//! It is *stale* once its principal has left the slot. A principal is *listed* once it has its
+//! current limits, and only then do callers get its handle. A *sweep* frees expired keys and idle
+//! principals.
 
 use crate::engine::principal::{Loaded, Principal, PrincipalId, Published};
 use crate::ring::Window;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{AtomicBool, AtomicU32, AtomicU64, Swap};
 
+/// The bit of `Slot::handle` that is set once the principal is listed.
 const LISTED: u32 = 1;
 
 pub(crate) struct Slot {
     pub(crate) principal: Swap<Published>,
+    /// The engine's time of the principal's latest call.
     pub(crate) last_call_ms: AtomicU64,
-    /// The last handle that it gave out, with [`LISTED`] in place of its lowest bit.
+    /// The handle of the slot's latest principal. Its lowest bit is replaced by [`LISTED`].
     handle: AtomicU32,
-    /// Set while a thread makes the next layer. A hint: any value is safe.
+    /// Whether a thread is adding a Bloom filter layer to the principal. This only keeps others
+    /// from doing the same work, so any value is safe.
     pub(crate) growing: AtomicBool,
-    /// Its principal has had memory beyond its own. Relaxed: to miss it only delays a sweep.
+    /// Whether the principal's keys have ever taken more memory than it reserved when it was
+    /// created. If not, a sweep may skip it. The ordering is relaxed, because an old value only
+    /// delays a sweep.
     pub(crate) has_grown: AtomicBool,
 }
 
@@ -32,6 +43,7 @@ impl Slot {
         }
     }
 
+    /// Creates a slot that holds this principal, already listed.
     pub(super) fn holding(principal: Principal, last_call_ms: u64) -> Self {
         Self {
             handle: AtomicU32::new(principal.id.0 | LISTED),
@@ -42,7 +54,8 @@ impl Slot {
         }
     }
 
-    /// Begins the next generation. Only for the thread that has taken the slot.
+    /// Starts the slot's next generation, and returns the handle for its new principal, which is
+    /// not listed yet. Only the thread that has taken the free slot may call this.
     pub(super) fn next_handle(&self, number: u32, slot_bits: u32) -> PrincipalId {
         let generation = (self.handle.load(Relaxed) >> slot_bits) + 1;
         let id = PrincipalId(generation << slot_bits | number);
@@ -50,18 +63,21 @@ impl Slot {
         id
     }
 
-    /// Does nothing if the handle is stale.
+    /// Marks the principal as listed. Does nothing if the slot has a newer generation than the
+    /// handle.
     pub(crate) fn list(&self, id: PrincipalId) {
         let _ = self.handle.compare_exchange(id.0 & !LISTED, id.0 | LISTED, Release, Relaxed);
     }
 
     #[inline(always)]
     pub(crate) fn is_listed(&self, id: PrincipalId) -> bool {
-        // Whoever gets the handle must see the limits that were applied before it was listed.
+        // Acquire: whoever gets the handle must see the limits that were applied before the
+        // principal was listed.
         self.handle.load(Acquire) == id.0 | LISTED
     }
 
-    /// Only for a slot whose handle no caller has.
+    /// Stores a new principal in the slot, or empties the slot. This overwrites any racing change,
+    /// so no caller may have the principal's handle yet.
     pub(crate) fn store(&self, principal: Option<Published>, last_call_ms: u64) {
         self.note_call(last_call_ms);
         self.has_grown.store(false, Relaxed);
@@ -73,12 +89,12 @@ impl Slot {
         self.principal.load()
     }
 
-    /// The handle of its principal, listed or not.
+    /// Returns the handle of the slot's principal, listed or not, or `None` if the slot is empty.
     pub(crate) fn handle(&self) -> Option<PrincipalId> {
         self.load().as_deref().map(Published::id)
     }
 
-    /// Whether it had no call for a window.
+    /// Returns whether the principal has had no call for a whole window.
     #[inline]
     pub(crate) fn is_idle(&self, window: Window) -> bool {
         !window.is_live(self.last_call_ms.load(Relaxed))
@@ -86,7 +102,7 @@ impl Slot {
 
     #[inline]
     pub(crate) fn note_call(&self, now_ms: u64) {
-        // Loads first: within one millisecond, all callers but one only read.
+        // Load first, so that within one millisecond all callers but one only read.
         if self.last_call_ms.load(Relaxed) < now_ms {
             self.last_call_ms.fetch_max(now_ms, Relaxed);
         }
