@@ -1,4 +1,7 @@
-//! Sizes layers for keys that a host has announced without a quota.
+//! Sizes a principal's first Bloom filter layer for the rate of new keys that the caller expects.
+//!
+//! A principal keeps up to 64 keys in an *exact set*, and further ones in *layers*. Without a
+//! quota, the engine has no other hint of how large the first layer should be.
 
 use crate::decision::Decision;
 use crate::engine::keys::SMALL_CAPACITY;
@@ -8,8 +11,9 @@ use crate::ring::Layer;
 
 impl Engine {
     /// Like [`track`](Self::track), for a principal without limits that is expected to bring
-    /// `keys_per_window` new keys. Once its exact set is full, it gets a layer for a period of
-    /// them, if that memory is free. Later layers follow the keys that have come.
+    /// `keys_per_window` new keys. Once its exact set is full, it gets a layer for one period's
+    /// share of those keys, if that memory is free. Later layers are sized by the keys that have
+    /// really come.
     #[cfg_attr(any(not(feature = "jni"), tollgate_loom), allow(dead_code, reason = "only Java calls it"))]
     pub(crate) fn track_expecting(
         &self,

@@ -1,10 +1,17 @@
-//! Finds memory for layers and names. These are the only places where a call waits.
+//! Finds memory for new principals and for their Bloom filter *layers*, by evicting layers if
+//! necessary. These are the only places where a call waits.
 //!
-//! Names, principals and their exact sets may take half of the memory; the layers have what is
-//! left. So many principals cannot starve the layers. Nor can large layers keep a new name out:
-//! they are evicted for it. No caller may hold a value here, or its layers could not come free.
+//! *Name memory* is what principals, the limits of single names, and the counts of sources take. It
+//! is limited to half of the memory, so many principals cannot starve the layers. Nor can large
+//! layers keep a new name out: they are evicted for it.
 //!
-//! What holds an active key under a key limit is never evicted: neither a table nor a live layer.
+//! A layer is *live* for a window from its start, and then *expired*. The live keys of a principal
+//! with a key limit are never evicted, whether they are in its table or in a layer.
+//!
+//! An evicted layer's memory becomes free only when its last *reader* is done: a thread that has
+//! the principal loaded. So a call may have to wait, and must have no principal loaded itself. A
+//! wait consists of *back-off steps*, which first spin, then yield, and then sleep for a
+//! millisecond.
 
 mod expected;
 mod pages;
@@ -22,45 +29,51 @@ use crate::ring::{Layer, Window};
 use crate::sync::{pause, Arc, Ordering::Relaxed};
 use std::collections::BinaryHeap;
 
-/// They take some microseconds.
+/// The number of back-off steps of a short wait: some microseconds in all.
 const SHORT_WAIT_STEPS: u32 = 8;
-/// They take about a tenth of a second.
+/// The number of back-off steps of a long wait: about 100 ms in all.
 const LONG_WAIT_STEPS: u32 = 110;
-/// An eviction also frees a sixteenth of the memory, so that the next one is not due at once.
+/// The memory limit divided by this is what an eviction tries to free beyond the requested bytes,
+/// so that the next eviction is not due at once.
 const EVICTION_HEADROOM_DIVISOR: u64 = 16;
 
-/// Whether a call still needs the memory for which it evicts.
+/// A callback that returns whether the call still needs the memory for which it is evicting layers.
 type IsNeeded<'a> = &'a dyn Fn() -> bool;
 
-/// How long a call waits for memory.
+/// How long a call waits for the memory of evicted layers to become free.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum WaitPolicy {
-    /// The call can do without it for a while.
+    /// Wait for some microseconds, because the call can do without the memory for a while.
     Short,
+    /// Wait for about 100 ms, and then evict further layers.
     Long,
 }
 
+/// Whether an eviction could choose among the live layers of all principals.
 #[derive(PartialEq)]
 enum Eviction {
     Unrestricted,
-    /// Active keys under a key limit hold memory, and no wait will free that.
+    /// Some principal has a key limit, so its live keys were not evicted. No wait frees their
+    /// memory.
     SkippedKeyLimited,
 }
 
-/// What came of a try to add a layer.
+/// The result of an attempt to add a layer to a principal.
 pub(crate) enum AddLayerResult {
     Added,
     NoMemory,
-    /// Another thread has added it, or dropped the principal.
+    /// The layer is no longer needed: another thread has added one, or has dropped the principal.
     NotNeeded,
 }
 
 impl Engine {
-    /// Takes one step towards a layer with room.
+    /// Tries to add a layer to a principal that has none with free capacity. If another thread is
+    /// adding one, this waits for one back-off step instead. Either way it updates `attempt`, and
+    /// the caller must plan its key again.
     #[cold]
     pub(crate) fn provide_layer(&self, slot: &Slot, id: PrincipalId, window: Window, attempt: &mut Attempt) {
         // If each thread made a layer, they would evict for memory that nobody needs. But the
-        // thread that makes it may be gone, so nobody waits for long.
+        // thread that makes it may have stalled, so the others wait only for a limited time.
         let is_another_growing = slot.growing.swap(true, Relaxed);
         if is_another_growing && attempt.wait_steps < LONG_WAIT_STEPS {
             pause(attempt.wait_steps);
@@ -83,9 +96,10 @@ impl Engine {
         let Some((start_ms, shape)) = self.copy_of(id).and_then(next_layer) else {
             return AddLayerResult::NotNeeded;
         };
-        // A full layer of this period will do for a while, so only the first one is waited for.
+        // A full layer of this period can be overfilled for a while. So only the period's first
+        // layer is worth a long wait.
         let wait_policy = if shape.growth == 0 { WaitPolicy::Long } else { WaitPolicy::Short };
-        // Another thread may add it meanwhile.
+        // Another thread may add the layer while this one waits for memory.
         let is_missing = |principal: Principal| principal.keys.ring.free_capacity(window) == 0;
         let is_needed = || self.copy_of(id).is_some_and(is_missing);
         let Some(memory) = self.reserve_while(Layer::bytes_for(shape), wait_policy, &is_needed) else {
@@ -94,6 +108,7 @@ impl Engine {
         self.publish_layer(id, &Layer::reserved(start_ms, shape, memory), window)
     }
 
+    /// Adds a layer to a principal, unless another thread has added one since this one was sized.
     pub(crate) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> AddLayerResult {
         let added = self.change(id, |next, _| {
             if !next.keys.ring.is_next(layer, window) {
@@ -110,7 +125,8 @@ impl Engine {
         }
     }
 
-    /// Lets a principal count its sources, if there is memory for that.
+    /// Gives a principal the counters for its sources. Without memory for them, it counts the
+    /// source as ignored.
     #[cold]
     pub(crate) fn add_sources(&self, id: PrincipalId, now_ms: u64) {
         let Some(memory) = self.reserve_for_name(CountedSources::BYTES) else {
@@ -124,17 +140,24 @@ impl Engine {
         });
     }
 
+    /// Reserves `bytes` of name memory, evicting layers if necessary. Returns `None` if name memory
+    /// would exceed half of the limit, or if the bytes cannot be freed.
     pub(crate) fn reserve_for_name(&self, bytes: u64) -> Option<NameMemory> {
         let in_names_part = self.names_budget.reserve(bytes)?;
         let in_total = self.reserve(bytes, WaitPolicy::Long)?;
         Some(NameMemory::new(in_names_part, in_total))
     }
 
-    /// Evicts layers if need be. Once a long wait for their readers has failed, no other follows.
+    /// Reserves `bytes`, evicting layers and waiting for their readers if necessary. Returns `None`
+    /// if the bytes cannot be freed.
+    ///
+    /// After a long wait has failed, no call evicts for a second, and all waits are short until a
+    /// layer has been added again. See [`Shortage`].
     pub(crate) fn reserve(&self, bytes: u64, wait_policy: WaitPolicy) -> Option<Reservation> {
         self.reserve_while(bytes, wait_policy, &|| true)
     }
 
+    /// Like [`reserve`](Self::reserve), but gives up as soon as `is_needed` returns `false`.
     fn reserve_while(
         &self,
         bytes: u64,
@@ -194,8 +217,9 @@ impl Engine {
         self.budget.reserve(bytes)
     }
 
-    /// Drops the oldest layers of the largest principals until `bytes` and a little more will fit.
-    /// Expired layers go first. If they make room for `bytes`, all live ones stay.
+    /// Evicts the oldest layers of the largest principals, until `bytes` and some headroom will fit
+    /// once their readers are done. Expired layers are evicted first. If that is enough for `bytes`
+    /// without the headroom, all live layers stay.
     fn evict(&self, bytes: u64, is_needed: IsNeeded<'_>) -> Eviction {
         let wanted = bytes.saturating_add(self.budget.limit / EVICTION_HEADROOM_DIVISOR);
         let mut eviction = Eviction::Unrestricted;
@@ -208,7 +232,7 @@ impl Engine {
             if self.key_limit(id).is_some() {
                 eviction = Eviction::SkippedKeyLimited;
             }
-            // The host may not sweep.
+            // Drop expired tables here too, because the host might never call `sweep`.
             if self.read_table(id, |table, window| Some(table.has_expired(window))) == Some(true) {
                 self.drop_expired_parts(id);
             }
@@ -244,14 +268,16 @@ impl Engine {
     }
 }
 
-/// A principal's oldest layer. The greatest is evicted first.
+/// The eviction priority of a principal's oldest layer. The greatest is evicted first: expired
+/// layers before live ones, and then by the bytes of all the principal's layers.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Victim {
     is_expired: bool,
     bytes_of_all_layers: u64,
 }
 
-/// `None` if the principal has no layer, or the oldest one must stay.
+/// Returns the eviction priority of a principal's oldest layer. Returns `None` if it has no layer,
+/// or if that layer is live and the principal has a key limit.
 fn victim(principal: &State<'_>) -> Option<Victim> {
     let oldest = principal.layers().last()?;
     let is_expired = !principal.window.is_live(oldest.start_ms);

@@ -1,8 +1,13 @@
-//! Finds memory for tables, and publishes their pages. src/engine/keys/table builds them.
+//! Finds memory for tables, and publishes their new pages. src/engine/keys/table builds them.
+//!
+//! A principal with a key limit stores its keys in a hash *table*, which consists of *pages*. Each
+//! page holds one range of *fingerprints*, which are the keys' hashes. A table grows and shrinks by
+//! *rebuilding* one page: a copy with only the live keys replaces it. A *swap* publishes the copy,
+//! by replacing the whole principal.
 //!
 //! A page is *sealed* before it is copied, and takes no write from then on. So other calls cannot
-//! spoil the copy. A call that must write to a sealed page does not wait: it makes the copy, too,
-//! and the first one counts.
+//! invalidate the copy. A call that must write to a sealed page does not wait: it makes the copy
+//! too, and the first copy to be published wins.
 
 use super::WaitPolicy;
 use crate::engine::keys::table::{Page, RebuildPlan, Resize, Table};
@@ -13,7 +18,9 @@ use crate::ring::{HashedKey, Window};
 use crate::sync::Arc;
 
 impl Engine {
-    /// Takes one step towards a page that takes a key. `false` if there is no memory for it.
+    /// Tries once to give a principal a page to which `key` can be written: it creates the table or
+    /// rebuilds the key's page. `is_missing` tells whether the caller still needs that. Returns
+    /// `false` if there is no memory for it. Either way, the caller must plan its key again.
     #[cold]
     pub(crate) fn provide_page(
         &self,
@@ -47,6 +54,8 @@ impl Engine {
         true
     }
 
+    /// Gives a principal an empty table, if its table has expired, or if it has a key limit and no
+    /// table.
     fn begin_table(&self, id: PrincipalId) {
         self.change(id, |next, window| {
             if !next.keys.table().map_or(next.has_key_limit(), |table| table.has_expired(window)) {
@@ -59,8 +68,9 @@ impl Engine {
         });
     }
 
-    /// Shrinks the page of a fingerprint, if the table is half empty. A pass begins with 0. Returns
-    /// the first fingerprint of the next page, or `None` at the end.
+    /// Does one step of shrinking a half-empty table: rebuilds the page that holds `fingerprint`. A
+    /// pass over the table starts with the fingerprint 0. Returns the first fingerprint of the next
+    /// page, or `None` after the last page or if there is nothing to shrink.
     pub(super) fn shrink_page(&self, id: PrincipalId, fingerprint: u64) -> Option<u64> {
         if let Some(resize) = self.read_table(id, Table::begin_shrink).filter(|_| fingerprint == 0) {
             self.rebuild(id, None, resize, None);
@@ -75,8 +85,9 @@ impl Engine {
         page.next()
     }
 
-    /// Resizes a table and replaces a page by a copy of its live keys, with one swap. `more` has
-    /// the bytes that the resize wants. `None` if another call was faster.
+    /// Changes a table's capacity as `resize` says and rebuilds `page`, if there is one, with one
+    /// swap. `more` is the reservation for the bytes that the resize adds. Returns `None` if there
+    /// was nothing left to do, or if another call has made the resize out of date.
     fn rebuild(
         &self,
         id: PrincipalId,
@@ -87,13 +98,13 @@ impl Engine {
         let mut copy = Vec::new();
         if let Some(page) = page {
             page.seal();
-            // An empty change publishes the seal. A call that has missed it has read an older
-            // descriptor, and can publish nothing.
+            // Publish the seal with an empty change. A call that has missed the seal has read an
+            // older descriptor, so it can no longer publish a write.
             self.retry(id, 0, |view| view.write(Write::Pending).then_some(()))?;
             copy = self.read_table(id, |table, window| Some(table.copy_page(page, resize, window)))?;
         }
         let memory = loop {
-            // Only the rebuild of another page spoils an update.
+            // Only the rebuild of another page makes an update out of date.
             let update = self.read_table(id, |table, _| table.prepare(resize, page, &copy))?;
             let published = self.change(id, |next, _| {
                 let table = next.keys.table_mut()?;
@@ -111,6 +122,8 @@ impl Engine {
         Some(())
     }
 
+    /// Calls `read` with a principal's table. Returns `None` if it has none, or the handle is
+    /// stale.
     pub(super) fn read_table<T>(
         &self,
         id: PrincipalId,

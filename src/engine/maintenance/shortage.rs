@@ -1,15 +1,16 @@
-//! Remembers that a call found no memory, so that the next ones do not search and wait again.
+//! Remembers a memory *shortage*: a call has evicted layers, waited for their memory, and still not
+//! got enough. Later calls then do not repeat that search and wait.
 //!
-//! It is a hint, so all orderings are relaxed: a call that reads an old value searches once too
-//! often, or does without memory as if it had come a moment earlier.
+//! This is only a hint, so all orderings are relaxed. A call that reads an old value searches once
+//! too often, or does without memory as if it had come a moment earlier.
 
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 
-/// After this time, one call looks for layers to evict again.
+/// The time after a shortage during which no call looks for layers to evict.
 const SEARCH_AGAIN_AFTER_MS: u64 = 1000;
 const NEVER: u64 = u64::MAX;
 
-/// The engine's time of the last search that failed.
+/// The engine's time of the last shortage, or [`NEVER`] if there was none or it has ended.
 pub(crate) struct Shortage(AtomicU64);
 
 impl Shortage {
@@ -21,17 +22,20 @@ impl Shortage {
         self.0.store(now_ms, Relaxed);
     }
 
-    /// A new layer shows that there is memory again, and could be evicted.
+    /// Ends the shortage. Call it after adding a layer, which shows that there is memory again, and
+    /// which a later call could evict.
     pub(crate) fn end(&self) {
         if self.is_noted() {
             self.0.store(NEVER, Relaxed);
         }
     }
 
+    /// Returns whether a shortage was noted, however long ago, and has not ended.
     pub(crate) fn is_noted(&self) -> bool {
         self.0.load(Relaxed) != NEVER
     }
 
+    /// Returns whether a shortage was noted within the last second, and has not ended.
     pub(crate) fn is_fresh(&self, now_ms: u64) -> bool {
         let noted_ms = self.0.load(Relaxed);
         noted_ms != NEVER && now_ms.saturating_sub(noted_ms) < SEARCH_AGAIN_AFTER_MS

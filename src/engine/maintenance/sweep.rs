@@ -1,4 +1,12 @@
-//! Gives back the memory of expired keys and idle principals.
+//! The *sweep*, which frees the memory of expired keys and idle principals.
+//!
+//! A sweep visits each *slot* of the registry, which holds at most one principal. It drops a
+//! principal that is *idle*: one without a call for a window. From any other principal it drops the
+//! *expired parts*: Bloom filter layers and hash tables whose keys have expired. It also shrinks a
+//! half-empty table, one *page* at a time.
+//!
+//! A *cursor* is a sweep's position. Its high bits are the number of a slot. Its low bits name a
+//! page of that principal's table, by the high bits of a key's hash, or *fingerprint*.
 
 use crate::engine::keys::table::FINGERPRINT_BITS;
 use crate::engine::principal::{PrincipalId, View};
@@ -7,12 +15,13 @@ use crate::engine::Engine;
 use crate::stats::Swept;
 use crate::sync::Ordering::Relaxed;
 
-/// A cursor has the number of a slot, and below it the high bits of a fingerprint in its table.
+/// The number of cursor values that belong to one slot.
 const CURSORS_PER_SLOT: u64 = 1 << 40;
+/// The number of consecutive fingerprints that one cursor value stands for.
 const FINGERPRINTS_PER_CURSOR: u64 = (1 << FINGERPRINT_BITS) / CURSORS_PER_SLOT;
 
 impl Engine {
-    /// Drops expired layers and idle principals. Call it once per layer period.
+    /// Frees the memory of expired keys, and drops idle principals. Call it once per layer period.
     pub fn sweep(&self, now_ms: u64) -> Swept {
         self.time.advance(now_ms);
         let mut swept = Swept::default();
@@ -24,8 +33,9 @@ impl Engine {
         swept
     }
 
-    /// One step of a sweep, within one slot and one page. A round begins with the cursor 0. Returns
-    /// the next cursor, or `None` at the end of the round.
+    /// Does one step of a sweep, which covers at most one slot and one page, and counts in `swept`
+    /// what it drops. A sweep starts with the cursor 0. Returns the next cursor, or `None` after
+    /// the last slot.
     pub(crate) fn sweep_step(&self, cursor: u64, swept: &mut Swept) -> Option<u64> {
         if let Some(reserved) = &self.limits.reserved {
             reserved.free_if_expired(self.window(self.time.latest_ms()));
@@ -41,12 +51,14 @@ impl Engine {
         Some(start + CURSORS_PER_SLOT)
     }
 
+    /// Returns whether a cursor points to the start of a slot, and not into a table.
     pub(crate) fn is_between_slots(cursor: u64) -> bool {
         cursor.is_multiple_of(CURSORS_PER_SLOT)
     }
 
-    /// The principal of a slot, unless the slot shows that it has nothing to free. Among many small
-    /// tenants, that saves the cache misses of nearly all.
+    /// Returns the handle of a slot's principal, or `None` if the slot alone shows that there is
+    /// nothing to free. That is so for a limiter's tenant that is not idle and has never grown.
+    /// Skipping those saves nearly all cache misses among many small tenants.
     fn principal_to_sweep(&self, slot: &Slot) -> Option<PrincipalId> {
         let is_small = self.config.has_only_tables && !slot.has_grown.load(Relaxed);
         if is_small && !slot.is_idle(self.window(self.time.latest_ms())) {
@@ -55,7 +67,7 @@ impl Engine {
         slot.handle()
     }
 
-    /// Drops a principal, or else its expired parts, with one swap.
+    /// Drops a principal if it is idle, and otherwise its expired parts. Counts them in `swept`.
     fn drop_expired(&self, id: PrincipalId, swept: &mut Swept) {
         if let Some(layers) = self.drop_if_idle(id) {
             swept.principals += 1;
@@ -65,7 +77,8 @@ impl Engine {
         }
     }
 
-    /// Returns how many layers it has dropped.
+    /// Drops a principal's expired parts. Returns the number of dropped layers, or `None` for a
+    /// stale handle.
     pub(crate) fn drop_expired_parts(&self, id: PrincipalId) -> Option<u32> {
         self.change(id, |next, window| {
             let layers = next.keys.ring.expired(window) as u32;
@@ -74,12 +87,12 @@ impl Engine {
         })
     }
 
-    /// Drops a principal if it had no call for a window, and a new one would equal it. Returns how
-    /// many expired layers it had.
+    /// Drops a principal if it is idle and its quota has refilled, so that a new principal of that
+    /// name gains no token. Returns the number of its expired layers, or `None` if it stays.
     ///
-    /// The time of the last call is read after the descriptor, and a call notes its time before it
-    /// changes that. So if a key was admitted meanwhile, this sees the call's time, or fails to
-    /// remove.
+    /// This reads the principal's descriptor (principal/view.rs) before the time of its last call.
+    /// A call notes its time before it changes the descriptor. So if a key was admitted meanwhile,
+    /// this either sees that call's time, or fails to remove the principal.
     #[cold]
     pub(crate) fn drop_if_idle(&self, id: PrincipalId) -> Option<u32> {
         let slot = self.registry.slot(id).filter(|slot| id != PrincipalId::OVERFLOW && slot.is_listed(id))?;
@@ -92,7 +105,9 @@ impl Engine {
         })?
     }
 
-    /// Returns how many expired layers it had. `None` if another call has changed it.
+    /// Drops the principal of a view, frees its name and slot, and keeps its counters for the
+    /// totals. Returns the number of its expired layers, or `None` if another call has changed the
+    /// principal, which then stays.
     pub(crate) fn drop_principal(&self, view: &View<'_>) -> Option<u32> {
         if !view.remove() {
             return None;
