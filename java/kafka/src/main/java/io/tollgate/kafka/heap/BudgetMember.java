@@ -122,10 +122,7 @@ public final class BudgetMember implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the number of internal errors in the background thread and in the hooks for Kafka's
-     * logs. Errors while checking a request are counted elsewhere.
-     */
+    /** Returns the number of unexpected exceptions in the heap budget's code. */
     public long faults() {
         return budget.faults.count();
     }

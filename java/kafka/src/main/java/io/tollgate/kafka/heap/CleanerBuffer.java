@@ -22,10 +22,12 @@ import java.util.function.Supplier;
  * <p>A broker without a flood gets no early buffers, because the recovery of a log with large
  * messages may need that memory.
  *
- * <p>This class holds the buffers by soft references, so the collector frees them if a load needs
- * the memory, or if no cleaner takes them. But G1 also clears soft references when mere garbage
- * fills the heap. So during startup, it also <i>pins</i> the buffers with strong references, if the
- * heap has space for both them and the budget for producer state.
+ * <p>This class holds the buffers by soft references, so that the collector can free them if a load
+ * needs the memory, or if no cleaner takes them.
+ *
+ * <p>During startup, soft references are too weak, because G1 also clears them when mere garbage
+ * fills the heap. So if the heap is large enough, the buffers are <i>pinned</i> by strong
+ * references until startup is over.
  */
 public final class CleanerBuffer {
     private final Jvm jvm;
@@ -40,7 +42,7 @@ public final class CleanerBuffer {
 
     @GuardedBy("this")
     private boolean isExpected;
-    /** Whether the time to allocate buffers is over. */
+    /** Whether the buffers were already allocated, by this class or by the cleaner. */
     @GuardedBy("this")
     private boolean isSettled;
 

@@ -75,8 +75,8 @@ public final class HeapBudget {
     /**
      * Creates a budget that is off until {@link #configure} is called.
      *
-     * @param oldProducers remembers which producers this broker has seen. It is told of each log,
-     *     and of each entry that is added or evicted
+     * @param oldProducers the record of the producer IDs that this broker has seen, which the
+     *     budget keeps up to date
      * @param canPack whether this Kafka version supports all hooks that packing needs
      */
     public HeapBudget(Jvm jvm, Parts parts, OldProducers oldProducers, BooleanSupplier canPack) {
@@ -145,11 +145,10 @@ public final class HeapBudget {
     }
 
     /**
-     * Applies the settings of a broker for which the budget is off, and stops the background
-     * thread. It does nothing if another broker uses the budget.
+     * Applies the settings of a broker that runs without the heap budget, and stops the background
+     * thread. It does nothing if another broker in this JVM uses the budget.
      *
-     * <p>Packed entries from an earlier run are still loaded, and evicted if they do not fit into
-     * the heap.
+     * <p>Such a broker can still start from logs that an earlier run has packed.
      */
     public synchronized void standBy(Settings settings) {
         if (brokers.isEmpty()) {
@@ -196,8 +195,8 @@ public final class HeapBudget {
     }
 
     /**
-     * Stops the background thread. The limits on the size of producer snapshots stay in force,
-     * because Kafka writes its last snapshots afterwards.
+     * Stops the background thread. The budget still helps Kafka to write its last producer
+     * snapshots afterwards.
      */
     synchronized void stop() {
         snapshots.stop();

@@ -19,9 +19,9 @@ import java.util.concurrent.atomic.AtomicLong;
  * The entry point where one broker's requests ask whether they may add producer state. {@link
  * Refuser} decides, and this class turns its answer into a throttle time.
  *
- * <p>A new producer always asks. A known producer asks only while the broker has too many open
- * transactions, and only when it begins a transaction in another partition. Such a pair of producer
- * and partition is an {@link Opening}.
+ * <p>A new producer always asks. A known producer normally does not. But while the broker has too
+ * many open transactions, it asks for each partition that it adds to a transaction (an {@link
+ * Opening}).
  *
  * <p>Admitted state is <i>charged</i> to the client's user and IP address, so that the clients that
  * add most are refused first.
@@ -113,9 +113,9 @@ public final class HeapGuard {
     }
 
     /**
-     * Turns the {@link Refuser}'s waiting time into a throttle time in milliseconds, and counts the
-     * refusal. If {@code producer.id.quota.mode} does not allow refusals, it returns 0, so the
-     * request passes.
+     * Counts a refusal, and returns its throttle time: the {@link Refuser}'s wait, clamped to the
+     * allowed range. It returns 0 if there is no wait, or if {@code producer.id.quota.mode} does
+     * not allow refusals.
      */
     private int throttleMs(long waitMs) {
         if (waitMs == 0) {
@@ -148,8 +148,8 @@ public final class HeapGuard {
     }
 
     /**
-     * Reports that an admitted request may add this many partitions to transactions. If many such
-     * partitions add up, the agent measures the coordinator's memory sooner.
+     * Reports that an admitted request may add this many partitions to transactions, so that the
+     * agent knows when to measure the transaction coordinator's memory again.
      */
     public void expectPartitions(int count) {
         Plan plan = planner.latest();

@@ -28,7 +28,8 @@ import java.util.function.Function;
 
 /**
  * Receives the events of Kafka's logs, such as a new entry or a truncation, on Kafka's own threads.
- * Each event updates the usage at once, and may trigger a new {@link Plan}.
+ * Each event updates the totals of producer state ({@link Usage}) at once. A large change also
+ * renews the {@link Plan}, which says what to pack, evict and refuse.
  *
  * <p>The background thread does nearly all packing and eviction. But a log that is being loaded or
  * replicated can fill the heap faster than that thread frees it. Then the thread that adds the
@@ -185,8 +186,8 @@ public final class LogEvents implements TrackedLog.Listener {
      * entries are unpacked, it packs others. The caller holds the log's lock, unless the log is
      * still loading.
      *
-     * @return true if the entry may stay unpacked, and false if it should be the first to be packed
-     *     again
+     * @return whether the heap has space to keep one more entry unpacked. If not, this entry is the
+     *     first to be packed again
      */
     @Override
     public boolean willUnpack(TrackedLog log) {
@@ -242,8 +243,8 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Updates the counts and files of a log after Kafka has removed its expired entries. The caller
-     * holds the log's lock.
+     * Updates a log's size, and schedules the cleaning of its files of packed entries, after Kafka
+     * has removed its expired entries. The caller holds the log's lock.
      */
     public void hasExpired(TrackedLog log) {
         log.state().producers().endExpiry();
@@ -292,9 +293,9 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Counts a log's transaction state at once, and renews the plan if that is due. Transactions
-     * cannot be packed, and one request can open hundreds, so the background thread would be too
-     * late.
+     * Measures a log's transaction state at once, and renews the plan if that state has grown much.
+     * Transactions cannot be packed, and one request can open hundreds, so the background thread
+     * would be too late.
      */
     private void countTransactions(TrackedLog log) {
         log.count();

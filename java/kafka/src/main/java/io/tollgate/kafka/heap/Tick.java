@@ -17,9 +17,9 @@ import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.seen.OldProducers;
 
 /**
- * One pass of the background thread, called a <i>tick</i>: it counts the state, renews the {@link
- * Plan}, packs, evicts and reports, in that order. Only the background thread uses this class, and
- * it holds no lock between those actions.
+ * One pass of the background thread, called a <i>tick</i>: it measures producer state, decides what
+ * to do about it (the {@link Plan}), packs, evicts and reports. Only the background thread uses
+ * this class, and it holds no lock between those actions.
  */
 final class Tick {
     /** The longest pause between two ticks, in milliseconds. */
@@ -111,9 +111,9 @@ final class Tick {
     }
 
     /**
-     * Samples each log's end offset, which tells later how long its entries have been idle, and
-     * removes outdated bookkeeping. That takes each log's lock, so it runs only once per {@link
-     * Policy#sampleIntervalMs}.
+     * Advances each log's idle clock, which tells how long its entries have been idle. It also
+     * drops expired charges and other outdated records. That takes each log's lock, so it runs only
+     * once per {@link Policy#sampleIntervalMs}.
      */
     private void sampleIfDue(Plan plan, long nowMs) {
         Policy policy = plan.policy();

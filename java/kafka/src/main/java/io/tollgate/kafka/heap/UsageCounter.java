@@ -54,8 +54,8 @@ final class UsageCounter {
      * Measures the producer state of the logs in which it may have shrunk unnoticed.
      *
      * <p>Kafka reports when a log's state grows, but not when a transaction ends or a log is
-     * emptied. So logs with transactions are measured in each tick. The other logs are too, unless
-     * the broker is below its heap budget.
+     * emptied. So logs with transactions are measured in each tick. Above the heap budget, all logs
+     * are.
      */
     void countLogs(Policy policy) {
         // A new policy may follow mode off, in which nothing was counted.

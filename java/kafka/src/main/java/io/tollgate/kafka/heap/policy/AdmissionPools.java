@@ -8,12 +8,13 @@ import io.tollgate.kafka.heap.policy.Kind.Remedy;
  * The rules for who may still add producer state when the heap is so full that the broker refuses
  * some clients. {@link Ledger} applies these rules.
  *
- * <p>The memory that is left for such new state is the <i>headroom</i> ({@link Limits}). This
- * broker's part of it is divided into four <i>pools</i> of equal size:
+ * <p>Between the first refusals and the last resort, producer state can still grow by the
+ * <i>headroom</i>. This broker's part of the headroom is divided into four <i>pools</i> of equal
+ * size:
  *
  * <ul>
- *   <li>one for light users, and one for light IP addresses. A client is <i>light</i> if it has
- *       recently added little state, compared with the free bytes of its pool. It passes at once.
+ *   <li>one for light users, and one for light IP addresses. A user or an address is <i>light</i>
+ *       if it has recently added little state. Its requests pass at once.
  *   <li>one for transactional producers, which pass at once while it lasts.
  *   <li>the <i>rate-limited pool</i> for all other clients, which is handed out at a fixed rate.
  * </ul>
@@ -58,9 +59,9 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
      */
     private static final long NEW_ADDRESS_BYTES = 8_000;
     /**
-     * How far those first {@link #NEW_ADDRESS_BYTES} of each address may overdraw the pool of
-     * addresses: up to 150 % of its size. A leaking job changes its addresses with each deployment,
-     * and so drains the pool. The overdraft still lets thousands of other applications start.
+     * The factor by which new IP addresses may overdraw the pool of addresses. A leaking job
+     * changes its addresses with each deployment, and so drains that pool. With the overdraft,
+     * thousands of other applications can still start.
      */
     private static final double NEW_ADDRESS_POOL_FACTOR = 1.5;
 
@@ -76,9 +77,9 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
     }
 
     /**
-     * The bytes of recently admitted entries above which the broker has a flood, as a fraction of a
-     * pool. A flood makes {@link Plan} evict idle entries earlier. The value is low enough that
-     * this begins before the flooding client stops being light.
+     * The threshold for a flood of entries, as a fraction of a pool. During a flood, {@link Plan}
+     * evicts idle entries earlier. The value is low enough that this begins while the flooding
+     * client is still light.
      */
     private static final double FLOOD_RATIO = LIGHT_CLIENT_RATIO / 2;
 
@@ -94,9 +95,12 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
      * Returns the milliseconds after which a pool gets back the bytes that it has handed out for
      * this kind of state.
      *
-     * <p>That is normally the time until those bytes can be freed without harm, which is days for a
-     * transactional ID. But while transaction state is smaller than the heap budget, the broker can
-     * evict idle entries to make up for it. Then the shorter time until an entry is idle applies.
+     * <p>That is normally the lifetime of such state: the time until an entry is idle, or until
+     * Kafka ends a transaction or a transactional ID.
+     *
+     * <p>A transactional ID lives for days, so its pool would refill very slowly. While transaction
+     * state is small, the entries' shorter time therefore applies to it too. That is safe, because
+     * the broker can still free memory by evicting idle entries.
      */
     long refillMs(Kind kind) {
         long ownMs = policy.windowMs(kind);
@@ -106,8 +110,8 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
     }
 
     /**
-     * Returns the milliseconds by which an admission of these bytes from the rate-limited pool
-     * delays the next one.
+     * Returns how many milliseconds the rate-limited pool needs to hand out these bytes. The next
+     * client must wait that long.
      *
      * @param kindCount the number of kinds of state that share that pool, in equal parts
      */

@@ -6,9 +6,9 @@ import java.util.function.ToLongFunction;
 /**
  * A number of bytes for each {@link Kind} of state. Immutable.
  *
- * <p><i>Transaction state</i> is what can be neither packed nor evicted: open transactions,
- * verifications and transactional IDs. <i>Incompressible</i> state is what packing makes no
- * smaller: packed entries and transaction state.
+ * <p><i>Transaction state</i> is what can be neither packed nor evicted: open transactions and
+ * transactional IDs. <i>Incompressible</i> state is what cannot be compressed any further: packed
+ * entries and transaction state.
  */
 public final class Amounts {
     public static final Amounts NONE = new Amounts(new long[Kind.ALL.size()]);
@@ -59,7 +59,7 @@ public final class Amounts {
         return largest;
     }
 
-    /** Returns the bytes of open transactions, verifications and transactional IDs. */
+    /** Returns the bytes of open transactions and transactional IDs. */
     long transactionState() {
         long sum = 0;
         for (Kind kind : Kind.ALL) {

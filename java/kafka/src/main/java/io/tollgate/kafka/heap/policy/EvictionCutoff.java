@@ -36,14 +36,14 @@ public record EvictionCutoff(long nonTransactionalUpTo, long transactionalUpTo) 
         /** Idle entries of non-transactional producers, except in compacted topics. */
         IDLE_NON_TRANSACTIONAL,
         /**
-         * All entries that are idle by this broker's own clock, whatever their record timestamps
-         * say. Those of transactional producers are evicted last.
+         * All idle entries, including those of compacted topics and of transactional producers. The
+         * transactional ones are evicted last.
          */
         IDLE_MEASURED,
         /**
-         * All entries that are idle by this broker's clock, and also old replicated entries. A
-         * replica that catches up copies hours of writes within minutes, so only the record
-         * timestamps tell which of those entries are idle.
+         * All idle entries, and also those that only look idle by their record timestamps. That
+         * applies to entries that a lagging replica has just copied, whose real idle time it cannot
+         * know.
          */
         IDLE,
         /**
@@ -88,7 +88,7 @@ public record EvictionCutoff(long nonTransactionalUpTo, long transactionalUpTo) 
         return count <= 0 ? NONE : Math.max(NONE + 1, ranks[(int) count - 1]);
     }
 
-    /** Whether a block or a page of entries may have an entry up to this cutoff. */
+    /** Whether a block or a page may contain an entry that this cutoff evicts. */
     public boolean mayMatch(Summary part) {
         return part.hasNonTransactionalUpTo(nonTransactionalUpTo) || part.hasTransactionalUpTo(transactionalUpTo);
     }

@@ -9,10 +9,8 @@ package io.tollgate.kafka.heap.policy;
  */
 public record Gauge(long percent, Kind kind) {
     /**
-     * Returns the gauge for the usage in a plan. It is the highest of three percentages: towards
-     * evicting idle entries, towards refusing producer state, and towards refusing new client quota
-     * sensors. Memory that the agent can free without harm, such as unpacked entries, does not
-     * count.
+     * Returns the gauge for the producer state on which a {@link Plan} is based. Memory that the
+     * agent can free without harm, such as unpacked entries, does not count.
      */
     public static Gauge of(Plan plan) {
         Limits limits = plan.policy().limits();

@@ -46,10 +46,7 @@ public enum Kind {
     }
 
     public final Remedy remedy;
-    /**
-     * The time for which new state of this kind stays charged to its client, in milliseconds. After
-     * that time, the state is idle or has ended.
-     */
+    /** The time for which new state of this kind stays charged to its client, in milliseconds. */
     final ToLongFunction<Policy> windowMs;
 
     Kind(Remedy remedy, ToLongFunction<Policy> windowMs) {

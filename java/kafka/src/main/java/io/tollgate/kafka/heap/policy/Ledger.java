@@ -30,13 +30,13 @@ import java.util.stream.Stream;
  *       rate that uses up the fourth pool in one window.
  * </ol>
  *
- * <p>The fuller a pool is, the less a client may have added to count as light. Network switches
- * share a buffer by such dynamic thresholds. The heaviest clients stop first, however many they
- * are, and some memory always remains for lighter ones.
+ * <p>The fuller a pool is, the less a client may have added to count as light. So the heaviest
+ * clients stop first, however many they are, and some memory always remains for lighter ones.
+ * Network switches use the same rule for a shared buffer, and call it dynamic thresholds.
  *
- * <p>A pool gets its bytes back only when they could be freed. So no mix of floods gets more memory
- * than the pools have, not even from a client with many addresses. Only admissions use up the
- * pools, and replicated or loaded state does not.
+ * <p>A pool gets its bytes back only when their charge expires. So no mix of floods gets more
+ * memory than the pools have, not even from a client with many addresses. Only admissions use up
+ * the pools, and replicated or loaded state does not.
  *
  * <p>Bounded: {@value #ACCOUNTS} accounts, of which one user's addresses may take half. Further
  * users share one <i>overflow account</i>, and so do the further addresses of each user.
@@ -46,9 +46,9 @@ public final class Ledger {
     public static final int ACCOUNTS = 16_384;
 
     /**
-     * The number that stands for 100 % of a pool. A pool records what it has handed out as a
-     * fraction of its size, not in bytes, because its size can shrink at any time. A count in bytes
-     * could then exceed the pool, and light clients would be refused.
+     * The integer that stands for 100 % of a pool, large enough for exact fractions. Each pool
+     * records its use as a fraction, so that it is not suddenly exhausted when a setting or a full
+     * heap makes it smaller.
      */
     private static final double WHOLE_POOL = 1L << 48;
 
@@ -219,8 +219,8 @@ public final class Ledger {
     }
 
     /**
-     * Returns the bytes that a pool has handed out and not yet got back. That includes kinds of
-     * state that are not rate-limited now, because they may be again soon.
+     * Returns the bytes that a pool has handed out and not yet got back, for all kinds of state
+     * together.
      */
     private static long spent(Account pool, Plan plan, long nowMs) {
         return (long) (pool.recentBytes(Kind.ALL, plan.pools()::refillMs, nowMs)
@@ -293,8 +293,8 @@ public final class Ledger {
     }
 
     /**
-     * Counts a new account, and returns true, if the ledger is not full. Otherwise it counts a use
-     * of an overflow account.
+     * Reserves one of the ledger's accounts. Returns false if none is left, so that the caller must
+     * use an overflow account.
      *
      * @param isAllowed false if the account's user has reached its own limit on addresses
      */

@@ -3,17 +3,18 @@ package io.tollgate.kafka.heap.policy;
 import io.tollgate.kafka.broker.ObjectSizes;
 
 /**
- * The three thresholds on producer state, in bytes. Each triggers a more harmful action than the
- * one before. {@link Plan} explains the policy as a whole.
+ * The three sizes of producer state at which the agent acts, in bytes. Each triggers a more harmful
+ * action than the one before. {@link Plan} explains the policy as a whole.
  *
- * <p>The <i>available heap</i> is the heap without what Kafka needs in any case. The
- * <i>headroom</i> is the gap between the refusal threshold and the last resort. Clients that have
- * added little state may still use it.
+ * <ol>
+ *   <li>Above the <i>budget</i>, entries are packed. If the packed entries alone exceed it, idle
+ *       ones are evicted.
+ *   <li>From the <i>refusal threshold</i>, clients that add much state are refused.
+ *   <li>Above the <i>last resort</i>, active entries are evicted too.
+ * </ol>
  *
- * @param budget the size above which entries are packed. If the packed entries alone exceed it,
- *     idle ones are evicted
- * @param refusalThreshold the size from which new state is rate-limited
- * @param lastResort the size above which active entries are evicted too
+ * <p>The <i>headroom</i> is the gap between the last two. The <i>available heap</i> is the heap
+ * without what Kafka needs in any case.
  */
 public record Limits(long budget, long refusalThreshold, long lastResort) {
     static final Limits NONE = new Limits(0, 0, 0);
@@ -24,13 +25,14 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
     public static final int VERIFICATION_BYTES = ObjectSizes.HERE.verification();
 
     /**
-     * The maximum refusal threshold, as a multiple of the budget. Half of that is for leaked
-     * entries that are not idle yet, and half for the producers that keep writing.
+     * The refusal threshold in a large heap, as a multiple of the budget. That leaves space for a
+     * full budget of busy producers, beside a leak of the same size whose entries cannot be evicted
+     * yet.
      */
     private static final double MAX_REFUSAL_FACTOR = 2;
     /**
-     * The maximum last resort, as a multiple of the budget. The garbage collector and Kafka's
-     * producer snapshots need the rest of the heap.
+     * The threshold of the last resort in a large heap, as a multiple of the budget. The garbage
+     * collector and Kafka's producer snapshots need the rest of the heap.
      */
     private static final double MAX_LAST_RESORT_FACTOR = 2.5;
     /**
@@ -65,8 +67,8 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
     }
 
     /**
-     * Returns the thresholds that apply to new state. They are these thresholds, unless the heap is
-     * nearly full. Then refusals begin at the budget, and the headroom is at its minimum.
+     * Returns the thresholds that decide refusals. In a nearly full heap, refusals begin at the
+     * budget, and the headroom is at its minimum. Otherwise this method returns {@code this}.
      */
     Limits forAdmission(UsageSnapshot usage) {
         return usage.isHeapNearlyFull() ? of(budget, 1, 0) : this;
@@ -79,8 +81,8 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
     private static final double STARTUP_FREE_HEAP_RATIO = 1.0 / 4;
 
     /**
-     * Returns the size of all producer state, in bytes, above which entries are always packed
-     * during startup, even those of busy producers.
+     * Returns the refusal threshold, lowered if necessary so that a quarter of the heap stays free.
+     * During startup, entries stay unpacked only while producer state is below that size.
      *
      * @param reservedBytes the heap that is not available for producer state
      */

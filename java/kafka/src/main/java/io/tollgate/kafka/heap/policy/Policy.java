@@ -62,9 +62,9 @@ public record Policy(
     }
 
     /**
-     * Returns the thresholds for loading logs and for sizing Kafka's producer snapshots. They use a
-     * share of at least 25 %. They describe what the heap can hold, even without the agent, and a
-     * smaller share does not make the heap smaller.
+     * Returns the thresholds for loading logs, and for how many entries Kafka's producer snapshots
+     * may have. They use a share of at least 25 %, so that a small share does not cost entries that
+     * the heap could hold.
      */
     public static Limits limitsForLoads(Settings settings, long heapBytes, long workingBytes) {
         double share = Math.max(settings.decimal(Setting.HEAP_SHARE), MIN_SHARE_FOR_LOADS);
@@ -76,9 +76,9 @@ public record Policy(
     }
 
     /**
-     * Returns this policy with two changes for startup. Eviction begins no earlier than with a
-     * share of 25 %, because dynamic configs have not arrived yet, and they may protect the
-     * entries. And in a small heap, packing begins earlier.
+     * Returns this policy with two changes for startup. For eviction, a share below 25 % counts as
+     * 25 %, because a dynamic config that raises the share may not have arrived yet. And in a small
+     * heap, packing begins earlier.
      */
     public Policy duringStartup(Settings settings, long heapBytes, long workingBytes) {
         Limits forLoads = limitsForLoads(settings, heapBytes, workingBytes);
@@ -95,14 +95,17 @@ public record Policy(
     }
 
     /**
-     * Returns for how many milliseconds a new entry cannot be evicted without harm: the time until
-     * it is idle, but at least a second.
+     * Returns the time after which a new entry is idle and may be evicted, in milliseconds. It is
+     * at least a second.
      */
     public long windowMs() {
         return Math.max(minIdleMs, MIN_WINDOW_MS);
     }
 
-    /** Returns for how many milliseconds new state of this kind cannot be freed without harm. */
+    /**
+     * Returns the time for which new state of this kind stays charged to the client that added it,
+     * in milliseconds.
+     */
     public long windowMs(Kind kind) {
         return kind.windowMs.applyAsLong(this);
     }

@@ -15,9 +15,9 @@ import java.util.Optional;
  * the forecast has no thresholds of its own. It does not predict the last resort, because refusals
  * change the growth rate before that.
  *
- * @param growths the expected growth of each kind of state, in bytes per millisecond. It includes
- *     what a coordinator failover would add
- * @param recentBytes the packed size of the entries that are too young to be idle
+ * @param growths the expected growth of each kind of state, in bytes per millisecond
+ * @param recentBytes the packed size of the entries that were written too recently to be evicted in
+ *     step 1
  */
 public record Projection(Plan plan, Map<Kind, Growth> growths, long recentBytes) {
     private static final long HORIZON_MS = 14 * 86_400_000L;
@@ -72,9 +72,8 @@ public record Projection(Plan plan, Map<Kind, Growth> growths, long recentBytes)
     }
 
     /**
-     * Whether evicting idle entries is enough to keep packed entries near their limit. It is not if
-     * the settings forbid eviction, or if most entries are protected from it, as in compacted
-     * topics.
+     * Whether step 1 succeeds in keeping the size of packed entries constant. It fails if the
+     * settings forbid eviction, or if most entries are protected, as in compacted topics.
      */
     private boolean forgetsEnough() {
         SizeLimit limit = plan.idleLimit();

@@ -8,7 +8,7 @@ import io.tollgate.kafka.broker.Client;
  * @param client the sender's client ID and software, or null after {@link #withoutClient}
  * @param source the number that identifies the sender's IP address
  * @param sensorBytes the bytes of the metrics that Kafka creates for the sender's client quota. It
- *     is 0 unless the broker has too many such metrics, because only then are they charged
+ *     is 0 while the broker has few such metrics
  */
 public record Requester(String user, Client client, long source, boolean isTransactional, int sensorBytes) {
     public Requester(String user, Client client, long source, boolean isTransactional) {

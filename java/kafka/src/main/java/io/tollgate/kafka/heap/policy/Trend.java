@@ -18,13 +18,13 @@ public final class Trend {
 
     private static final int DAY = 24 * HOUR;
     /**
-     * The number of samples that are kept: 60 hours. That is long enough to tell a leak from a job
-     * that runs once for up to twelve hours, because only the leak grows in every 24-hour span.
+     * The number of samples that are kept: 60 hours. After a single job of up to twelve hours, such
+     * a history still has a whole day without growth, which tells the job from a leak.
      */
     private static final int SAMPLES = 60 * HOUR + 1;
     /**
-     * A rise of at most a sixteenth of the amount is noise, because Kafka removes expired state in
-     * batches.
+     * The smallest rise that counts as growth: {@code amount / 16}. Kafka removes expired state in
+     * batches, so even a stable amount goes up and down a little.
      */
     private static final int NOISE_DIVISOR = 16;
 
@@ -62,9 +62,9 @@ public final class Trend {
     }
 
     /**
-     * Returns a cautious forecast of the growth, which ignores short bursts. It has the last day's
-     * rate. It stops at the size that the slowest day's rate would reach within {@code
-     * expirationMs}, because Kafka then expires as much state as clients add.
+     * Returns a cautious forecast, which predicts growth only if the amount has grown on every day
+     * of the history. Its rate is that of the last day. It levels off at the size where Kafka would
+     * expire as much as the slowest of those days has added.
      *
      * @param expirationMs the age at which Kafka removes this state
      */
@@ -85,14 +85,14 @@ public final class Trend {
         return new Growth(rate, rate * expirationMs);
     }
 
-    /** Returns the growth rate of the last day, or that of a more recent leak if it is higher. */
+    /** Returns the higher of two growth rates: the last day's mean, and the current one. */
     double rate() {
         return Math.max(dailyRate(0), recentRate());
     }
 
     /**
-     * Returns the mean growth rate of the day that ended at this age. A history of less than a day
-     * is not scaled up, because it may have only the busy hours.
+     * Returns the mean growth rate of the 24 hours that ended at this age. If the history is
+     * shorter, the missing hours count as hours without growth.
      */
     private double dailyRate(int age) {
         long begin = Math.min(age + DAY, count - 1 - startupSamples);
@@ -101,8 +101,8 @@ public final class Trend {
 
     /**
      * Returns the rate at which the amount is growing right now, or 0 if it is not growing
-     * steadily. It takes the lower rate of two consecutive time spans that end now. So a single
-     * burst gives 0, and so does a leak that is over.
+     * steadily. It splits the recent rise into an earlier and a later half, and takes the slower
+     * one. So a single burst gives 0, and so does a leak that is over.
      */
     private double recentRate() {
         long lowest = at(0);

@@ -12,7 +12,7 @@ package io.tollgate.kafka.heap.policy;
  * @param recentUnpacks how many lookups had to unpack an entry within {@link
  *     Plan#WORKING_SET_WINDOW_MS}
  * @param admittedEntryBytes the packed size of the non-transactional entries that this broker has
- *     admitted within the idle time
+ *     admitted within {@code producer.id.quota.min.idle.ms}
  * @param maxReplicas the largest replica count of the partitions that this broker leads; at least 1
  * @param isHeapNearlyFull whether the garbage collector reports a heap that stays nearly full
  * @param hasHeavyTransactionalProducer whether a transactional producer that has recently added

@@ -28,8 +28,8 @@ public final class DiskSpace {
     /** The minimum disk headroom in bytes, for Kafka's indexes and checkpoints. */
     private static final long MIN_HEADROOM_BYTES = 1 << 20;
     /**
-     * The limit on a file that {@link #borrow} allows without a claim: {@code free space / 64}.
-     * Even 32 threads together then leave half of the space free.
+     * The size up to which {@link #borrow} always grants a file: {@code free space / 64}. That is
+     * small enough for many threads to do so at once.
      */
     private static final int LOAN_DIVISOR = 64;
 
@@ -57,10 +57,9 @@ public final class DiskSpace {
     }
 
     /**
-     * Claims disk space for the snapshot of an open log, including the agent's file beside it.
-     *
-     * <p>This claim is easier to get than others if it is no larger than the snapshot that Kafka
-     * would have written anyway. It then need not leave space for one more snapshot of each log.
+     * Claims disk space for the files of a snapshot that an open log takes when it rolls a segment.
+     * If they are no larger than Kafka's own snapshot would have been, they may use most of Kafka's
+     * headroom.
      *
      * @param stockBytes the size of the snapshot that Kafka would write without the agent
      */
@@ -93,9 +92,8 @@ public final class DiskSpace {
     }
 
     /**
-     * Whether the disk may be too full for all logs to write their files at the same time. Those
-     * files are never larger than the heap, so that is the free space that they need beyond Kafka's
-     * headroom.
+     * Whether the disk is so full that logs should write their files one at a time. That is so if
+     * the free space beyond Kafka's headroom is less than the heap's size.
      */
     boolean isShort(Path directory) {
         return jvm.freeBytes(directory) - headroom() < jvm.heapBytes();
@@ -106,8 +104,8 @@ public final class DiskSpace {
      * recovery fit on the disk. They leave {@link #MIN_HEADROOM_BYTES} free, because the broker
      * stops if it cannot write a checkpoint.
      *
-     * <p>There is one exception. If the log has no packed entries, and Kafka's ordinary snapshots
-     * just fit on the disk, they are written as on a stock broker, so that no entry is lost.
+     * <p>A log without packed entries may use that margin too, if all its entries then fit. A stock
+     * broker would write the same snapshots.
      */
     long maxEntriesInLoad(TrackedLog log) {
         long ofOthers = logs.loading().stream()

@@ -82,8 +82,8 @@ public final class Disks {
     }
 
     /**
-     * Notes that the disks have held packed entries. Returns false if this Kafka version cannot use
-     * them.
+     * Notes that the disks have held packed entries. Returns false if this Kafka version does not
+     * support packing.
      */
     public boolean foundPacked() {
         if (!hasPacked() && canPack.getAsBoolean()) {
@@ -94,8 +94,9 @@ public final class Disks {
 
     /**
      * Prepares for Kafka's load of the log in this directory. It checks for the flag file, which
-     * may be the only sign that a crashed broker had a flood. It also renames packed files that
-     * Kafka would delete when it completes an interrupted segment swap.
+     * may be the only sign that a crashed broker had a flood. If a crash has interrupted a segment
+     * swap, it also protects the packed files from Kafka's cleanup: see {@link
+     * PackedFolder#keepThroughSwap}.
      */
     public void willLoad(Path directory) {
         if (!hasPacked() && Files.exists(directory.resolveSibling(FLAG_FILE))) {

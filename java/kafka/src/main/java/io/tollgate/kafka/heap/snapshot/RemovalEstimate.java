@@ -14,9 +14,8 @@ import java.util.Map;
  * Estimates what removing the agent would cost. After a clean shutdown, a broker without the agent
  * loads only the entries that fit into Kafka's own snapshots, and loses the others.
  *
- * <p>The estimate is the shortest time for which one of those lost entries has been idle. The
- * longer that time, the less likely a retry that writes a duplicate. The estimate errs low. JMX
- * shows it as {@code RemovalIdleSeconds}.
+ * <p>The estimate is a time: all those lost entries have been idle for at least that long. A long
+ * time means that a duplicate is unlikely. JMX shows it as {@code RemovalIdleSeconds}.
  */
 public final class RemovalEstimate {
     public static final long FORGETS_NOBODY = -1;
@@ -27,10 +26,7 @@ public final class RemovalEstimate {
      */
     private static final int ENTRIES_PER_PAUSE_MS = 10;
 
-    /**
-     * The estimate for one log, and the time when it must be renewed. Until then, its idle time is
-     * used unchanged, which errs low.
-     */
+    /** The estimate for one log, and the time when it must be renewed. */
     private record Estimate(long idleMs, long dueMs) {}
 
     private final Planner planner;
@@ -44,8 +40,8 @@ public final class RemovalEstimate {
     private Map<TrackedLog, Estimate> estimates = Map.of();
 
     /**
-     * The lowest estimate of all logs in milliseconds, or {@link #FORGETS_NOBODY}. It is 0 while no
-     * estimate is available.
+     * The lowest estimate of all logs in milliseconds. It is {@link #FORGETS_NOBODY} if no entry
+     * would be lost, and 0 while no estimate is available.
      */
     private volatile long idleMs;
 
@@ -56,7 +52,10 @@ public final class RemovalEstimate {
         this.snapshots = snapshots;
     }
 
-    /** Renews the estimates that are due. Call it after the logs' idle clocks have advanced. */
+    /**
+     * Renews the estimates that are due. Call it after the idle times of the logs' entries were
+     * updated.
+     */
     public void update(long nowMs) {
         Map<TrackedLog, Estimate> next = new HashMap<>();
         long minMs = Long.MAX_VALUE;

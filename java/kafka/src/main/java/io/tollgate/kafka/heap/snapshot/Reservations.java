@@ -14,10 +14,11 @@ import java.util.Map;
  * memory.
  *
  * <p>Either Kafka's own code reads a snapshot, into a list of unpacked entries, or the agent reads
- * it through a <i>sort buffer</i>, and packs it.
+ * and packs it. Packing needs the entries ordered by producer ID, so the agent uses a <i>sort
+ * buffer</i>.
  *
  * <p>Threads that replay a log ignore these reservations, so loads can briefly take twice the
- * budget. Bounded: one item for each thread that reads. This class takes no log's lock.
+ * budget. Bounded: one reservation for each thread that reads. This class takes no log's lock.
  */
 final class Reservations {
     /** The minimum size of a sort buffer: {@code budget / 16 / number of buffers in use}. */
@@ -75,9 +76,11 @@ final class Reservations {
     }
 
     /**
-     * Returns the total of all reservations, in bytes. Kafka's reservation shrinks as its entries
-     * arrive in the {@link Usage}. Call this before reading the usage, so that an entry that is
-     * added in between counts twice rather than not at all.
+     * Returns the total of all reservations, in bytes. It leaves out the entries that a log has
+     * already got, which the {@link Usage} shows.
+     *
+     * <p>Call this method before reading the usage. An entry that is added in between then counts
+     * twice, which is safer than not at all.
      */
     private long reservedBytes() {
         long entries = readByKafka.entrySet().stream()

@@ -36,8 +36,8 @@ import java.util.List;
  */
 public final class SnapshotLoads {
     /**
-     * The maximum number of entries in one part, unless they come already packed. Each entry may
-     * make the log recompress its neighbours, so a larger part could take too much memory at once.
+     * The maximum number of Kafka's entries that are packed in one part. A larger part would need
+     * too much temporary memory.
      */
     private static final int ENTRIES_IN_PART = 4_096;
 
@@ -86,7 +86,7 @@ public final class SnapshotLoads {
     /**
      * Begins the search for a log's latest usable snapshot.
      *
-     * @param nowMs the time by which entries count as expired, and are left out
+     * @param nowMs the current time. Entries that have expired are not loaded
      */
     public Search begin(TrackedLog log, long nowMs) {
         return new Search(log, nowMs);
@@ -106,8 +106,8 @@ public final class SnapshotLoads {
         }
 
         /**
-         * Loads a snapshot into the log's empty map, as packed entries. After an exception, the map
-         * is empty again.
+         * Loads a snapshot as packed entries, unless Kafka's own code can load it. After an
+         * exception, the log has no entries.
          *
          * @return the entries with an open transaction, which Kafka must add itself. Null if
          *     Kafka's own code is to read the snapshot
@@ -213,9 +213,8 @@ public final class SnapshotLoads {
         private final List<PackedEntry> part = new ArrayList<>();
         private final List<Block> blocks = new ArrayList<>();
         /**
-         * The producer IDs whose entries are removed from the log with the next part. An earlier
-         * file of this snapshot had an entry for each, but a later file says that it is deleted or
-         * expired.
+         * The IDs of the producers to remove with the next part. A snapshot can consist of several
+         * files, and a later one can delete an entry that an earlier one has added.
          */
         private final List<Long> hidden = new ArrayList<>();
 

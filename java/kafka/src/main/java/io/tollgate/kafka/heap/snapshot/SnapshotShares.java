@@ -22,16 +22,16 @@ import java.util.stream.Collectors;
  * log's latest one. All accounts together must stay within a <i>capacity</i>, which follows from
  * the heap's size.
  *
- * <p>After a crash, the accounts are rebuilt as the logs load. The first logs cannot know of the
- * later ones, so the total may exceed the capacity by about the heap budget.
+ * <p>After a crash, the accounts are empty until their logs have loaded. So the first logs may get
+ * too much, and the total may exceed the capacity by about half.
  *
  * <p>Bounded: one account for each log. The limits stay when the budget is switched off, because
  * Kafka writes its last snapshots after that.
  */
 public final class SnapshotShares {
     /**
-     * The minimum gain for rewriting a split snapshot at shutdown: the new one must have more than
-     * twice as many entries in Kafka's file.
+     * The factor by which a log's grant must have grown before a shutdown writes its split snapshot
+     * again, with more entries in Kafka's file.
      */
     static final int ENLARGE_FACTOR = 2;
 
@@ -41,17 +41,17 @@ public final class SnapshotShares {
      */
     private static final int FREE_DIVISOR = 4;
     /**
-     * The limit on a larger grant during startup: {@code unused heap budget / 64}, in entries. That
-     * is little, because nobody knows yet how many logs will follow.
+     * The limit on a grant during startup: {@code unused heap budget / 64}, in entries, but at
+     * least the log's previous grant. That is little, because nobody knows yet how many logs will
+     * follow.
      */
     private static final int FREE_DIVISOR_AT_LOAD = 64;
 
     /** The most packed entries that DescribeProducers lists for one partition. */
     private static final int MAX_LISTED = 10_000;
     /**
-     * The limit on the packed entries that DescribeProducers lists for a partition: a quarter of
-     * {@link #maxEntriesPerLog}. So a response for all partitions stays well within the heap
-     * budget.
+     * A second limit on the packed entries that DescribeProducers lists for a partition: a quarter
+     * of the maximum grant. It keeps a response for many partitions small enough for the heap.
      */
     private static final int LISTED_DIVISOR = 4;
 
@@ -88,14 +88,14 @@ public final class SnapshotShares {
     @GuardedBy("this")
     private volatile Limits limits;
     /**
-     * The maximum grant for a split snapshot. It is the highest number at which the entries of all
-     * logs, each capped at that number, fit into the heap budget unpacked.
+     * The maximum grant for a split snapshot. It is a fair share of the entries that fit into the
+     * heap budget: small logs get all that they need, and the large ones divide the rest.
      */
     private volatile long maxEntriesPerLog = Long.MAX_VALUE;
 
     /**
-     * Sets the capacity to the number of unpacked entries that fit below the limit at which the
-     * agent refuses. That number is cautious enough to leave memory for reading the files.
+     * Sets the capacity to the number of unpacked entries that fit below {@link
+     * Limits#refusalThreshold}, which is normally half of the heap.
      */
     public synchronized void configure(Limits limits) {
         this.limits = limits;
@@ -165,8 +165,9 @@ public final class SnapshotShares {
     }
 
     /**
-     * Returns the smallest grant that each log would get if the broker shut down now, whatever the
-     * order in which its logs close. It leaves out the logs whose snapshots would not be split.
+     * Returns, for each log, a lower bound on its grant if the broker shut down now. The exact
+     * grant depends on the order in which the logs close. It leaves out the logs whose snapshots
+     * would not be split.
      *
      * @param maySplitUnpacked whether a log without packed entries may get a split snapshot
      */

@@ -40,13 +40,12 @@ public final class Snapshots {
     private final Object fullDiskLock = new Object();
 
     /**
-     * The result of {@link #fitsUnpacked} when the last broker began to shut down, or null while a
-     * broker runs. The logs then close one by one, so the usage no longer shows their total.
+     * Whether all producer state fitted into the heap budget unpacked when shutdown began, or null
+     * before that. During shutdown the logs close one by one, so their total can no longer be
+     * measured.
      */
     private volatile Boolean fittedAtStop;
-    /**
-     * Whether the disks were flagged as having packed entries. Only the background thread uses it.
-     */
+    /** Whether {@link Disks#setPackedFlag} was called. Only the background thread uses it. */
     private boolean isFlagged;
 
     public Snapshots(
@@ -72,8 +71,7 @@ public final class Snapshots {
     }
 
     /**
-     * Notes that the last broker begins to shut down, and remembers whether its state fitted into
-     * the budget.
+     * Notes that shutdown begins, and remembers whether producer state fits into the heap budget.
      */
     public void stop() {
         fittedAtStop = fitsUnpacked();
@@ -206,8 +204,8 @@ public final class Snapshots {
 
     /**
      * Returns how many entries the snapshot of a loading log may have. A recovery writes a new
-     * snapshot for each segment, and Kafka deletes segments if those do not fit on the disk. So on
-     * a broker that has packed, the free disk space limits the grant too.
+     * snapshot for each segment, and Kafka deletes segments if those do not fit on the disk. So if
+     * the broker has packed entries, the grant is also limited by the free disk space.
      */
     private long grantInLoad(TrackedLog log) {
         long granted = grant(log.state(), Phase.LOADING);

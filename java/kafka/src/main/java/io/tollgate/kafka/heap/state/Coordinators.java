@@ -66,8 +66,9 @@ public final class Coordinators {
     }
 
     /**
-     * Notes that an admitted request may add this many partitions to transactions. Kafka has not
-     * validated the request yet, so they only bring the next measurement forward.
+     * Notes that an admitted request may add this many partitions to transactions. They are not
+     * added to the usage, because Kafka may still reject the request. But they can shorten the
+     * pause.
      */
     public void expectPartitions(Plan plan, int count) {
         announce(plan, (long) count * ObjectSizes.HERE.partition());
@@ -133,16 +134,15 @@ public final class Coordinators {
     }
 
     /**
-     * Returns the factor by which this coordinator's state would grow if other brokers failed. It
-     * is the number of partitions of {@code __transaction_state} that a broker may then lead,
-     * divided by the number that this one leads now.
+     * Returns the factor by which the coordinator's state could grow if a broker or a rack failed:
+     * {@code most partitions that any broker could then lead / led}. Transactional IDs spread
+     * evenly over the partitions of {@code __transaction_state}.
      *
-     * <p>A follower keeps no IDs, but loads them all when it becomes the leader. A failed broker or
-     * rack holds only one replica of each partition, so a broker may lead those where it is the
-     * first or second replica. IDs spread evenly over the partitions.
+     * <p>A failure takes away one replica of a partition, so a broker could lead each partition of
+     * which it is the first or second replica.
      *
-     * <p>All coordinators use the count of the broker with the most such partitions, even if that
-     * is another one. Otherwise they would let their partitions grow too large for that broker.
+     * <p>The numerator is the maximum over all brokers, because any of them may have to load this
+     * coordinator's partitions.
      *
      * @param led the number of those partitions that this broker leads now
      */
@@ -157,7 +157,7 @@ public final class Coordinators {
     }
 
     /**
-     * Returns the largest number of partitions that have one broker as their first or second
+     * Returns the largest number of partitions for which the same broker is the first or second
      * replica.
      */
     private static int maxOnOneBroker(List<List<Integer>> assignments) {

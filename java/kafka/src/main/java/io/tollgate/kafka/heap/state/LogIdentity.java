@@ -13,9 +13,10 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * The topic ID and the latest leader epoch of a log, saved beside some of its offsets. After a
- * restart, they tell whether those offsets still hold the same records. That works even if the
- * broker has run without the agent in between.
+ * The topic ID and the latest leader epoch of a log. The agent saves them in an {@link IdleFile},
+ * together with offsets of that log. After a restart, they tell whether those offsets still hold
+ * the same records, or were truncated and written again. That works even if the broker has run
+ * without the agent in between.
  *
  * <p>This is Kafka's own rule for replicas that diverge: records that replace truncated ones have a
  * higher leader epoch. Both values come from Kafka's files, because the agent needs them before
@@ -37,9 +38,9 @@ public record LogIdentity(int topicChecksum, int leaderEpoch) {
     }
 
     /**
-     * Returns the first offset of the log in this directory that may have been written after this
-     * identity was taken. That is 0 if the topic was created again, or if the log has only later
-     * epochs.
+     * Returns the offset from which the log in this directory may no longer be the one that this
+     * identity describes. That is where the first later leader epoch begins. It is 0 if the topic
+     * was created again, or if no record of this identity's epochs is left.
      */
     public long firstLaterOffset(Path directory) throws IOException {
         NavigableMap<Integer, Long> epochs = readEpochs(directory);

@@ -23,10 +23,10 @@ import java.util.stream.Stream;
  * @param isCompacted whether the topic is compacted. The log cleaner keeps a producer's last batch
  *     only while that producer has an entry
  * @param expiredUpToMs the timestamp up to which Kafka considers entries expired
- * @param idle the log's end offset from long enough ago that all entries below it are idle. Null if
- *     the log has not been observed for that long
- * @param history the bounds of further idle entries, which a lagging replica has copied only
- *     recently although their records are old. Null if the replica has never lagged
+ * @param idle an earlier end offset of the log. All entries below it are idle. Null if the log has
+ *     not been observed for that long
+ * @param history further entries that count as idle, because a lagging replica has copied them with
+ *     old timestamps. Null if the replica has never lagged
  */
 public record LogView(
         String topic,
@@ -46,8 +46,8 @@ public record LogView(
 
     /**
      * Returns the test for the entries that may be evicted within this scope. The log's newest
-     * entry always stays until it expires, because Kafka treats a log without any entry
-     * differently: see {@link ProducerMap#isEmpty}.
+     * entry always stays until it expires, because Kafka does not rebuild its transactions after
+     * truncating a log without entries ({@link ProducerMap#isEmpty}).
      */
     public Predicate<PackedEntry> evictable(Scope scope) {
         PackedEntry newest = packed.newest();

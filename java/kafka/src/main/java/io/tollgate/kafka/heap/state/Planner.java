@@ -15,9 +15,9 @@ import java.util.function.UnaryOperator;
  * Keeps the current {@link Plan}, which says what to pack, evict and refuse. There is one plan for
  * logs that are loading, and one for open logs ({@link Phase}).
  *
- * <p>The background thread renews the plans in each pass. Between two passes, so does the first
- * thread that finds the usage changed by more than {@link Plan#replanBytes}. That thread also wakes
- * the background thread if there is work.
+ * <p>The background thread renews the plans in each pass. Between two passes, any thread renews
+ * them when it finds that producer state has changed by more than {@link Plan#replanBytes}. That
+ * thread also wakes the background thread if there is work.
  *
  * <p>This class takes no other lock while it holds its own.
  */
@@ -68,8 +68,8 @@ public final class Planner {
     }
 
     /**
-     * Applies the settings of a broker for which the agent does not bound the heap. The plans then
-     * do nothing, except while a log loads packed entries from an earlier run.
+     * Applies the settings of a broker on which the agent is switched off. Nothing is then packed,
+     * evicted or refused, except to fit the entries of an earlier run into the heap at startup.
      */
     public synchronized void standBy(Settings next) {
         use(

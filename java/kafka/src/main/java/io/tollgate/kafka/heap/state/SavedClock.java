@@ -14,8 +14,8 @@ import java.util.function.Supplier;
  *
  * <p>A log has the file from its first eviction until Kafka would have expired all evicted entries.
  * After a crash, Kafka's replay brings evicted entries back, and the file shows that they are idle.
- * Logs that have never evicted have no file, so all their entries count as active, and are evicted
- * last.
+ * Logs that have never evicted have no file, so after a restart all their entries count as active,
+ * and are evicted last.
  *
  * <p>Only the file thread ({@code tollgate-files}) and {@link #close} take this object's monitor,
  * so no append waits for the file.
@@ -53,8 +53,8 @@ public final class SavedClock {
     }
 
     /**
-     * Returns the saved samples, capped so that they cover no record that was written after the
-     * save.
+     * Returns the saved samples. If the log was truncated after the save, their offsets are
+     * lowered, so that new records do not look idle.
      */
     List<OffsetSample> load() throws IOException {
         if (!Files.exists(file())) {
@@ -90,8 +90,8 @@ public final class SavedClock {
     }
 
     /**
-     * Marks the clock as unchanged. Call it before a save or a deletion, so that a failed attempt
-     * is repeated only after the next change.
+     * Resets {@link #isDue} until the clock changes again. Call it before writing or deleting the
+     * file, so that a failure is not retried at once.
      */
     public void clearDue() {
         isDirty = false;

@@ -25,8 +25,8 @@ public record Size(
     /**
      * Returns the size of a log's state.
      *
-     * @param reverified the number of verifications that a second request has used. The agent keeps
-     *     a record for each of those, so they count twice
+     * @param reverified the size of the agent's own map in {@link Verifications}. Each item there
+     *     is counted as one more verification
      */
     static Size of(ProducerState state, int reverified) {
         int open = state.openTransactions();

@@ -23,16 +23,15 @@ public final class Usage {
     private static final int INITIAL_BYTES_PER_ENTRY = 16;
     /**
      * The number of newly packed entries over which their mean size is measured. It is small,
-     * because clients choose IDs and timestamps, so older entries say little about new ones.
+     * because that size depends on the clients' behaviour, which can change at any time.
      */
     private static final int ENTRIES_FOR_MEAN = 256;
 
     /**
-     * The part of the usage that the background thread updates, once in each tick. The components
-     * without a description are copied into each {@link UsageSnapshot}.
+     * The inputs of a {@link UsageSnapshot} that the background thread updates once in each tick.
+     * That class describes those that have the same name there.
      *
-     * @param oldUnpacks the total of lookups that had unpacked an entry at the beginning of {@code
-     *     Plan.WORKING_SET_WINDOW_MS}. The current total minus this number gives the recent ones
+     * @param oldUnpacks the number of unpacking lookups that are too old to count as recent
      * @param failoverFactor the factor by which the coordinator's state would grow in a failover
      */
     public record TickReadings(

@@ -40,10 +40,10 @@ public final class Verifications {
     }
 
     /**
-     * Removes the verifications that were created before a given moment, unless a request that may
-     * still be running has reused them. The caller holds the log's lock.
+     * Removes the verifications that were created before the wall clock time of {@code sample},
+     * unless a request that may still be running has reused them. The caller holds the log's lock.
      *
-     * @param sample that moment; if it is null, nothing is removed
+     * @param sample null if there is no such time yet. Nothing is removed then
      */
     public void removeIdleSince(OffsetSample sample) {
         if (sample != null) {

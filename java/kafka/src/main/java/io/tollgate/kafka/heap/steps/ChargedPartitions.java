@@ -14,9 +14,9 @@ import io.tollgate.kafka.jvm.GuardedBy;
  * it commits.
  *
  * <p>Bounded: an open-addressing table of hashes, with 1,024 to a million slots depending on the
- * budget. It is emptied when it is full, and when its charges have expired. Every producer is then
- * charged once more. A hostile client cannot fill it often, because it is charged for each slot,
- * and so is soon refused.
+ * budget. The table is emptied when it is full, and after each {@code transaction.max.timeout.ms}.
+ * Every producer is then charged once more. A hostile client cannot fill the table often, because
+ * each slot costs a charge.
  */
 final class ChargedPartitions {
     private static final int BUDGET_BYTES_PER_SLOT = 256;

@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The bytes that one eviction tier frees in one log.
+ * The decision to shrink one log's packed entries to a certain size, under one eviction tier.
  *
  * <p>A <i>tier</i> ({@link EvictionTier}) is a rule: above a limit on all packed entries, evict
  * those within a <i>scope</i>, such as all idle ones. Tiers are ordered from the least to the most
@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
  *
  * @param scope the entries that may be evicted. {@link #decide} may make it narrower than the
  *     tier's
- * @param log the log's index in the list of views
+ * @param log the log's index in the list that {@link #decide} was given
  * @param viewedBytes the packed bytes in the log's view
  * @param keptBytes the packed bytes that the log keeps after this tier and the tiers before it
  */
@@ -33,13 +33,12 @@ record Eviction(EvictionTier tier, Scope scope, int log, long viewedBytes, long 
      * next tier only the rest. There are two kinds of tier:
      *
      * <ul>
-     *   <li>One that spares small topics lowers the fullest topics to a common size. That size
-     *       depends only on what each topic holds, not on what is idle. So a quiet topic is safe
-     *       from it.
+     *   <li>One that spares small topics lowers the fullest topics to a common size. A topic below
+     *       that size loses nothing, even if all its entries are idle.
      *   <li>The other kind evicts from every topic. But in a topic of at most {@code
-     *       smallTopicBytes}, it takes only entries that are idle by the broker's own clock. It
-     *       does not trust old record timestamps there, because the active producers of a mirrored
-     *       topic have them too.
+     *       smallTopicBytes}, it takes only entries that this broker has seen to be idle. It does
+     *       not trust old record timestamps there, because the active producers of a mirrored topic
+     *       have them too.
      * </ul>
      */
     static List<Eviction> decide(List<LogView> views, List<EvictionTier> tiers, long smallTopicBytes) {

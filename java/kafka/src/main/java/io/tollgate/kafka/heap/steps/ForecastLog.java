@@ -26,7 +26,7 @@ final class ForecastLog {
     /**
      * The progress of the warnings about one step.
      *
-     * @param warnings how many of the three warning times the forecast has passed
+     * @param warnings how many of the three warnings are used up
      * @param seenMs the time of the latest forecast of that step
      */
     private record Logged(long warnings, long seenMs) {}

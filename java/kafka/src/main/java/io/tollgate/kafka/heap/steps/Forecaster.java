@@ -25,7 +25,7 @@ import java.util.Optional;
  * its limit, only growth that comes day after day counts. Near the limit, any growth counts.
  */
 public final class Forecaster {
-    /** The percentage of its limit from which producer state counts as near that limit. */
+    /** The value of {@code HeapLimitPercent} from which producer state counts as near its limit. */
     private static final int NEAR_PERCENT = 67;
     /**
      * The time after startup whose growth does not count for daily growth rates, in milliseconds.

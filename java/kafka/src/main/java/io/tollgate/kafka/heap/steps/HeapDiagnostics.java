@@ -32,40 +32,39 @@ import java.util.Optional;
  * the fix is. This class takes no log's lock.
  *
  * <p>It <i>blames</i> (names) a user only if this broker's own clients have recently added enough
- * state. That total must pass three minimums, which the constants below define. Otherwise the cause
- * lies with other leaders, or in the past.
+ * state. Otherwise the cause lies with other leaders, or in the past.
  *
- * <p>The <i>gauge</i> ({@link Gauge}) is the percentage that producer state has reached of the
- * limit at which the agent evicts or refuses.
+ * <p>The <i>gauge</i> ({@link Gauge}) says how close the broker is to evicting or refusing, in per
+ * cent, and which kind of state is the main cause.
  */
 public final class HeapDiagnostics {
     /**
-     * The first minimum for blaming a user: {@code heap budget / 30,000} bytes. It keeps a few new
-     * producers on an idle broker from being blamed.
+     * A minimum for blaming a user: this broker's clients must have added {@code heap budget /
+     * 30,000} bytes recently. So a few new producers on a quiet broker are not blamed.
      */
     private static final int BLAME_BUDGET_DIVISOR = 30_000;
     /**
-     * The second minimum for blaming a user: {@code the broker's recent growth / 30} bytes. If its
-     * own clients added less, nearly all growth is replicated from other leaders.
+     * A minimum for blaming a user: this broker's clients must have caused a thirtieth of its
+     * recent growth. Otherwise nearly all growth is replicated from other leaders.
      */
     private static final int BLAME_GROWTH_DIVISOR = 30;
 
     /**
-     * The third minimum for blaming a user: {@code the size of the accumulated state / 3,000}
-     * bytes. It keeps a new deployment from being blamed for a leak that has paused. A leak that is
-     * still running passes it, even after a week with three replicas.
+     * A minimum for blaming a user: this broker's clients must have added {@code current size of
+     * the state / 3,000} bytes recently. A running leak always does. But if a leak has paused, the
+     * next client that starts must not be blamed for it.
      */
     private static final int BLAME_STATE_DIVISOR = 3_000;
 
     /**
-     * The time span of a forecast's recent growth, in milliseconds. The forecast's rate times this
-     * span gives the bytes for {@link #BLAME_GROWTH_DIVISOR}.
+     * The time span that counts as recent when a warning about predicted growth names a user, in
+     * milliseconds.
      */
     private static final long GROWTH_MS = 15 * 60_000;
 
     /**
-     * The lowest gauge that is trusted to name the kind of state that fills the heap. Below it, the
-     * largest kind is named instead.
+     * The gauge's percentage from which its kind of state is reported as the cause. Below it, the
+     * largest kind is reported instead.
      */
     private static final int SIGNIFICANT_PERCENT = 25;
 
@@ -138,8 +137,9 @@ public final class HeapDiagnostics {
     }
 
     /**
-     * Returns how much of this kind of state each topic holds. Transactions are measured in bytes.
-     * Entries are counted instead, because those of a leak are packed, and would look too small.
+     * Returns how much of this kind of state each topic holds: bytes for transactions, and the
+     * number of entries otherwise. In bytes, a leak's packed entries would look smaller than a
+     * healthy topic's unpacked ones.
      */
     private Map<String, Long> amountByTopic(Kind kind) {
         Map<String, Long> amounts = new HashMap<>();
@@ -211,8 +211,8 @@ public final class HeapDiagnostics {
     }
 
     /**
-     * Returns a sentence that names the user who causes the growth in a forecast. Entries that were
-     * loaded at startup are not part of that growth.
+     * Returns a sentence that names the user who causes a predicted growth of producer state.
+     * Entries that were loaded at startup are not part of that growth.
      */
     String origin(Forecast forecast, Policy policy) {
         return culprits(forecast.kind(), (long) (forecast.bytesPerMs() * GROWTH_MS), policy);

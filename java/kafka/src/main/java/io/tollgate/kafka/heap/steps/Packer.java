@@ -36,8 +36,8 @@ public final class Packer {
     }
 
     /**
-     * Packs entries on the background thread. It lowers the logs with the most unpacked entries to
-     * one common number. The caller holds no log's lock.
+     * Packs entries on the background thread. It takes them from the logs with the most unpacked
+     * entries, until those all have the same number. The caller holds no log's lock.
      */
     public void tick(Plan plan) {
         if (usage.current(Kind.UNPACKED) <= plan.unpackedLimit().bytes()) {
@@ -70,8 +70,8 @@ public final class Packer {
 
     /**
      * Packs up to {@link TrackedLog#SLICE} entries of the caller's log, if the unpacked entries are
-     * far above their limit. While the log is loading, it packs nothing until the log has that
-     * many, because packing in bulk is much faster.
+     * far above their limit. A log that is loading packs only whole slices of that size, which is
+     * much faster than packing single entries.
      *
      * @return the bytes by which the packed entries have grown
      */

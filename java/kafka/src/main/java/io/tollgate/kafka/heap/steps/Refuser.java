@@ -86,8 +86,8 @@ public final class Refuser {
     }
 
     /**
-     * Whether the broker has too many open transactions, so that every producer must ask before
-     * each opening. Otherwise only new producers are charged for their transactions.
+     * Whether the broker has too many open transactions, so that each opening must be admitted and
+     * charged, even for a known producer.
      */
     public boolean limitsOpenings() {
         return planner.latest().rateLimitedKinds().contains(Kind.TRANSACTIONS);
@@ -135,8 +135,8 @@ public final class Refuser {
 
     /**
      * Charges a recently admitted producer for the {@code VerificationStateEntry} of a
-     * transactional write. It charges nothing if the producer has an entry in this log, because
-     * that entry's charge has covered the partition.
+     * transactional write. It charges nothing if the producer already has an entry in this log, so
+     * that a producer is charged once for each partition, not for each transaction.
      */
     public void chargeVerification(TrackedLog log, long producerId) {
         Owner owner = owners.get(producerId);
@@ -147,7 +147,7 @@ public final class Refuser {
 
     /**
      * Returns the bytes to charge for new entries. Each entry of a transactional producer also
-     * counts as an open transaction, because nobody knows yet whether that will end.
+     * counts as an open transaction, because the producer may leave its transaction open.
      */
     private Amounts ofEntries(Requester requester, long entries) {
         long openings = requester.isTransactional() && !limitsOpenings() ? entries : 0;

@@ -112,10 +112,10 @@ public final class StepMessages {
     /**
      * Returns a sentence that names the user who has recently added the most state.
      *
-     * <p>A user is named only if this broker's clients caused a good part of the growth. Otherwise
-     * a follower would blame whoever started a producer lately. If no user stands out, the sentence
-     * names the top client application instead. One leaking application may run under many users,
-     * such as one for each pod.
+     * <p>It names nobody if this broker's own clients have added little, because the state then
+     * comes from other leaders. If no user stands out, the sentence names the top client
+     * application instead. One leaking application may run under many users, such as one for each
+     * pod.
      *
      * @param users the bytes that each user has added, the largest first
      * @param minBytes the bytes that all users together must have added before one is named

@@ -60,7 +60,10 @@ public final class StepReporter {
     /** A step that has begun and not ended yet. */
     private static final class ActiveStep {
         private final Step step;
-        /** The mode that only announces this step, or null if the step is taken. */
+        /**
+         * The mode in force when the step began, if that mode only announces the step. Null if the
+         * step is taken.
+         */
         private final Mode heldBackBy;
 
         private final long usedBytes;
@@ -83,9 +86,8 @@ public final class StepReporter {
         }
 
         /**
-         * Whether this step is still reported under a new policy. A change of the mode normally
-         * ends a step at once. But an eviction that has happened is still reported, because its
-         * risk of duplicates remains.
+         * Whether this step stays active under new settings. A change of the mode normally ends a
+         * step at once. But a taken eviction stays active, because its risk of duplicates remains.
          */
         boolean outlasts(Policy policy) {
             if (heldBackBy != null) {
@@ -121,7 +123,8 @@ public final class StepReporter {
     /**
      * Notes that a step was needed just now, and logs its beginning if it is new.
      *
-     * @param usedBytes the size of producer state before the step, or that of the sensors
+     * @param usedBytes the size of producer state before the step. For the removal of sensors,
+     *     their size
      * @param count the number of entries, sensors or requests that the step affected
      */
     synchronized void needed(Step step, Policy policy, long usedBytes, long count, long nowMs) {
@@ -139,8 +142,8 @@ public final class StepReporter {
     }
 
     /**
-     * Notes that idle entries were evicted. Beside the step's beginning, it logs a message whenever
-     * their idle time has doubled or halved.
+     * Notes that idle entries were evicted. It logs the step's beginning, and a further message
+     * whenever their idle time has doubled or halved since the last one.
      *
      * @param idleMs the shortest idle time among the evicted entries
      */
