@@ -145,10 +145,9 @@ public final class HeapBudget {
     }
 
     /**
-     * Applies the settings of a broker that runs without the heap budget, and stops the background
-     * thread. It does nothing if another broker in this JVM uses the budget.
-     *
-     * <p>Such a broker can still start from logs that an earlier run has packed.
+     * Switches the budget off, because the agent does not guard this broker's heap. It keeps the
+     * settings, which it needs to load logs that an earlier run has packed. If another broker in
+     * this JVM uses the budget, it does nothing.
      */
     public synchronized void standBy(Settings settings) {
         if (brokers.isEmpty()) {

@@ -8,9 +8,9 @@ import io.tollgate.kafka.heap.policy.Kind.Remedy;
  * The rules for who may still add producer state when the heap is so full that the broker refuses
  * some clients. {@link Ledger} applies these rules.
  *
- * <p>Between the first refusals and the last resort, producer state can still grow by the
- * <i>headroom</i>. This broker's part of the headroom is divided into four <i>pools</i> of equal
- * size:
+ * <p>While it refuses, the broker still has some memory for new state: the <i>headroom</i>. It
+ * keeps a part of that for replicating other leaders. The rest is divided into four <i>pools</i> of
+ * equal size:
  *
  * <ul>
  *   <li>one for light users, and one for light IP addresses. A user or an address is <i>light</i>
@@ -23,15 +23,16 @@ import io.tollgate.kafka.heap.policy.Kind.Remedy;
  */
 public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes) {
     /**
-     * The size of one pool, as a fraction of this broker's part of the headroom. The four pools
-     * take 80 %. The rest is for in-flight requests, and for {@link #NEW_ADDRESS_POOL_FACTOR}.
+     * The size of one pool, as a fraction of the headroom for this broker's own clients. The four
+     * pools take 80 %. The rest is for in-flight requests, and for {@link
+     * #NEW_ADDRESS_POOL_FACTOR}.
      */
     private static final double POOL_RATIO = 1.0 / 5;
 
     /**
      * Returns this broker's pools. Whatever a leader admits is also copied to its followers, which
-     * cannot refuse it. So a broker's part is the headroom divided by the largest replication
-     * factor of the partitions that it leads.
+     * cannot refuse it. So a broker's own clients get the headroom divided by the largest
+     * replication factor of the partitions that it leads.
      */
     static AdmissionPools of(Policy policy, Limits limits, UsageSnapshot usage) {
         return new AdmissionPools(policy, usage, scale(POOL_RATIO, limits.headroom()) / usage.maxReplicas());
@@ -98,9 +99,9 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
      * <p>That is normally the lifetime of such state: the time until an entry is idle, or until
      * Kafka ends a transaction or a transactional ID.
      *
-     * <p>A transactional ID lives for days, so its pool would refill very slowly. While transaction
-     * state is small, the entries' shorter time therefore applies to it too. That is safe, because
-     * the broker can still free memory by evicting idle entries.
+     * <p>There is one exception, because a transactional ID lives for days. While transaction state
+     * is small, its bytes come back as fast as those of entries. That is safe, because the broker
+     * can still free memory by evicting idle entries.
      */
     long refillMs(Kind kind) {
         long ownMs = policy.windowMs(kind);

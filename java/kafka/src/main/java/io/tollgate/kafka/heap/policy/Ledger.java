@@ -46,9 +46,8 @@ public final class Ledger {
     public static final int ACCOUNTS = 16_384;
 
     /**
-     * The integer that stands for 100 % of a pool, large enough for exact fractions. Each pool
-     * records its use as a fraction, so that it is not suddenly exhausted when a setting or a full
-     * heap makes it smaller.
+     * The fixed-point scale of a pool's use: this value means 100 %. A pool records its use as a
+     * fraction, not in bytes, so that it is not suddenly exhausted when it shrinks.
      */
     private static final double WHOLE_POOL = 1L << 48;
 

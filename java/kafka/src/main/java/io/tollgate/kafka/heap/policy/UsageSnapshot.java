@@ -1,7 +1,8 @@
 package io.tollgate.kafka.heap.policy;
 
 /**
- * The size of all producer state at one moment. It is all that {@link Plan} knows about the broker.
+ * The broker's situation at one moment: the size of its producer state, and how clients are adding
+ * to it. It is all that {@link Plan} knows about the broker.
  *
  * <p>Two values are <i>estimates</i>: {@code afterFailover} and {@code isHeapNearlyFull}. They may
  * cause packing and refusals, but never an eviction.
@@ -11,12 +12,12 @@ package io.tollgate.kafka.heap.policy;
  *     coordinators failed
  * @param recentUnpacks how many lookups had to unpack an entry within {@link
  *     Plan#WORKING_SET_WINDOW_MS}
- * @param admittedEntryBytes the packed size of the non-transactional entries that this broker has
- *     admitted within {@code producer.id.quota.min.idle.ms}
+ * @param admittedEntryBytes the packed size of the non-transactional entries that this broker's
+ *     clients have added within {@code producer.id.quota.min.idle.ms}
  * @param maxReplicas the largest replica count of the partitions that this broker leads; at least 1
  * @param isHeapNearlyFull whether the garbage collector reports a heap that stays nearly full
- * @param hasHeavyTransactionalProducer whether a transactional producer that has recently added
- *     much state has just asked to add more
+ * @param hasHeavyTransactionalProducer whether one of the heaviest clients has sent a transactional
+ *     request that adds state, since the background thread last looked
  */
 public record UsageSnapshot(
         Amounts current,

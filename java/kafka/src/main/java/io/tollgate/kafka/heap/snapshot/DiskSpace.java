@@ -100,9 +100,9 @@ public final class DiskSpace {
     }
 
     /**
-     * Returns the most entries that a snapshot may have, so that all snapshots of this log's
-     * recovery fit on the disk. They leave {@link #MIN_HEADROOM_BYTES} free, because the broker
-     * stops if it cannot write a checkpoint.
+     * Returns the maximum number of entries that a snapshot may have, so that all snapshots of this
+     * log's recovery fit on the disk. They leave {@link #MIN_HEADROOM_BYTES} free, because the
+     * broker stops if it cannot write a checkpoint.
      *
      * <p>A log without packed entries may use that margin too, if all its entries then fit. A stock
      * broker would write the same snapshots.

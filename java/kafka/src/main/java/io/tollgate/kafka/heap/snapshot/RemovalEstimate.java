@@ -21,8 +21,9 @@ public final class RemovalEstimate {
     public static final long FORGETS_NOBODY = -1;
 
     /**
-     * The pause between two estimates for a log: {@code unpacked entries / 10} milliseconds. An
-     * estimate visits those entries under the log's lock, so a large log gets fewer estimates.
+     * The divisor for the pause between two estimates for a log: {@code pauseMs = unpackedEntries /
+     * 10}. An estimate visits those entries under the log's lock, so a large log gets fewer
+     * estimates.
      */
     private static final int ENTRIES_PER_PAUSE_MS = 10;
 

@@ -47,7 +47,7 @@ public final class SnapshotShares {
      */
     private static final int FREE_DIVISOR_AT_LOAD = 64;
 
-    /** The most packed entries that DescribeProducers lists for one partition. */
+    /** The maximum number of packed entries that DescribeProducers lists for one partition. */
     private static final int MAX_LISTED = 10_000;
     /**
      * A second limit on the packed entries that DescribeProducers lists for a partition: a quarter
@@ -78,7 +78,7 @@ public final class SnapshotShares {
 
     @GuardedBy("this")
     private long totalEntries;
-    /** The most entries that the latest snapshots of all logs may have together. */
+    /** The maximum number of entries that the latest snapshots of all logs may have together. */
     @GuardedBy("this")
     private long capacity = Long.MAX_VALUE;
     /** The number of unpacked entries that fit into the budget. */
@@ -136,7 +136,9 @@ public final class SnapshotShares {
         return accounts.size();
     }
 
-    /** Returns the most packed entries that DescribeProducers lists for one partition. */
+    /**
+     * Returns the maximum number of packed entries that DescribeProducers lists for one partition.
+     */
     public int maxListed() {
         return (int) Math.min(MAX_LISTED, maxEntriesPerLog / LISTED_DIVISOR);
     }

@@ -122,7 +122,9 @@ public final class Snapshots {
         }
     }
 
-    /** Returns the most packed entries that DescribeProducers lists for one partition. */
+    /**
+     * Returns the maximum number of packed entries that DescribeProducers lists for one partition.
+     */
     public int maxListed() {
         return shares.maxListed();
     }
@@ -204,8 +206,9 @@ public final class Snapshots {
 
     /**
      * Returns how many entries the snapshot of a loading log may have. A recovery writes a new
-     * snapshot for each segment, and Kafka deletes segments if those do not fit on the disk. So if
-     * the broker has packed entries, the grant is also limited by the free disk space.
+     * snapshot for each segment, and Kafka deletes segments if those do not fit on the disk. So the
+     * grant shrinks on a nearly full disk. That does not apply to a broker that has never packed
+     * entries, which writes what a stock broker would.
      */
     private long grantInLoad(TrackedLog log) {
         long granted = grant(log.state(), Phase.LOADING);

@@ -23,12 +23,12 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Coordinators {
     /**
-     * The normal pause between two measurements: {@code transactional IDs / 10} milliseconds. The
+     * The divisor for the normal pause between two measurements: {@code pauseMs = ids / 10}. The
      * measurements then take about a thousandth of a core.
      */
     private static final int IDS_PER_PAUSE_MS = 10;
     /**
-     * The short pause between two measurements: {@code transactional IDs / 1000} milliseconds. The
+     * The divisor for the short pause between two measurements: {@code pauseMs = ids / 1000}. The
      * measurements then take about a tenth of a core.
      */
     private static final int IDS_PER_SHORT_PAUSE_MS = 1_000;

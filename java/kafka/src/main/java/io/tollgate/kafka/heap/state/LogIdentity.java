@@ -28,7 +28,9 @@ import java.util.zip.CRC32C;
 public record LogIdentity(int topicChecksum, int leaderEpoch) {
     private static final String TOPIC_FILE = "partition.metadata";
     private static final String EPOCH_FILE = "leader-epoch-checkpoint";
-    /** The most bytes that are read from {@code partition.metadata}. Kafka writes 43. */
+    /**
+     * The maximum number of bytes that are read from {@code partition.metadata}. Kafka writes 43.
+     */
     private static final int MAX_TOPIC_FILE_BYTES = 1_024;
 
     /** Returns the current identity of the log in this directory. */

@@ -25,8 +25,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Sensors {
     /**
-     * The most sensors that one tick visits, so that the background thread's other work does not
-     * wait long.
+     * The maximum number of sensors that one tick visits, so that the background thread's other
+     * work does not wait long.
      */
     private static final int MAX_VISITED_PER_TICK = 2_048;
 
