@@ -8,7 +8,8 @@ import java.util.List;
  * timestamps and ranks, so that a search can skip it without decoding it.
  *
  * <p>An entry's {@linkplain PackedEntry#rank rank} orders it by its last write: the lower the rank,
- * the longer the producer has been idle. All timestamps here have passed {@link #forExpiry}.
+ * the longer the producer has been idle. The bounds of the timestamps are adjusted by {@link
+ * #forExpiry}.
  */
 public final class Block implements Summary {
     /**
@@ -96,9 +97,8 @@ public final class Block implements Summary {
     }
 
     /**
-     * Returns the block for bytes from a packed file. Each entry keeps only its last batch, as if
-     * Kafka had loaded it from a snapshot. Most entries of a flood have only one batch, so most
-     * blocks need not be encoded again.
+     * Returns a block that was read from disk. Like Kafka's own load of a snapshot, this keeps only
+     * the last batch of each entry. If no entry has more, the block reuses the given bytes.
      *
      * @throws DamagedException if the bytes are not a valid block
      */
@@ -113,8 +113,9 @@ public final class Block implements Summary {
     }
 
     /**
-     * Returns the timestamp by which an entry expires: {@code timeMs} itself, or {@code
-     * Long.MAX_VALUE} if it is so far in the past that Kafka's expiry check may overflow.
+     * Returns an entry's last timestamp in a form that is safe for expiry checks. A client can
+     * choose a timestamp so far in the past that Kafka's check overflows, and never expires the
+     * entry. Such a timestamp becomes {@code Long.MAX_VALUE}.
      */
     public static long forExpiry(long timeMs) {
         return timeMs < FAR_PAST_MS ? Long.MAX_VALUE : timeMs;

@@ -16,23 +16,23 @@ import java.util.List;
  * format, which the command-line tool reads too. So a change needs a new version of {@link
  * PackedFile}.
  *
- * <p>Each value is stored as its difference from a prediction by the earlier values, in as few
- * bytes as possible. The differences wrap around, so any value that a client chose is preserved.
+ * <p>Each value is stored as its difference from what the earlier values predict, in as few bytes
+ * as possible. The differences wrap around, so any value that a client chose is preserved.
  *
  * <p>A <i>number</i> is an unsigned LEB128 of up to 64 bits. A <i>difference</i> is a signed value
  * in zigzag encoding, stored as a number. All sums wrap around in 64 bits.
  *
  * <p>A block begins with the number of its entries, 1 to 128. Then comes a number for each of the
- * rising producer IDs: the ID minus the one before it, or minus 0. The entries follow in that
- * order.
+ * rising producer IDs: the first ID itself, and for each other its distance from the one before.
+ * The entries follow in that order.
  *
  * <p>An entry begins with one byte of flags. Its lowest three bits count the batches, and 7 means
  * that a number with the count follows. The other bits say which differences follow. In the table,
- * offset and time start at 0 in each block, and run on through all its batches. The sequence starts
+ * offset and time are running values that start at 0 in each block. The sequence is one that starts
  * at -1 in each entry.
  *
  * <pre>
- * difference   present with  otherwise  meaning
+ * difference   present with  if absent  meaning
  * epoch        bit 0x08       0         the producer's epoch
  * coordinator  bit 0x10      -1         the coordinator's epoch
  * for each batch, the oldest first:

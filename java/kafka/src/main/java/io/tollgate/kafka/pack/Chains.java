@@ -9,11 +9,12 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Finds, checks and reads the packed files of the snapshots in one log directory. A <i>packed
- * file</i> ({@link PackedFile}) has the producer entries that did not fit into Kafka's snapshot. It
- * is either a <i>full file</i>, or a <i>delta file</i> with only what differs from a newer file,
- * its <i>base</i>. A snapshot's <i>chain</i> is its own file, that file's base, and so on up to a
- * full file.
+ * Finds, checks and reads the agent's files beside the producer snapshots of one log.
+ *
+ * <p>The agent keeps Kafka's snapshots small, and puts the other entries into a <i>packed file</i>
+ * ({@link PackedFile}). That is either a <i>full file</i>, or a <i>delta file</i>. A delta file has
+ * only what differs from the packed file of a later snapshot, its <i>base</i>. A snapshot's
+ * <i>chain</i> is its packed file, that file's base, and so on up to a full file.
  *
  * <p>The caller holds the monitor of the {@link PackedFolder}, so that no file changes meanwhile.
  */
@@ -58,8 +59,9 @@ public final class Chains {
     }
 
     /**
-     * Passes a block to the sink. An entry that was written after the snapshot's {@code offset} is
-     * passed as a tombstone, which removes that producer.
+     * Passes a block to the sink. A base is newer than the snapshot that is being loaded, so it can
+     * have entries from after that snapshot's {@code offset}. The sink is told to remove those
+     * producers.
      */
     private static void add(Block block, PackedFile file, long offset, Sink sink) {
         boolean isOwnFullFile = file.isFull() && file.id().offset() == offset;

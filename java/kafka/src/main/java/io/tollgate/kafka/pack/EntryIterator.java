@@ -9,8 +9,7 @@ import java.util.NoSuchElementException;
 /**
  * An iterator over the entries that a {@link ProducerMap} had when the iterator was created: first
  * the unpacked ones, then the packed ones from the highest producer ID down. It holds one decoded
- * block at a time. The caller may look entries up meanwhile, although a lookup reorders, unpacks
- * and packs entries.
+ * block at a time. Lookups in the map during the iteration are allowed, and do not affect it.
  *
  * <p>A packed entry is returned as a copy, so changing it in place does not affect the map.
  */

@@ -1,8 +1,9 @@
 package io.tollgate.kafka.pack;
 
 /**
- * The identity of one {@link PackedFile}. After a truncation, a log can reach the same offset with
- * different records, so the offset alone is not enough.
+ * The identity of a {@link PackedFile}: the agent's file beside one of Kafka's producer snapshots.
+ * It has a random part, because after a truncation, a log can have a different snapshot at the same
+ * offset.
  *
  * @param offset the offset of the file's snapshot
  * @param number a random number, or in format version 1 the file's checksum

@@ -7,9 +7,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * All producer entries of a log at one moment. No producer ID is in both parts.
+ * An immutable copy of all producer entries of a log. Each producer is either among the unpacked
+ * entries or among the packed ones.
  *
- * @param unpacked copies of the entries that were Kafka's own objects, least recently used first
+ * @param unpacked copies of the entries that are not packed, least recently used first
  * @param packed the packed entries, which are immutable and so need no copy
  */
 public record ImmutableEntries(List<PackedEntry> unpacked, PackedEntries packed) {

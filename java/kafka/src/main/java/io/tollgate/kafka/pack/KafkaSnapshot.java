@@ -17,8 +17,9 @@ import java.util.zip.CRC32C;
  * Reads and writes a producer snapshot in Kafka's own format. Unlike Kafka's reader and writer,
  * this class never holds the whole file in the heap.
  *
- * <p>If a log's entries do not all fit into its snapshot, the others are in a <i>packed file</i>
- * ({@link PackedFile}). The snapshot's first entry is then a <i>link</i> to that file.
+ * <p>The agent keeps snapshots small enough for a broker without the agent. It puts any further
+ * entries in a <i>packed file</i> ({@link PackedFile}). The snapshot's first entry is then a
+ * <i>link</i> to that file.
  *
  * @param count the number of entries in the snapshot, including the link
  * @param link the link, or null if the snapshot has all entries of its log
@@ -37,7 +38,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
      * an entry with the producer ID -1, which no producer has, and the timestamp 0. So Kafka drops
      * it as expired.
      *
-     * @param number the number in the packed file's {@link FileId}
+     * @param number the random number that identifies the packed file; see {@link FileId}
      * @param entries the number of entries that are only in the packed file
      * @param newestMs an upper bound on the timestamps in the packed file, or {@link
      *     PackedEntry#NONE} if that file has format version 1

@@ -21,8 +21,8 @@ public final class LastBatches {
     private long[] offsets;
     private int size;
     /**
-     * Whether the three arrays are sorted by producer ID. The first lookup sorts them, because the
-     * caller has released the log's lock by then.
+     * Whether {@link #ids}, {@link #epochs} and {@link #offsets} are sorted by producer ID. Sorting
+     * waits until the first lookup, so that it does not happen under the log's lock.
      */
     private boolean isSorted;
 

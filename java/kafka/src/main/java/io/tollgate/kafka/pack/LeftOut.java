@@ -9,25 +9,26 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Estimates the newest producer entries that would not fit into Kafka's snapshot, and so would be
- * lost if the agent were removed. A {@link Selection} makes the real choice. This class is cheaper:
- * it reads only the summaries of the packed {@link Block}s and a sample of the unpacked entries. It
- * errs towards newer entries.
+ * Estimates how recent the entries are that a broker would lose if the agent were removed.
+ *
+ * <p>The agent limits each of Kafka's snapshots to a <i>capacity</i>: a number of entries, beside
+ * those with an open transaction. A snapshot gets the newest entries, and leaves the older ones
+ * out. {@link Selection} makes that choice. This class predicts its boundary cheaply, without
+ * decoding most entries. If it errs, it reports the lost entries as too recent.
  *
  * <p>Entries are of two <i>kinds</i>, transactional and non-transactional. Within a kind, the newer
- * entry has the higher {@linkplain PackedEntry#rank rank}. A snapshot's <i>capacity</i> is the
- * number of entries that it may have beside those with an open transaction.
+ * entry has the higher {@linkplain PackedEntry#rank rank}.
  */
 public final class LeftOut {
     /**
-     * The divisor that gives the part of a snapshot's capacity on which the estimate relies. A
-     * {@link Selection} also works from a sample, so it may not fill all capacity with the newest.
+     * The estimate's safety margin: it assumes only half of the capacity. {@link Selection} works
+     * from a sample, and so may leave out some entries that are newer than the exact boundary.
      */
     private static final int SAFETY_DIVISOR = 2;
 
     /**
-     * The maximum number of blocks that are decoded for each kind of entry. A block is decoded only
-     * if its entries exceed the remaining capacity.
+     * The maximum number of packed {@link Block}s that the estimate decodes for each kind of entry.
+     * It decodes only blocks at the boundary.
      */
     private static final int MAX_DECODED_BLOCKS = 8;
 
@@ -47,18 +48,17 @@ public final class LeftOut {
     }
 
     /**
-     * Adds a sampled unpacked entry.
+     * Adds a group of unpacked entries, represented by the most recently used one.
      *
-     * @param count the number of unpacked entries that the sample stands for. The sample is the
-     *     most recently used of them
+     * @param count the number of entries in the group
      */
     void add(PackedEntry sample, long count) {
         (sample.isTransactional() ? transactional : nonTransactional).add(new Group(sample.rank(), count, null));
     }
 
     /**
-     * Returns, for each kind of entry that does not fit completely, a stand-in for the newest entry
-     * that is left out. Only a stand-in's kind and rank have a meaning. Call this method only once.
+     * Returns the boundary for each kind of entry that does not fit completely. A boundary is a
+     * dummy entry with the rank of the newest entry that is left out. Call this method only once.
      * It needs no lock.
      *
      * @param capacity the number of entries that a snapshot may have beside its open transactions

@@ -53,7 +53,10 @@ record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> s
         }
     }
 
-    /** Returns the number of segments that begin at or after the latest snapshot, if any. */
+    /**
+     * Returns the number of segments that begin at or after the latest snapshot's offset. Without a
+     * snapshot, that is all segments.
+     */
     int segmentsAfterSnapshots() {
         return snapshots.isEmpty()
                 ? segments.size()
@@ -73,9 +76,9 @@ record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> s
     }
 
     /**
-     * Returns a packed file's alternative path, {@code OFFSET-NUMBER.tollgate}. The file moves
-     * there when a later file needs its usual name, or when Kafka might delete it by its offset.
-     * Kafka cannot parse an offset from this name.
+     * Returns a packed file's alternative path, {@code OFFSET-RANDOM.tollgate} instead of {@code
+     * OFFSET.tollgate}. A file gets this name to make way for a new file at the same offset. The
+     * name also hides it from Kafka, which deletes some files by the offset in their names.
      */
     static Path displaced(Path directory, FileId id) {
         return directory.resolve(String.format(Locale.ROOT, "%020d-%08x.tollgate", id.offset(), id.number()));

@@ -13,14 +13,15 @@ import java.util.stream.Stream;
 /**
  * The packed producer entries of one log, as an immutable <i>run</i>: a list of {@link Block}s that
  * is sorted by producer ID. A block encodes up to 128 entries, and a {@link Page} groups up to 128
- * blocks. A change returns a new run, which shares the unchanged blocks and pages with this one.
+ * blocks. Each block and page has a {@link Summary}, with which a search can skip it. A change
+ * returns a new run, which shares the unchanged blocks and pages with this one.
  */
 public final class PackedEntries {
     public static final PackedEntries EMPTY = new PackedEntries(List.of());
 
     /**
-     * The maximum number of blocks in one of the {@link #ranges(Predicate)}. Removing entries from
-     * this many blocks takes about a millisecond.
+     * The maximum number of blocks that one {@link Range} of a bulk removal spans. Removing entries
+     * from this many blocks takes about a millisecond.
      */
     private static final int BLOCKS_PER_RANGE = 16;
 
@@ -93,7 +94,10 @@ public final class PackedEntries {
         return blocks;
     }
 
-    /** Returns the matching blocks. Skips each page whose own summary does not match. */
+    /**
+     * Returns the blocks whose summaries match. The predicate is first applied to each page, to
+     * skip its blocks at once.
+     */
     public Stream<Block> blocksWith(Predicate<Summary> matches) {
         return pages.stream()
                 .filter(matches)
@@ -220,8 +224,8 @@ public final class PackedEntries {
     }
 
     /**
-     * Returns ranges that cover the matching blocks, like {@link #ranges(Predicate)}. Skips each
-     * page whose own summary does not match.
+     * Returns ranges of producer IDs that cover the blocks whose summaries match. It is faster than
+     * {@link #ranges(Predicate)}, because it can skip whole pages.
      */
     public List<Range> rangesWith(Predicate<Summary> matches) {
         return ranges(matches, matches);

@@ -28,9 +28,8 @@ public record PackedEntry(
     static final Comparator<PackedEntry> BY_ID = (one, other) -> Long.compare(one.producerId, other.producerId);
 
     /**
-     * Returns a tombstone: an entry without a batch and with the timestamp 0, which Kafka would
-     * treat as expired. In a {@link PackedFile}, it hides this producer's entry in the newer file
-     * on which that file is based.
+     * Returns a tombstone: a dummy entry with which a {@link PackedFile} says that this producer
+     * has no entry. It has no batch and the timestamp 0, so Kafka would treat it as expired.
      */
     static PackedEntry tombstone(long producerId) {
         return new PackedEntry(producerId, (short) 0, NONE, 0, NONE, new long[0]);
@@ -41,8 +40,8 @@ public record PackedEntry(
     }
 
     /**
-     * Whether this entry may have been in this state when its log ended at {@code endOffset}. False
-     * for a tombstone, and for an entry whose last record was written later.
+     * Whether this entry's last record lies before {@code endOffset}, so that a snapshot at that
+     * offset could contain the entry. False for a tombstone.
      */
     boolean existedAt(long endOffset) {
         return !isTombstone() && lastOffset() < endOffset;
@@ -60,7 +59,10 @@ public record PackedEntry(
         return ofLastBatch(LAST_OFFSET, NONE);
     }
 
-    /** Returns one number of the last batch, or {@code withoutBatch} if the entry has no batch. */
+    /**
+     * Returns a field of the last batch, such as {@link #LAST_OFFSET}, or {@code withoutBatch} if
+     * the entry has no batch.
+     */
     long ofLastBatch(int field, long withoutBatch) {
         return batches.length == 0 ? withoutBatch : batches[batches.length - FIELDS + field];
     }
@@ -70,8 +72,8 @@ public record PackedEntry(
     }
 
     /**
-     * Whether the producer has used transactions in this log. Beside an open transaction, two signs
-     * show that: only a marker sets the coordinator epoch, or leaves an entry without a batch.
+     * Whether the producer has used transactions in this log. It has if a transaction is open, or
+     * if the entry shows the traces of a marker: a coordinator epoch, or no batch at all.
      */
     public boolean isTransactional() {
         return hasOpenTransaction() || coordinatorEpoch >= 0 || batches.length == 0;

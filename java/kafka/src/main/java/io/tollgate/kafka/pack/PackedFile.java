@@ -7,18 +7,18 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * The header of a <i>packed file</i>, which has the producer entries that did not fit into Kafka's
- * snapshot. A <i>full file</i> needs no other. A <i>delta file</i> has only what differs from a
- * newer file, its <i>base</i>. See also docs/formats.md.
+ * The header of a <i>packed file</i>, which has the entries that the agent has left out of one of
+ * Kafka's producer snapshots. A <i>full file</i> needs no other. A <i>delta file</i> has only what
+ * differs from a newer file, its <i>base</i>. See also docs/formats.md.
  *
- * <p>Each later release must read both versions of the format. This is version 2, in which numbers
- * of fixed size are big-endian:
+ * <p>The format has two versions, which each later release must read. This is version 2, in which
+ * numbers of fixed size are big-endian:
  *
  * <pre>
  * bytes
  * 4, 2   TGPK, and the version
  * 8, 4   the snapshot's offset and a random number, which together name the file
- * 8, 4   the offset, which is higher, and the number of its base; -1 and 0 in a full file
+ * 8, 4   the same two values of its base, whose offset is higher; -1 and 0 in a full file
  * 8, 8   the count of its own entries, and the oldest of their timestamps
  * 8, 4   the length and the CRC-32C of the blocks
  * 4      the CRC-32C of these 58 bytes
@@ -30,10 +30,10 @@ import java.util.zip.CRC32C;
  * entries have at most five batches.
  *
  * <p>For each producer ID, a load takes the first entry that it finds: in the snapshot, in its
- * file, in that file's base, and so on. It drops that entry if its last batch is not before the
- * snapshot's offset. An entry without a batch and with the timestamp 0 is a <i>tombstone</i>, which
- * only hides the base's entry. A load keeps only the last batch of each entry, as Kafka does. No
- * packed file has an open transaction.
+ * packed file, in that file's base, and so on. It drops that entry if its last batch is not before
+ * the snapshot's offset. An entry without a batch and with the timestamp 0 is a <i>tombstone</i>,
+ * which only hides the base's entry. A load keeps only the last batch of each entry, as Kafka does.
+ * No packed file has an open transaction.
  *
  * @param base the base of a delta file, or null for a full file
  * @param entries the number of entries in the file's own blocks; 0 (unknown) in version 1

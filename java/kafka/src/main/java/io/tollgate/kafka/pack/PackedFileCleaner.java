@@ -18,14 +18,20 @@ import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
- * One round of cleaning, which keeps a log's packed files small. A <i>packed file</i> ({@link
- * PackedFile}) has the producer entries that did not fit into Kafka's snapshot, which <i>links</i>
- * to it. Each packed file begins as a <i>full file</i>, which needs no other.
+ * One round of cleaning, which keeps a log's packed files small. The agent keeps Kafka's producer
+ * snapshots small, and puts the other entries into a <i>packed file</i> ({@link PackedFile}). The
+ * snapshot <i>links</i> to that file, and the link has the file's newest timestamp.
  *
- * <p>A round shrinks each full file but the newest to a <i>delta file</i>, which has only what
- * differs from the next newer file, its <i>base</i>. It also empties the files whose entries have
- * all expired, and deletes those that no snapshot needs. To <i>trim</i> a full file is to rewrite
- * it without the entries that have expired or that the agent has forgotten (evicted).
+ * <p>Each packed file begins as a <i>full file</i>, which needs no other. A round does four things:
+ *
+ * <ul>
+ *   <li>It deletes the files that no snapshot needs.
+ *   <li>It empties the files whose entries have all expired.
+ *   <li>It turns each older full file into a <i>delta file</i>, which has only what differs from
+ *       the next newer file, its <i>base</i>.
+ *   <li>It <i>trims</i> the newest full file, if most of its entries have expired or were forgotten
+ *       (evicted). That rewrites the file without them.
+ * </ul>
  *
  * <p>Each step replaces one file by a rename, after the new file and its base are on the disk. So
  * after a crash or an error, each snapshot still has all its entries. The cleaner keeps no state
@@ -42,7 +48,7 @@ public final class PackedFileCleaner {
 
         /**
          * Returns a test of whether the log still has an entry for a producer ID. Returns null if
-         * the log has never forgotten an entry.
+         * the log has never forgotten an entry, so that the cleaner must keep all unexpired ones.
          */
         LongPredicate survivors();
     }
@@ -58,8 +64,8 @@ public final class PackedFileCleaner {
     }
 
     /**
-     * The ratio of the newest full file's entries to the log's current entries above which that
-     * file may be trimmed.
+     * The threshold for trimming: the newest full file must have more than twice as many entries as
+     * its log has now.
      */
     private static final int TRIM_FACTOR = 2;
 
@@ -77,8 +83,8 @@ public final class PackedFileCleaner {
     /** The packed files whose entries have all expired, according to their snapshot's link. */
     private final Set<FileId> expired = new HashSet<>();
     /**
-     * The files to delete although their headers are damaged or too new, because no snapshot needs
-     * a packed file at their offset.
+     * The files that cannot be read, but can safely be deleted, because no snapshot needs a packed
+     * file at their offset.
      */
     private final List<Path> unreadable = new ArrayList<>();
     /** Tests whether the log still has a producer ID. Null until {@link #isLive} first needs it. */
@@ -133,7 +139,8 @@ public final class PackedFileCleaner {
     }
 
     /**
-     * Reads a packed file's header and its snapshot's link, and adds the file to the sets above.
+     * Reads a packed file's header, and records whether a snapshot links to the file, whether it
+     * has expired, and whether it is unreadable.
      */
     private void examine(Path path) throws IOException {
         if (!Files.isRegularFile(path)) {
@@ -266,8 +273,8 @@ public final class PackedFileCleaner {
     }
 
     /**
-     * Empties a file of format version 1 if all its entries have expired. This needs a read of the
-     * file, because a link to such a file has no timestamp.
+     * Empties a file in the old format (version 1) if all its entries have expired. Its link has no
+     * timestamp, so this method has to read the entries.
      */
     private void emptyIfExpired(PackedFile ofVersion1) throws IOException {
         boolean isOld = Files.getLastModifiedTime(ofVersion1.path()).toMillis() <= nowMs - expirationMs;

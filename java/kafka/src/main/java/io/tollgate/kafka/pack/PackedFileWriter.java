@@ -46,7 +46,10 @@ final class PackedFileWriter implements Closeable {
         out = new DataOutputStream(OutputStream.nullOutputStream());
     }
 
-    /** Returns the size in bytes of a file with this body. Writes nothing to the disk. */
+    /**
+     * Returns the size in bytes that a file would have with the entries that {@code body} writes.
+     * It writes nothing to the disk.
+     */
     static long bytesOf(Rewrite.Body body) throws IOException {
         PackedFileWriter counter = new PackedFileWriter();
         body.writeTo(counter);

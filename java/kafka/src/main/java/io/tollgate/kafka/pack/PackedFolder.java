@@ -12,14 +12,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * The agent's files in one log's directory. If a log's producer entries do not all fit into Kafka's
- * snapshot, the others are in a <i>packed file</i> ({@link PackedFile}), to which the snapshot
- * <i>links</i>. An older packed file may hold only what differs from a newer one, its <i>base</i>.
+ * The agent's files in one log's directory. The agent keeps Kafka's producer snapshots small, and
+ * puts the other entries into a <i>packed file</i> ({@link PackedFile}), named {@code
+ * OFFSET.tollgate}, to which the snapshot <i>links</i>. An older packed file may hold only what
+ * differs from a newer one, its <i>base</i>.
  *
  * <p>Kafka's threads write and load snapshots here, and hold this object's monitor meanwhile. The
- * <i>cleaner</i> ({@link PackedFileCleaner}) shrinks and deletes packed files: in the background,
- * or between two snapshots of a log that is being loaded. It holds the monitor only to list,
- * create, rename or delete a file, and never while it waits for a sync.
+ * <i>cleaner</i> ({@link PackedFileCleaner}) shrinks and deletes packed files, normally on another
+ * thread. It holds the monitor only to list, create, rename or delete a file, and never while it
+ * waits for a sync.
  */
 public final class PackedFolder {
     /**
@@ -56,8 +57,8 @@ public final class PackedFolder {
     private volatile int segmentsToRecover;
 
     /**
-     * A counter that grows whenever a file's name passes to another file. That outdates each
-     * earlier {@link View}.
+     * A counter of the times that a file name was reused for a new file. Each reuse outdates all
+     * earlier {@link View}s.
      */
     @GuardedBy("this")
     private long version;
@@ -76,7 +77,10 @@ public final class PackedFolder {
         this.directory = directory;
     }
 
-    /** Lists the directory, and returns whether it has packed files, as from before a restart. */
+    /**
+     * Lists the directory, and returns whether it contains any packed file. Call it after a
+     * restart, to find the files of earlier runs.
+     */
     public boolean findFiles() throws IOException {
         try {
             return !view().listing().packed().isEmpty();
@@ -86,10 +90,11 @@ public final class PackedFolder {
     }
 
     /**
-     * Protects the packed files if the broker has crashed while Kafka's log cleaner swapped
-     * segments. Kafka then deletes each file whose name is an offset within the swapped segments,
-     * but older snapshots may need those files as bases. So all packed files get {@linkplain
-     * Listing#displaced names that Kafka ignores}. Call this before Kafka loads the log.
+     * Protects the packed files if the broker crashed during a segment swap of log compaction.
+     * Kafka completes the swap at startup, and deletes each file that is named after an offset in
+     * the swapped segments. But older snapshots may still need such a packed file as their base. So
+     * all packed files get {@linkplain Listing#displaced names that Kafka ignores}. Call this
+     * before Kafka loads the log.
      */
     public static void keepThroughSwap(Path directory) throws IOException {
         String[] swapped = directory.toFile().list((parent, name) -> name.endsWith(".log.swap"));
@@ -104,9 +109,9 @@ public final class PackedFolder {
     }
 
     /**
-     * Returns the number of snapshots that Kafka may still write while it loads this log, and at
-     * least 1. The result is cached, which is safe because a recovery creates a new {@code
-     * PackedFolder} for each segment.
+     * Returns the number of segments that a recovery of this log has yet to replay, and at least 1.
+     * Kafka writes a snapshot after each. The directory is listed only once, because each segment
+     * of a recovery gets a new instance of this class.
      */
     public int segmentsToRecover() {
         if (segmentsToRecover == 0) {
@@ -129,8 +134,9 @@ public final class PackedFolder {
     }
 
     /**
-     * Writes a snapshot with the selected entries and, if any are left out, a packed file with
-     * those. If this method fails, it deletes the packed file again.
+     * Writes a snapshot with the entries that the {@link Selection} has chosen, and a packed file
+     * with the remaining entries, if there are any. If this method fails, it deletes the packed
+     * file again.
      *
      * @param number a random number, which ties the packed file to this snapshot
      * @param sync whether to force both files to the disk. If false, the caller has to call {@link
@@ -169,9 +175,9 @@ public final class PackedFolder {
     }
 
     /**
-     * Frees this name for a new packed file. After a truncation or a crash, a file with the name
-     * may exist and be an older file's base. So it is renamed, and deleted only if its header is
-     * damaged or too new.
+     * Frees this name for a new packed file. After a truncation or a crash, an old file may have
+     * the name, and may still be needed as a base. So that file is renamed. Only an unreadable one
+     * is deleted.
      */
     private void freeName(Path file) throws IOException {
         if (Files.isRegularFile(file)) {
@@ -183,8 +189,8 @@ public final class PackedFolder {
     }
 
     /**
-     * Renames a packed file to its {@linkplain Listing#displaced alternative name}. Returns false,
-     * and does nothing, if the file's header is damaged or too new.
+     * Renames a packed file to {@code OFFSET-RANDOM.tollgate}. Returns false, and does nothing, if
+     * the file is damaged or comes from a newer release.
      */
     private static boolean tryDisplace(Path file) throws IOException {
         try {
@@ -311,8 +317,8 @@ public final class PackedFolder {
     }
 
     /**
-     * Whether the view is still valid: the folder is open, has the same path, and no file's name
-     * has passed to another file.
+     * Whether the view is still valid: the folder is open, has the same path, and no file name was
+     * reused since.
      */
     synchronized boolean isCurrent(View view) {
         return !isClosed && view.version == version && view.listing.directory().equals(directory.get());

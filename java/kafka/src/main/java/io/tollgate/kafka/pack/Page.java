@@ -57,7 +57,7 @@ record Page(
 
     /**
      * Returns an upper bound on the bytes of heap that the matching blocks and this page take. If
-     * the first and the last block match, all blocks count, which saves testing each of them.
+     * the first and the last block match, it assumes that all do, which saves testing each of them.
      */
     long maxBytesWith(Predicate<Summary> matches) {
         if (matches.test(blocks.get(0)) && matches.test(blocks.get(blocks.size() - 1))) {

@@ -30,12 +30,13 @@ import java.util.function.Predicate;
  * the log's lock may {@link #pack}. The map has a monitor, too, because tiered storage clears it
  * without that lock.
  *
- * <p>The least recently used entries are packed first. That alone would be the worst choice if more
- * producers write in rotation than may stay unpacked, because it always packs the one that writes
- * next. So an entry that is unpacked when there is no capacity for it is <i>probationary</i>, and
- * probationary entries are packed before all others. A few are exempt from probation, so that they
- * gradually displace producers that have stopped. This is the bimodal insertion policy of Qureshi
- * and others.
+ * <p>The number of unpacked entries is limited (the <i>capacity</i>), and the least recently used
+ * ones are packed first. That rule fails if more producers than the capacity write in rotation,
+ * because it always packs the one that writes next.
+ *
+ * <p>So if a lookup unpacks an entry while the capacity is full, that entry is <i>probationary</i>:
+ * it is packed again before all others. A few entries are exempt, so that they gradually displace
+ * producers that have stopped. This is the bimodal insertion policy of Qureshi and others.
  *
  * <p>An iteration over the map includes the packed entries, and leaves them packed ({@link
  * EntryIterator}).
@@ -50,8 +51,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private static final int SHRINK_DIVISOR = 4;
 
     /**
-     * One in this many entries that are unpacked without capacity is exempt from probation. So an
-     * active producer is unpacked about this often before it stays unpacked.
+     * The rate of exemptions from probation: one in eight. So while the capacity is full, a busy
+     * producer needs about eight lookups until its entry stays unpacked.
      */
     private static final int PROBATION_EXEMPTION_INTERVAL = 8;
 
@@ -96,8 +97,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private Map<Long, E> unpacked = newAccessOrderedMap();
 
     /**
-     * The producer IDs of the probationary entries, the oldest first. Some may no longer be
-     * unpacked. The queue grows only while it is no longer than the map of unpacked entries.
+     * The producer IDs of the probationary entries, the oldest first. Some may have been packed or
+     * removed since. The number of unpacked entries bounds this queue.
      */
     @GuardedBy("this")
     private Deque<Long> probationaryIds = new ArrayDeque<>(0);
@@ -111,8 +112,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private int largestSize;
 
     /**
-     * The timestamp of the newest entry that this map has lost, but Kafka's own map would still
-     * have. It is {@link #NOTHING_MISSING} if there is no such entry.
+     * The timestamp of the newest entry that a stock broker would still have, but that this map has
+     * forgotten or could not load. It is {@link #NOTHING_MISSING} if there is no such entry.
      */
     @GuardedBy("this")
     private long newestMissingMs = NOTHING_MISSING;
@@ -215,9 +216,12 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Whether Kafka's own map would be empty. So unlike {@link #size}, this method also counts
-     * forgotten entries until they would have expired. That matters in a truncation: if the map is
-     * empty, Kafka does not replay the log, and misses a transaction whose marker it has cut off.
+     * Whether this log would have no entries on a stock broker. So unlike {@link #size}, this
+     * method counts forgotten entries until they would have expired.
+     *
+     * <p>The reason is truncation. It can remove a transaction's marker, which reopens that
+     * transaction. Kafka notices that by replaying the log, but skips the replay if this map is
+     * empty.
      */
     @Override
     public synchronized boolean isEmpty() {
@@ -336,16 +340,16 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Removes the packed entries of these producer IDs while a snapshot is loaded. Unlike forgotten
-     * entries, they do not count as {@linkplain #noteMissing missing}.
+     * Removes the packed entries of these producer IDs, which a snapshot that is being loaded does
+     * not have. This is not forgetting, so it has no lasting effect on {@link #isEmpty}.
      */
     public synchronized void removePacked(List<Long> producerIds) {
         packed = packed.without(producerIds);
     }
 
     /**
-     * Removes those packed entries in the range that match, and notes them as {@linkplain
-     * #noteMissing missing}.
+     * Removes the packed entries in the range that match. {@link #isEmpty} still counts them until
+     * they would have expired.
      *
      * @param shouldRemove called exactly once for each packed entry in the range
      */
@@ -404,8 +408,9 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Returns an estimator for the entries that would not fit into Kafka's snapshot. Iterates over
-     * all unpacked entries, but copies only a sample. The caller must hold the log's lock.
+     * Returns the data for estimating how recent the entries are that this log would lose if the
+     * agent were removed. Iterates over all unpacked entries, but copies only a sample. The caller
+     * must hold the log's lock.
      */
     public synchronized LeftOut leftOut() {
         LeftOut leftOut = new LeftOut(packed);

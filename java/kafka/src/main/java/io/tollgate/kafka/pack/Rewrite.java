@@ -4,17 +4,19 @@ import java.io.IOException;
 import java.util.function.Predicate;
 
 /**
- * The ways to rewrite a {@link PackedFile}. A <i>full file</i> needs no other. A <i>delta file</i>
- * has only what differs from a newer file, its <i>base</i>. An entry is <i>live</i> unless it has
- * expired or the agent has forgotten it.
+ * The ways to rewrite a {@link PackedFile}, which holds further entries for one of Kafka's producer
+ * snapshots. No rewrite changes the <i>live</i> entries that a load of that snapshot gives: those
+ * that have neither expired nor been forgotten.
  *
- * <p>No rewrite changes the live entries that a load of the file's snapshot gives. Each call of a
- * {@link Body} reads its files once, in the order of the producer IDs.
+ * <p>A <i>full file</i> needs no other. A <i>delta file</i> has only what differs from the file of
+ * a later snapshot, its <i>base</i>. A <i>tombstone</i> in a delta file tells a load to ignore the
+ * base's entry for that producer.
  *
- * <p>A base is newer than its delta file, and the log before the delta file's offset has not
- * changed since. So if the last batch of a non-transactional entry in the base lies before that
- * offset, the entry was the same then. A transactional entry may not have been, because a
- * transaction marker changes it and leaves no offset in it.
+ * <p>Only transactional entries need tombstones. A load can tell by its offset whether a
+ * non-transactional entry has changed since the delta file's snapshot. But a transaction marker
+ * changes an entry without leaving an offset in it.
+ *
+ * <p>Each call of a {@link Body} reads its files once, in the order of the producer IDs.
  */
 final class Rewrite {
     /**
@@ -37,8 +39,8 @@ final class Rewrite {
 
     /**
      * Returns the content of the delta file that replaces a full file. It has the live entries that
-     * differ from those of the new base, another full file. Its tombstones hide transactional
-     * entries of the base that a load must not take.
+     * differ from those of the new base, another full file. It also has a tombstone for each
+     * transactional entry of the base that this file's snapshot does not have.
      */
     static Body delta(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
         long offset = file.id().offset();

@@ -19,9 +19,9 @@ import java.util.stream.LongStream;
  */
 public final class Selection {
     /**
-     * The fraction of the allowed entries that the selection aims for if it has only a sample of
-     * the ranks. A sample may underestimate the entries above a rank. Without this margin, the
-     * limit could be reached before the newest entries are chosen.
+     * The safety margin of a selection from a sample: it aims for 90 % of the allowed entries. The
+     * sample only estimates the rank from which entries are chosen. If that were too low, older
+     * entries could use up the limit before the newest ones are reached.
      */
     private static final double SAMPLE_MARGIN = 0.9;
 
@@ -33,7 +33,7 @@ public final class Selection {
         private long remaining;
         /**
          * The number of entries with exactly {@link #minRank} that may still be chosen. Many
-         * transaction markers have the same timestamp, and must not crowd out newer entries.
+         * transactional entries can have the same rank, and must not crowd out newer entries.
          */
         private long remainingAtMinRank;
 
@@ -138,9 +138,9 @@ public final class Selection {
     }
 
     /**
-     * Writes the entries that were left out to a packed file. Chosen entries that are packed are
-     * written too, so that their blocks can be copied as they are. A block is only encoded again if
-     * an unpacked entry falls within its range of IDs.
+     * Writes the packed file, with all entries that were left out. For speed, it copies whole
+     * blocks of compressed entries, so the file may also contain chosen entries. That is harmless,
+     * because a load prefers those in Kafka's snapshot.
      */
     void writeOthers(PackedFileWriter out) throws IOException {
         List<PackedEntry> sorted = new ArrayList<>(otherUnpacked);

@@ -14,7 +14,8 @@ import java.util.function.Consumer;
  *
  * <p>The reader collects entries in a buffer, where the bytes of one entry are a <i>row</i>, and
  * sorts them there. If they do not all fit, it reads the file several times, each time for one
- * <i>range</i> of IDs. One thread uses an instance.
+ * <i>range</i> of IDs. It sorts <i>keys</i>, not rows: each key is a {@code long} with the producer
+ * ID in its high bits, and the row's index in its low bits. One thread uses an instance.
  */
 final class SortingReader {
     private static final int MIN_ENTRIES = 4_096;
@@ -105,9 +106,9 @@ final class SortingReader {
     }
 
     /**
-     * Sorts the rows in the buffer, passes them to the consumers, and empties the buffer. Each sort
-     * key is one {@code long}: the high bits of the producer ID's distance from the lowest ID, and
-     * then the row's index.
+     * Sorts the rows in the buffer, passes them on as blocks or entries, and empties the buffer. If
+     * the producer IDs are too far apart to fit into a key, their lowest bits are ignored, so the
+     * order is only rough.
      */
     private void flush() {
         long lowest = Long.MAX_VALUE;
@@ -128,11 +129,11 @@ final class SortingReader {
     }
 
     /**
-     * Passes the rows at these sorted positions to the consumers: as one block if possible, and
-     * otherwise entry by entry. The rows are copied first, because each read misses the CPU cache,
-     * and in a loop that only copies, those misses overlap.
+     * Passes on the rows at these sorted positions. A whole block of non-transactional rows is
+     * encoded at once, and other rows become single entries.
      */
     private void emit(int from, int to) {
+        // Copy first. Each read misses the CPU cache, and in such a short loop the misses overlap.
         for (int i = from; i < to; i++) {
             int row = (int) keys[i] & (MAX_ENTRIES - 1);
             System.arraycopy(rows, row * ENTRY_BYTES, fetched, (i - from) * FETCHED_BYTES, ENTRY_BYTES);

@@ -5,16 +5,21 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * A producer snapshot in Kafka's format, which Kafka can also read without the agent. If not all
- * entries of its log fit, the snapshot is <i>split</i>: it has a <i>link</i> to a <i>packed
- * file</i> ({@link PackedFile}) with the others. {@link PackedFolder} writes both files, and {@link
- * Chains} reads the packed file.
+ * A producer snapshot in Kafka's format, which Kafka can also read without the agent. If its log
+ * has more entries than such a broker could load, the snapshot is <i>split</i>: it has a
+ * <i>link</i> to a <i>packed file</i> ({@link PackedFile}) with the others. This class also reads
+ * snapshots that are not split. {@link PackedFolder} writes both files, and {@link Chains} reads
+ * the packed file.
  *
- * <p>The link is the snapshot's first entry. It has the producer ID -1 and the timestamp 0, so
- * Kafka drops it as expired. Its <i>last sequence</i> is the packed file's {@linkplain
- * FileId#number number}. Its <i>offset delta</i> counts the entries that only the packed file has.
- * Its <i>last offset</i> is an upper bound on the timestamps in the packed file. Its other fields
- * are -1.
+ * <p>The link is a dummy entry at the snapshot's beginning. It has the producer ID -1 and the
+ * timestamp 0, so Kafka drops it as expired. Three of its fields are used for other purposes, and
+ * the rest are -1:
+ *
+ * <ul>
+ *   <li>The last sequence is the random number that identifies the packed file.
+ *   <li>The offset delta is the number of entries that only the packed file has.
+ *   <li>The last offset is an upper bound on the timestamps in the packed file.
+ * </ul>
  */
 public final class SplitSnapshot {
     private final KafkaSnapshot snapshot;

@@ -15,8 +15,8 @@ public interface Summary {
     boolean hasTransactionalUpTo(long rank);
 
     /**
-     * Returns the oldest timestamp of the entries. A timestamp in the far past counts as {@code
-     * Long.MAX_VALUE}, because Kafka may never expire its entry ({@link Block#forExpiry}).
+     * Returns the oldest timestamp of the entries, for expiry checks. It ignores timestamps so
+     * extreme that Kafka's own check overflows ({@link Block#forExpiry}).
      */
     long oldestTimeMs();
 }

@@ -10,8 +10,9 @@
  * most blocks with the old one. So a change that fails has changed nothing, and a reader needs no
  * lock.
  *
- * <p>On disk, {@link PackedFolder} writes a producer snapshot ({@link SplitSnapshot}), and a {@link
- * PackedFile} with the entries that do not fit into it. {@link PackedFileCleaner} shrinks the older
+ * <p>On disk, the agent keeps Kafka's producer snapshots small enough for a broker without the
+ * agent. {@link PackedFolder} writes such a snapshot ({@link SplitSnapshot}), and a {@link
+ * PackedFile} with the entries that it leaves out. {@link PackedFileCleaner} shrinks the older
  * packed files, and {@link Chains} reads them.
  *
  * <p>{@link PackingSelfTest} checks this package's assumptions on the running Kafka.
